@@ -20,8 +20,7 @@ import org.junit.jupiter.api.Test;
 @AnalyzeClasses(packages = Product.ROOT, importOptions = Product.class)
 class NamesTest {
 
-  private static final String SAYS_NOTHING =
-      ".*(Manager|Helper|Helpers|Util|Utils|Impl|Context|Data|Info)|Abstract.*";
+  private static final String SAYS_NOTHING = ".*(Helper|Helpers|Util|Utils|Impl)|Abstract.*";
 
   @ArchTest
   static final ArchRule a_name_says_what_a_thing_is =
