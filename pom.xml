@@ -27,6 +27,7 @@
     <module>roller</module>
     <module>kubernetes</module>
     <module>embedded</module>
+    <module>embedded/kafka-3.9</module>
     <module>audit</module>
     <module>app</module>
     <module>simulation</module>

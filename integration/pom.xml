@@ -69,6 +69,20 @@
       </exclusions>
     </dependency>
     <dependency>
+      <!-- Build order only: Kafka 3.9 brokers and clients run in separate processes. -->
+      <groupId>dev.sluice</groupId>
+      <artifactId>kafka-3.9</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <!-- A browser for tests. -->
       <groupId>dev.sluice</groupId>
       <artifactId>app</artifactId>

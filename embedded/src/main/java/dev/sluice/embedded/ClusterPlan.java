@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
@@ -21,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param heapMegabytes the heap of one server, in MB
  * @param folder where the cluster lives and stays after it ended, or null for a temporary folder
  *     that is removed when the cluster ends
- * @param classpath what the servers run
+ * @param classpath the Kafka jars of nodes that do not specify their own
+ * @param metadataVersion the initial {@code metadata.version}, or null for the controllers' latest
  */
 public record ClusterPlan(
     List<PlannedServer> servers,
@@ -30,7 +32,8 @@ public record ClusterPlan(
     Map<Integer, Map<String, String>> serverProperties,
     int heapMegabytes,
     @Nullable Path folder,
-    KafkaClasspath classpath) {
+    KafkaClasspath classpath,
+    @Nullable String metadataVersion) {
 
   /** Enough for tests and demos. A first controller of {@link #separate} has the next round id. */
   private static final int DEFAULT_HEAP_MEGABYTES = 400;
@@ -78,7 +81,8 @@ public record ClusterPlan(
         Map.of(),
         DEFAULT_HEAP_MEGABYTES,
         null,
-        KafkaClasspath.ofThisJvm());
+        KafkaClasspath.ofThisJvm(),
+        null);
   }
 
   /**
@@ -93,7 +97,14 @@ public record ClusterPlan(
     Map<String, String> changed = new HashMap<>(listeners);
     changed.put(name, securityProtocol);
     return new ClusterPlan(
-        servers, changed, properties, serverProperties, heapMegabytes, folder, classpath);
+        servers,
+        changed,
+        properties,
+        serverProperties,
+        heapMegabytes,
+        folder,
+        classpath,
+        metadataVersion);
   }
 
   /** With a server property for every server. */
@@ -101,7 +112,14 @@ public record ClusterPlan(
     Map<String, String> changed = new HashMap<>(properties);
     changed.put(name, value);
     return new ClusterPlan(
-        servers, listeners, changed, serverProperties, heapMegabytes, folder, classpath);
+        servers,
+        listeners,
+        changed,
+        serverProperties,
+        heapMegabytes,
+        folder,
+        classpath,
+        metadataVersion);
   }
 
   /** With a server property for one server. */
@@ -111,25 +129,63 @@ public record ClusterPlan(
     Map<Integer, Map<String, String>> changed = new HashMap<>(serverProperties);
     changed.put(id, Map.copyOf(ofServer));
     return new ClusterPlan(
-        servers, listeners, properties, changed, heapMegabytes, folder, classpath);
+        servers, listeners, properties, changed, heapMegabytes, folder, classpath, metadataVersion);
   }
 
   /** With another heap for every server, in MB. */
   public ClusterPlan withHeapMegabytes(int megabytes) {
     return new ClusterPlan(
-        servers, listeners, properties, serverProperties, megabytes, folder, classpath);
+        servers,
+        listeners,
+        properties,
+        serverProperties,
+        megabytes,
+        folder,
+        classpath,
+        metadataVersion);
   }
 
   /** In this folder, which is created if missing, must be empty, and is kept. */
   public ClusterPlan inFolder(Path kept) {
     return new ClusterPlan(
-        servers, listeners, properties, serverProperties, heapMegabytes, kept, classpath);
+        servers,
+        listeners,
+        properties,
+        serverProperties,
+        heapMegabytes,
+        kept,
+        classpath,
+        metadataVersion);
   }
 
   /** With other Kafka jars than those of the running JVM. */
   public ClusterPlan running(KafkaClasspath other) {
     return new ClusterPlan(
-        servers, listeners, properties, serverProperties, heapMegabytes, folder, other);
+        servers,
+        listeners,
+        properties,
+        serverProperties,
+        heapMegabytes,
+        folder,
+        other,
+        metadataVersion);
+  }
+
+  /** Sets the initial {@code metadata.version}, such as {@code 3.9}. Every node must support it. */
+  public ClusterPlan withMetadataVersion(String version) {
+    return new ClusterPlan(
+        servers,
+        listeners,
+        properties,
+        serverProperties,
+        heapMegabytes,
+        folder,
+        classpath,
+        version);
+  }
+
+  KafkaClasspath classpathOf(PlannedServer server) {
+    return Objects.requireNonNullElse(server.classpath(), classpath);
   }
 
   Map<String, String> propertiesOf(int id) {

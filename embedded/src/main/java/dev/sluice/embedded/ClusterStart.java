@@ -31,7 +31,7 @@ final class ClusterStart {
   }
 
   EmbeddedCluster run() throws InterruptedException {
-    plan.classpath().checked();
+    plan.servers().forEach(server -> plan.classpathOf(server).checked());
     try {
       ClusterFolder folder = new ClusterFolder(root());
       SupervisorProcess process = SupervisorProcess.start(folder, plan.folder() == null);
@@ -80,7 +80,8 @@ final class ClusterStart {
           server.is(Role.CONTROLLER)
               ? List.of("--initial-controllers", voters)
               : List.of("--no-initial-controllers");
-      Files.writeString(own.javaArguments(), JavaArguments.server(own, plan, clusterId, quorum));
+      Files.writeString(
+          own.javaArguments(), JavaArguments.server(own, plan, server, clusterId, quorum));
     }
   }
 

@@ -20,7 +20,11 @@ final class JavaArguments {
 
   /** The lines of an argument file for a server. */
   static String server(
-      ServerFolder folder, ClusterPlan plan, String clusterId, List<String> quorumOptions) {
+      ServerFolder folder,
+      ClusterPlan plan,
+      PlannedServer server,
+      String clusterId,
+      List<String> quorumOptions) {
     List<String> arguments = new ArrayList<>();
     arguments.add("-Xmx" + plan.heapMegabytes() + "m");
     arguments.addAll(
@@ -36,13 +40,16 @@ final class JavaArguments {
     arguments.add("-Dsluice.server.log=" + folder.log());
     arguments.add("--class-path");
     arguments.add(
-        Stream.concat(Stream.of(ownCode()), plan.classpath().entries().stream())
+        Stream.concat(Stream.of(ownCode()), plan.classpathOf(server).entries().stream())
             .map(Path::toString)
             .collect(Collectors.joining(File.pathSeparator)));
     arguments.add(ServerMain.class.getName());
     arguments.add(folder.properties().toString());
     arguments.add(clusterId);
     arguments.addAll(quorumOptions);
+    if (plan.metadataVersion() != null) {
+      arguments.addAll(List.of("--release-version", plan.metadataVersion()));
+    }
     return arguments.stream()
         .map(JavaArguments::quoted)
         .collect(Collectors.joining("\n", "", "\n"));

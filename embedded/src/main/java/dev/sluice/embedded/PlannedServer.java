@@ -3,14 +3,21 @@ package dev.sluice.embedded;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A server that a cluster is to have.
  *
  * @param id Kafka's {@code node.id}, not negative
  * @param roles at least one
+ * @param classpath the Kafka jars of this node, or null to use {@link ClusterPlan#classpath()}
  */
-public record PlannedServer(int id, Set<Role> roles) {
+public record PlannedServer(int id, Set<Role> roles, @Nullable KafkaClasspath classpath) {
+
+  /** Creates a node that runs the cluster's default Kafka version. */
+  public PlannedServer(int id, Set<Role> roles) {
+    this(id, roles, null);
+  }
 
   public PlannedServer {
     if (id < 0 || roles.isEmpty()) {

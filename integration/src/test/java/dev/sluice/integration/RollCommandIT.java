@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.embedded.ClusterPlan;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -20,29 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
 class RollCommandIT {
 
   private static final Duration ROLL_LIMIT = Duration.ofMinutes(8);
-
-  /** Asks who owns the servers, and tells it in words of the commands. */
-  private static final String SCRIPT =
-      """
-      #!/bin/bash
-      set -eu
-      folder=$1 verb=$2 id=$3
-      value() { sed -n "s/^$1=//p" "$folder/supervisor.properties"; }
-      question="facts -1 0 -1"
-      if [ "$verb" = restart ]; then question="restart $id 60000 -1"; fi
-      exec 3<>"/dev/tcp/127.0.0.1/$(value port)"
-      printf '%s\\n%s\\n' "$(value token)" "$question" >&3
-      read -r answer <&3
-      if [ "$answer" != ok ]; then echo "$answer" >&2; exit 1; fi
-      while read -r server _ alive _ _ started ended _ running desired <&3; do
-        if [ "$server" != "$id" ]; then continue; fi
-        case "$verb $alive" in
-          "status true") echo "state=running"; echo "since=$started" ;;
-          "status false") echo "state=failed"; echo "since=$ended" ;;
-          "revision "*) echo "running=$running"; echo "desired=$desired" ;;
-        esac
-      done
-      """;
 
   private static final Pattern SERVED = Pattern.compile("(http://127[^/]+)/api/v1/rolls/current");
 
@@ -120,21 +96,6 @@ class RollCommandIT {
   }
 
   private String commands(RollBench bench) throws Exception {
-    var script = folder.resolve("server.sh");
-    Files.writeString(script, SCRIPT);
-    return """
-        platform:
-          command:
-            status: [bash, '%1$s', '%2$s', status, "{id}"]
-            restart: [bash, '%1$s', '%2$s', restart, "{id}"]
-            revision: [bash, '%1$s', '%2$s', revision, "{id}"]
-            log: [tail, '-n', '20', '%2$s/server-{id}/server.log']
-            restartTimeout: 90s
-        servers:
-          - { id: 1, roles: [broker, controller] }
-          - { id: 2, roles: [broker, controller] }
-          - { id: 3, roles: [broker, controller] }\
-        """
-        .formatted(script, bench.kafka().folder());
+    return CommandPlatformConfig.yaml(bench.kafka(), folder);
   }
 }
