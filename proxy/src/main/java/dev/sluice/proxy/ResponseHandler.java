@@ -5,7 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.ArrayDeque;
-import java.util.Queue;
+import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +25,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
   private boolean consuming;
 
   /** What came while a filter had a response. */
-  private final Queue<ByteBuf> parked = new ArrayDeque<>(0);
+  private final Deque<ByteBuf> parked = new ArrayDeque<>(0);
 
   /** Whether the broker sent its last byte meanwhile. */
   private boolean endParked;
@@ -168,6 +168,10 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
         if (isLeft) {
           return;
         }
+        if (isHeldUp()) { // A filter has suspended on a local response.
+          park(chunk, at);
+          return;
+        }
       }
       if (end - at < DueResponse.HEADER_BYTES) {
         break;
@@ -184,11 +188,11 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
     forward(chunk, from, at);
   }
 
-  /** What follows a response that a filter has waits for it. */
+  /** Buffers the rest of the current chunk, ahead of any chunks that were read after it. */
   private void park(ByteBuf chunk, int at) {
     connection.brokerSide().read(false);
     if (at < chunk.writerIndex()) {
-      parked.add(chunk.retainedSlice(at, chunk.writerIndex() - at));
+      parked.addFirst(chunk.retainedSlice(at, chunk.writerIndex() - at));
     }
   }
 

@@ -13,17 +13,21 @@ import dev.sluice.lifecycle.ClusterState.Way;
 import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.reload.Aspect;
 import dev.sluice.protocol.Endpoint;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -420,5 +424,49 @@ class FiltersTest {
 
   private static CompletionStage<ResponseVerdict> throttled(ApiMessage body, int throttle) {
     return ResponseVerdict.forward(((HeartbeatResponseData) body).setThrottleTimeMs(throttle));
+  }
+
+  @Test
+  void shouldKeepResponseOrderWhenFilterSuspendsWithinBufferedChunk() throws Exception {
+    var suspended = new LinkedBlockingQueue<CompletableFuture<Boolean>>();
+    var filter =
+        new ScriptedFilter(Wanted.NOTHING.andResponses(ApiKeys.HEARTBEAT))
+            .onResponse(
+                (_, body) -> {
+                  var resumed = new CompletableFuture<Boolean>();
+                  suspended.add(resumed);
+                  return resumed.thenCompose(_ -> ResponseVerdict.forward(body));
+                });
+    var responses =
+        IntStream.range(0, 4)
+            .mapToObj(id -> Frames.response(ApiKeys.HEARTBEAT, 4, id, new HeartbeatResponseData()))
+            .toArray(byte[][]::new);
+    try (var broker = new StubBroker(Peer::readToEnd);
+        var proxy = ProxyUnderTest.inFrontOf(broker, filter);
+        var client = proxy.connect()) {
+      for (int id = 0; id < responses.length; id++) {
+        client.write(Frames.heartbeat(id));
+      }
+      await().until(() -> proxy.view().requestsInFlight() == responses.length);
+      var connection = proxy.onlyConnection();
+      var loop = connection.client().eventLoop();
+      // A TLS decoder delivers further chunks like this after autoRead has been turned off.
+      loop.submit(
+              () ->
+                  Objects.requireNonNull(connection.brokerSide().upstream())
+                      .channel()
+                      .pipeline()
+                      .fireChannelRead(
+                          Unpooled.copiedBuffer(responses[0], responses[1], responses[2]))
+                      .fireChannelRead(Unpooled.copiedBuffer(responses[3])))
+          .sync();
+
+      for (var response : responses) {
+        var next = suspended.poll(20, TimeUnit.SECONDS);
+        assertThat(next).as("response passed to the filter").isNotNull();
+        loop.submit(() -> Objects.requireNonNull(next).complete(true)).sync();
+        assertThat(client.frame()).isEqualTo(response);
+      }
+    }
   }
 }

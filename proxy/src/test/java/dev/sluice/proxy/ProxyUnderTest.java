@@ -216,14 +216,17 @@ final class ProxyUnderTest implements AutoCloseable {
 
   /** The connection of the one client that is here. */
   SocketChannel onlyClient() {
+    return onlyConnection().client();
+  }
+
+  ClientConnection onlyConnection() {
     return proxy.host().host(NAME).orElseThrow().generations().held().stream()
         .flatMap(generation -> generation.connections().stream())
         .reduce(
             (_, _) -> {
               throw new AssertionError("expected one client, found more");
             })
-        .orElseThrow()
-        .client();
+        .orElseThrow();
   }
 
   ClusterView view() {
