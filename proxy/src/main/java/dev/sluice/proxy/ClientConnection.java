@@ -272,14 +272,23 @@ final class ClientConnection {
   void resume(Pause pause) {
     if (isPausedFor(pause)) {
       pauses &= ~pause.bit;
-      try {
-        requests.consumeParked();
-        brokerSide.flush();
-        updateReading();
-        burstRead();
-      } catch (RuntimeException | Error e) {
-        parting.clientFailed(e);
+      if (quiet.isDispatching()) {
+        // The quiescing state machine is not reentrant, and parsing a request calls into it.
+        client.eventLoop().execute(this::parseBufferedRequests);
+      } else {
+        parseBufferedRequests();
       }
+    }
+  }
+
+  private void parseBufferedRequests() {
+    try {
+      requests.consumeParked();
+      brokerSide.flush();
+      updateReading();
+      burstRead();
+    } catch (RuntimeException | Error e) {
+      parting.clientFailed(e);
     }
   }
 

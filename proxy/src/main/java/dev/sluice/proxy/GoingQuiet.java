@@ -232,6 +232,11 @@ final class GoingQuiet {
     return host != null && host.isUnderWay();
   }
 
+  /** See {@link QuietHost#isDispatching}. */
+  boolean isDispatching() {
+    return host != null && host.isDispatching();
+  }
+
   /** What becomes of the request that was just peeked. */
   QuietHost.Verdict admit(RequestPeek peek, int maxWaitMillis, boolean acknowledging) {
     short key = peek.apiKey();

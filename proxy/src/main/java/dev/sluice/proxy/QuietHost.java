@@ -61,6 +61,11 @@ final class QuietHost {
     return state instanceof QuietState.Quieting;
   }
 
+  /** Returns whether a state machine transition is being applied further up the call stack. */
+  boolean isDispatching() {
+    return telling;
+  }
+
   /** What it came to, once it is over; else what is counted so far. */
   QuietReport report() {
     return switch (state) {

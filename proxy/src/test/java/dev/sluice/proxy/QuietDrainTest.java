@@ -149,4 +149,27 @@ class QuietDrainTest {
           new HeartbeatResponseData(answer, version), Asked.lastDrain(proxy).counted());
     }
   }
+
+  @Test
+  void shouldDrainConnectionThatIsAtMaxInFlight() throws Exception {
+    var fetch = new FetchRequestData().setMaxWaitMs(30_000);
+    try (var broker = new StubBroker(peer -> peer.write(Frames.echoed(peer.frame())).readToEnd());
+        var proxy = ProxyUnderTest.inFrontOf(broker, Wishes.limits(1024, 10, 1));
+        var client = proxy.connect()) {
+      client.write(Frames.heartbeat(1)).frame();
+      client.write(
+          Frames.joined(
+              Frames.request(ApiKeys.FETCH, VERSION, 2, fetch),
+              Frames.request(ApiKeys.FETCH, VERSION, 3, fetch)));
+      await().ignoreExceptions().until(() -> proxy.reached(Limit.MAX_IN_FLIGHT) > 0);
+
+      Asked.of(proxy.proxy().drain(ProxyUnderTest.NAME));
+
+      assertThat(Frames.correlationIdOfResponse(client.frame())).isEqualTo(2);
+      assertThat(Frames.correlationIdOfResponse(client.frame())).isEqualTo(3);
+      assertThat(client.readToEnd()).isEmpty();
+      client.leave();
+      proxy.awaitDisconnect(DisconnectCause.DRAINED);
+    }
+  }
 }
