@@ -49,8 +49,8 @@ final class Connections {
   private final Generation generation;
   private final Set<ClientConnection> here = ConcurrentHashMap.newKeySet();
 
-  /** How many of the connections are served: those over the bound are not. */
-  private final AtomicInteger admitted = new AtomicInteger();
+  /** Connections that count towards {@code maxConnections}; shared by a cluster's generations. */
+  private final AtomicInteger admitted;
 
   /** How many are just being taken in, or turned away. */
   private final AtomicInteger entering = new AtomicInteger();
@@ -61,7 +61,8 @@ final class Connections {
   private volatile @Nullable Leaving leaving;
   private volatile @Nullable Returns returns;
 
-  Connections(Generation generation) {
+  Connections(Generation generation, AtomicInteger admitted) {
+    this.admitted = admitted;
     this.generation = generation;
   }
 
@@ -143,7 +144,6 @@ final class Connections {
 
   /** A connection has been switched to this generation. On the connection's event loop. */
   void joined(ClientConnection connection) {
-    admitted.incrementAndGet();
     here.add(connection);
     var now = leaving;
     if (released) {
@@ -155,7 +155,6 @@ final class Connections {
 
   /** A connection has been switched to another generation. On the connection's event loop. */
   void left(ClientConnection connection) {
-    admitted.decrementAndGet();
     leave(connection);
   }
 

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -55,19 +56,21 @@ final class Generation {
 
   /**
    * @param log of its virtual cluster, about connections that are closed
+   * @param connectionCount admitted connections of all generations of the virtual cluster
    */
   Generation(
       int number,
       VirtualClusterSpec spec,
       Engine engine,
       ClusterMeters meters,
-      SparseLog<DisconnectCause> log) {
+      SparseLog<DisconnectCause> log,
+      AtomicInteger connectionCount) {
     this.number = number;
     this.spec = spec;
     this.engine = engine;
     this.meters = meters;
     this.log = log;
-    this.connections = new Connections(this);
+    this.connections = new Connections(this, connectionCount);
     this.gateways = spec.gateways().stream().map(NodePorts::new).toList();
     this.upstream = new Upstream(spec, gateways, engine, meters::reached);
     this.addresses =

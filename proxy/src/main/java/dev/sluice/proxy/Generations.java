@@ -17,6 +17,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The generations of one virtual cluster that are held or being set up, and what each was
@@ -37,6 +38,7 @@ final class Generations {
   private final SparseLog<DisconnectCause> log;
   private final ListeningSockets sockets;
   private final Answers answers;
+  private final AtomicInteger connectionCount = new AtomicInteger();
   private final Map<Integer, VirtualClusterSpec> specs = new HashMap<>();
   private final Map<Integer, GenerationSetUp> settingUp = new HashMap<>();
 
@@ -91,7 +93,7 @@ final class Generations {
    * @param beside whether another one serves meanwhile
    */
   void prepare(int generation, int attempt, boolean beside) {
-    var fresh = new Generation(generation, spec(generation), engine, meters, log);
+    var fresh = new Generation(generation, spec(generation), engine, meters, log, connectionCount);
     var setUp = GenerationSetUp.of(fresh, beside, sockets, engine);
     settingUp.put(generation, setUp);
     setUp

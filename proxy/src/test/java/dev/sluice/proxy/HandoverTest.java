@@ -297,4 +297,35 @@ class HandoverTest {
       }
     }
   }
+
+  @Test
+  void shouldEnforceMaxConnectionsAcrossGenerations() throws Exception {
+    var mayRespond = new CountDownLatch(1);
+    try (var broker =
+            new StubBroker(
+                peer -> {
+                  var request = peer.frame();
+                  if (Frames.correlationIdOfRequest(request) == 1) {
+                    mayRespond.await();
+                  }
+                  peer.write(Frames.echoed(request)).readToEnd();
+                });
+        var proxy = ProxyUnderTest.inFrontOf(broker, Wishes.limits(1024, 1, 10));
+        var first = proxy.connect()) {
+      first.write(Frames.heartbeat(1));
+      await().until(() -> broker.served() == 1);
+      Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, ClientConnections.CLOSED));
+
+      try (var second = proxy.connect()) {
+        assertThat(second.write(Frames.heartbeat(2)).tryFrame()).isEmpty();
+      } finally {
+        mayRespond.countDown();
+      }
+
+      first.readToEnd();
+      first.leave();
+      Asked.untilSettled(proxy);
+      ProxyUnderTest.assertEchoedAt(proxy.bootstrap());
+    }
+  }
 }
