@@ -23,8 +23,8 @@ final class Connections {
   /** Wants to hear what becomes of the connections of a generation that is left. */
   interface Leaving {
 
-    /** Somebody arrived when it was left already, and went elsewhere. On any event loop. */
-    void turnedAway();
+    /** A new connection was accepted, redirected or failed. Called on any event loop. */
+    void onAcceptCompleted();
 
     /** A connection came to this generation just when it was left, or was switched to it later. */
     void cameLate(ClientConnection connection);
@@ -84,16 +84,19 @@ final class Connections {
    */
   boolean arrived(Arrival client, Entrance entrance) {
     entering.incrementAndGet();
-    var now = leaving;
-    boolean stays = now == null && !released;
-    if (stays) {
-      takeIn(client, entrance);
+    try {
+      boolean accepted = leaving == null && !released;
+      if (accepted) {
+        takeIn(client, entrance);
+      }
+      return accepted;
+    } finally {
+      entering.decrementAndGet();
+      var drain = leaving; // May have started during the setup.
+      if (drain != null) {
+        drain.onAcceptCompleted();
+      }
     }
-    entering.decrementAndGet();
-    if (now != null) {
-      now.turnedAway();
-    }
-    return stays;
   }
 
   private void takeIn(Arrival client, Entrance entrance) {

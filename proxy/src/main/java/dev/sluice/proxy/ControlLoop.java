@@ -23,19 +23,25 @@ final class ControlLoop extends SingleThreadEventExecutor {
     do {
       var task = takeTask();
       if (task != null) {
-        obey(task);
+        runGuarded(task);
         updateLastExecutionTime();
       }
     } while (!confirmShutdown());
   }
 
-  private static void obey(Runnable task) {
+  /**
+   * Runs a task and logs what it throws. Periodic tasks need this because an executor silently
+   * cancels one that throws.
+   */
+  static void runGuarded(Runnable task) {
     try {
       task.run();
     } catch (RuntimeException | Error e) {
-      LOG.atError()
-          .setCause(e)
-          .log("A step of the control thread failed, which is a defect; it goes on with the next");
+      try {
+        LOG.atError().setCause(e).log("Uncaught exception in control thread task");
+      } catch (OutOfMemoryError _) {
+        // Logging needs memory too, and later tasks must still run.
+      }
     }
   }
 }

@@ -128,7 +128,7 @@ final class Departure implements Connections.Leaving, Connections.Returns {
   // ---- what happens to connections, on their event loops -------------------------------------
 
   @Override
-  public void turnedAway() {
+  public void onAcceptCompleted() {
     control.execute(this::tellIfQuiet);
   }
 

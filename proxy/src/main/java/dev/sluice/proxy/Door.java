@@ -156,20 +156,28 @@ final class Door {
 
   /** A client is here. On its event loop. */
   void arrived(Arrival client) {
-    if (!isTakenIn(client)) {
-      hold(client);
+    try {
+      if (!isTakenIn(client)) {
+        hold(client);
+      }
+    } finally {
+      arrived.incrementAndGet();
     }
-    arrived.incrementAndGet();
   }
 
   private boolean isTakenIn(Arrival client) {
-    for (var now = keeper; now != null; now = keeper) {
-      if (now.arrived(client)) {
-        client.entering().run();
-        return true;
+    try {
+      for (var now = keeper; now != null; now = keeper) {
+        if (now.arrived(client)) {
+          client.entering().run();
+          return true;
+        }
       }
+      return false;
+    } catch (RuntimeException | Error e) {
+      client.client().close(); // It may have no handler that would ever close it.
+      throw e;
     }
-    return false;
   }
 
   private void hold(Arrival client) {

@@ -84,12 +84,15 @@ public final class Proxy {
     var executor = proxy.engine.control();
     executor.execute(proxy.host::begin);
     executor.scheduleAtFixedRate(
-        proxy::lookAround, LOOK_AROUND.toMillis(), LOOK_AROUND.toMillis(), TimeUnit.MILLISECONDS);
+        () -> ControlLoop.runGuarded(proxy::lookAround),
+        LOOK_AROUND.toMillis(),
+        LOOK_AROUND.toMillis(),
+        TimeUnit.MILLISECONDS);
     return proxy;
   }
 
   private void lookAround() {
-    host.hosts().values().forEach(VirtualClusterHost::lookAfterConnections);
+    host.hosts().values().forEach(cluster -> ControlLoop.runGuarded(cluster::lookAfterConnections));
     engine.sharedPorts().tellLeftOut();
   }
 

@@ -144,7 +144,7 @@ final class ProxyHost {
     var all = new LinkedHashMap<>(hosts);
     all.put(cluster.name(), added);
     hosts = all;
-    listeners.forEach(listener -> listener.added(cluster.name()));
+    tell(cluster.name(), listener -> listener.added(cluster.name()));
     // A port that a former life of it has is still busy.
     removed.addListener(_ -> added.begin());
     return added.begun();
@@ -193,7 +193,7 @@ final class ProxyHost {
     gone.finish(all);
     removed = all;
     host.removeMeters();
-    listeners.forEach(listener -> listener.removed(name));
+    tell(name, listener -> listener.removed(name));
   }
 
   // ---- what follows from steps ---------------------------------------------------------------
@@ -224,11 +224,11 @@ final class ProxyHost {
     for (var listener : listeners) {
       try {
         what.accept(listener);
-      } catch (RuntimeException e) {
+      } catch (RuntimeException | Error e) {
         LOG.atError()
             .addKeyValue("virtualCluster", name)
             .setCause(e)
-            .log("A listener failed; the virtual cluster goes on");
+            .log("Uncaught exception in lifecycle listener");
       }
     }
   }

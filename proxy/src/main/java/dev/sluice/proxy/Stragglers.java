@@ -55,7 +55,10 @@ final class Stragglers {
     this.slow = slow;
     this.timer =
         control.scheduleAtFixedRate(
-            this::look, LOOK_EVERY.toMillis(), LOOK_EVERY.toMillis(), TimeUnit.MILLISECONDS);
+            () -> ControlLoop.runGuarded(this::look),
+            LOOK_EVERY.toMillis(),
+            LOOK_EVERY.toMillis(),
+            TimeUnit.MILLISECONDS);
   }
 
   /** At most {@value #MOST_NAMED}, as of the last look. Safe from every thread. */

@@ -246,7 +246,13 @@ public final class Reloader {
       remember(asking, report.verdict());
     }
     ReloadLog.tell(result);
-    listeners.forEach(listener -> listener.reloaded(result));
+    for (var listener : listeners) {
+      try {
+        listener.reloaded(result);
+      } catch (RuntimeException | Error e) {
+        LOG.atError().setCause(e).log("Uncaught exception in reload listener");
+      }
+    }
     return result;
   }
 
