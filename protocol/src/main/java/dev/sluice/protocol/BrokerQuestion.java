@@ -2,12 +2,16 @@ package dev.sluice.protocol;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.MessageSizeAccumulator;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
@@ -31,36 +35,61 @@ public final class BrokerQuestion {
   private BrokerQuestion() {}
 
   /**
-   * The id of the cluster, if the answer tells it.
+   * The parts of a Metadata response that the proxy uses.
    *
-   * @param answer without its length; neither changed nor released
-   * @throws MalformedFrameException if it cannot be read
+   * @param brokers the advertised address of each live broker, by node ID
    */
-  public static Optional<String> clusterId(ByteBuf answer) throws MalformedFrameException {
+  public record ClusterMetadata(Optional<String> clusterId, Map<Integer, Endpoint> brokers) {}
+
+  /**
+   * Parses the response to {@link #frame}. Brokers without a valid address are omitted.
+   *
+   * @param response the frame without its length prefix; neither modified nor released
+   * @throws MalformedFrameException if it is not a Metadata response
+   */
+  public static ClusterMetadata parse(ByteBuf response) throws MalformedFrameException {
     var message = new MetadataResponseData();
-    var _ = Messages.read(answer, Apis.responseHeaderVersion(API_KEY, VERSION), message, VERSION);
-    return Optional.ofNullable(message.clusterId());
+    var _ = Messages.read(response, Apis.responseHeaderVersion(API_KEY, VERSION), message, VERSION);
+    var brokers = new HashMap<Integer, Endpoint>();
+    for (var broker : message.brokers()) {
+      if (broker.nodeId() >= 0
+          && !broker.host().isEmpty()
+          && broker.port() >= 1
+          && broker.port() <= 65_535) {
+        brokers.put(broker.nodeId(), new Endpoint(broker.host(), broker.port()));
+      }
+    }
+    return new ClusterMetadata(Optional.ofNullable(message.clusterId()), Map.copyOf(brokers));
   }
 
   /** The request, its length first; the caller owns it. */
   public static ByteBuf frame(ByteBufAllocator allocator) {
+    return frame(new MetadataRequestData().setTopics(List.of()), VERSION, allocator);
+  }
+
+  /** Returns an ApiVersions v0 request, which needs no authentication. The caller releases it. */
+  public static ByteBuf apiVersionsFrame(ByteBufAllocator allocator) {
+    return frame(new ApiVersionsRequestData(), (short) 0, allocator);
+  }
+
+  private static ByteBuf frame(ApiMessage body, short version, ByteBufAllocator allocator) {
     var header =
         new RequestHeaderData()
-            .setRequestApiKey(API_KEY)
-            .setRequestApiVersion(VERSION)
+            .setRequestApiKey(body.apiKey())
+            .setRequestApiVersion(version)
             .setCorrelationId(0)
             .setClientId(CLIENT_ID);
-    var body = new MetadataRequestData().setTopics(List.of());
+
     var cache = new ObjectSerializationCache();
     var size = new MessageSizeAccumulator();
     header.addSize(size, cache, HEADER_VERSION);
-    body.addSize(size, cache, VERSION);
+    body.addSize(size, cache, version);
     int length = FrameCheck.LENGTH_BYTES + size.totalSize();
     var frame = allocator.buffer(length, length);
     frame.writeInt(size.totalSize());
     var out = new ByteBufferAccessor(frame.nioBuffer(FrameCheck.LENGTH_BYTES, size.totalSize()));
     header.write(out, cache, HEADER_VERSION);
-    body.write(out, cache, VERSION);
+    body.write(out, cache, version);
     return frame.writerIndex(length);
   }
 }

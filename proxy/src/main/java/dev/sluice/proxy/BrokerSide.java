@@ -1,9 +1,12 @@
 package dev.sluice.proxy;
 
+import dev.sluice.protocol.BrokerQuestion;
+import dev.sluice.protocol.BrokerQuestion.ClusterMetadata;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.Future;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,19 +41,103 @@ final class BrokerSide {
   }
 
   boolean isDialling() {
-    return dialling != null;
+    return dialling != null || (upstream != null && upstream.route().isVerifying());
   }
 
-  /** Whether requests can be forwarded now; asks for an upstream connection where there is none. */
-  boolean isReady() {
+  /**
+   * Returns whether a request can be forwarded now. Otherwise starts to connect or to verify the
+   * route.
+   */
+  boolean isReady(short apiKey) {
     if (upstream != null) {
-      return true;
+      return connection.node().isEmpty() || checkRoute(upstream, apiKey);
     }
     if (dialling == null) {
       connection.pause(ClientConnection.Pause.DIALLING);
       dial(connection.generation());
     }
     return false;
+  }
+
+  private boolean checkRoute(UpstreamConnection current, short apiKey) {
+    int nodeId = connection.node().getAsInt();
+    current
+        .route()
+        .checkAddresses(nodeId, connection.generation().upstream().brokers().addresses());
+    var action = current.route().actionFor(apiKey);
+    if (action != BrokerRoute.Action.FORWARD && !connection.inFlight().isEmpty()) {
+      connection.pause(ClientConnection.Pause.IN_FLIGHT_FULL); // Resumed after each response.
+      return false;
+    }
+    switch (action) {
+      case FORWARD -> {}
+      case WAIT -> connection.pause(ClientConnection.Pause.DIALLING);
+      case VERIFY -> {
+        current.route().onVerificationStarted();
+        connection.pause(ClientConnection.Pause.DIALLING);
+        // Deferred so that preceding bytes of the current chunk are forwarded first.
+        current.channel().eventLoop().execute(() -> verifyRoute(current, nodeId));
+      }
+      case RECONNECT -> reconnect(current, nodeId);
+      case REJECT ->
+          connection.end(
+              DisconnectCause.UPSTREAM_UNREACHABLE,
+              "broker " + nodeId + " is offline, does not exist, or is outside nodeIdRanges");
+    }
+    return action == BrokerRoute.Action.FORWARD;
+  }
+
+  private void verifyRoute(UpstreamConnection current, int nodeId) {
+    Future<ClusterMetadata> lookup =
+        connection.inFlight().awaitsResponse()
+            ? current
+                .channel()
+                .eventLoop()
+                .newFailedFuture(
+                    new IOException("the connection is waiting for an earlier response"))
+            : SingleResponseHandler.send(
+                current.channel(), BrokerQuestion::frame, BrokerQuestion::parse);
+    lookup.addListener(
+        _ -> {
+          // A reload may have replaced the upstream connection in the meantime.
+          if (current.equals(upstream)) {
+            onLookupComplete(current.route(), nodeId, lookup);
+          }
+          resumeRequests();
+          connection.parting().leaveIfOver();
+        });
+  }
+
+  private void onLookupComplete(BrokerRoute route, int nodeId, Future<ClusterMetadata> lookup) {
+    if (!lookup.isSuccess()) {
+      route.onVerified(null);
+      connection.end(
+          DisconnectCause.UPSTREAM_UNREACHABLE,
+          "cannot look up the address of broker %d at %s: %s"
+              .formatted(nodeId, route.endpoint(), lookup.cause().getMessage()));
+      return;
+    }
+    var live = lookup.getNow().brokers();
+    var brokers = connection.generation().upstream().brokers();
+    brokers.update(live);
+    // No address is kept for a broker that no gateway exposes, so reconnecting would not reach it.
+    route.onVerified(brokers.addresses().containsKey(nodeId) ? live.get(nodeId) : null);
+  }
+
+  private void reconnect(UpstreamConnection current, int nodeId) {
+    if (connection.introduction().hasAuthenticated()) {
+      // A SASL session cannot be moved to another broker.
+      connection.end(
+          DisconnectCause.REROUTED,
+          "the client authenticated with %s before the address of broker %d was known; it will reach that broker when it reconnects"
+              .formatted(current.route().endpoint(), nodeId));
+      return;
+    }
+    upstream = null;
+    current.leave();
+    connection.pause(ClientConnection.Pause.DIALLING);
+    connection.upstreamReplaced();
+    dial(connection.generation());
   }
 
   private void dial(Generation generation) {
@@ -86,11 +173,15 @@ final class BrokerSide {
 
   private void connected(SocketChannel channel) {
     adopt(channel);
+    resumeRequests();
+  }
+
+  private void resumeRequests() {
     connection.resume(ClientConnection.Pause.DIALLING);
     if (connection.client().isOpen()) {
       connection.parting().endIfQuiet();
     } else {
-      connection.end(DisconnectCause.CLIENT_CLOSED, null);
+      connection.parting().endIfClientLeft();
     }
   }
 

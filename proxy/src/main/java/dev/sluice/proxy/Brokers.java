@@ -1,11 +1,12 @@
 package dev.sluice.proxy;
 
 import dev.sluice.protocol.Endpoint;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.SortedSet;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,11 +18,18 @@ final class Brokers {
 
   private static final Logger LOG = LoggerFactory.getLogger(Brokers.class);
 
+  private static final long STALE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final String virtualCluster;
   private final List<Endpoint> bootstrapServers;
   private final List<NodePorts> gateways;
   private final NodesLeftOut leftOut;
-  private final Map<Integer, Endpoint> known = new ConcurrentHashMap<>();
+
+  /** Immutable; replaced when an address changes. */
+  private volatile Map<Integer, Endpoint> known = Map.of();
+
+  /** Time of the first failed connection since an address was last reported, if there was one. */
+  private volatile OptionalLong firstFailureNanos = OptionalLong.empty();
 
   /**
    * @param bootstrapServers in order of preference, not empty
@@ -42,9 +50,34 @@ final class Brokers {
     if (gateways.stream().allMatch(gateway -> gateway.advertised(node) == null)) {
       return;
     }
+    firstFailureNanos = OptionalLong.empty();
     var before = known.get(node);
     if (before == null || before.port() != port || !before.host().equals(host)) {
-      known.put(node, new Endpoint(host, port));
+      put(node, new Endpoint(host, port));
+    }
+  }
+
+  void update(Map<Integer, Endpoint> addresses) {
+    addresses.forEach((node, address) -> seen(node, address.host(), address.port()));
+  }
+
+  private synchronized void put(int node, Endpoint address) {
+    var updated = new HashMap<>(known);
+    updated.put(node, address);
+    known = Map.copyOf(updated);
+  }
+
+  /**
+   * Copies the previous generation's addresses if discovery found none. Without a cluster ID to
+   * compare, the two generations count as one Kafka cluster if the previous one used the new
+   * preferred bootstrap server.
+   */
+  synchronized void maybeInherit(Brokers previous) {
+    var preferred = bootstrapServers.getFirst();
+    if (known.isEmpty()
+        && (previous.bootstrapServers.contains(preferred)
+            || previous.known.containsValue(preferred))) {
+      update(previous.known);
     }
   }
 
@@ -58,23 +91,24 @@ final class Brokers {
     return bootstrapServers;
   }
 
-  /** Whether a connection for this node can go where it should. */
-  boolean knows(OptionalInt node) {
-    return node.isEmpty() || known.containsKey(node.getAsInt());
+  /** Returns an immutable snapshot of the known addresses by node ID. */
+  Map<Integer, Endpoint> addresses() {
+    return known;
+  }
+
+  void onConnectFailed(long nowNanos) {
+    if (firstFailureNanos.isEmpty()) {
+      firstFailureNanos = OptionalLong.of(nowNanos);
+    }
   }
 
   /**
-   * Where to try to connect, in order. For a node that is not known (its cluster wants
-   * authentication before it tells, say) the bootstrap servers: any broker authenticates a client,
-   * describes the cluster, and refuses in Kafka's own words what it does not lead.
+   * Returns whether a connection failed and no metadata has been seen for a while since. Clients
+   * refresh their metadata after a failure, so this suggests that they cannot reach any broker at
+   * its known address.
    */
-  List<Endpoint> candidates(OptionalInt node) {
-    if (node.isPresent()) {
-      var endpoint = known.get(node.getAsInt());
-      if (endpoint != null) {
-        return List.of(endpoint);
-      }
-    }
-    return bootstrapServers;
+  boolean mayBeStale(long nowNanos) {
+    var since = firstFailureNanos;
+    return since.isPresent() && nowNanos - since.getAsLong() >= STALE_AFTER_NANOS;
   }
 }

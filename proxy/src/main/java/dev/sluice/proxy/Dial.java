@@ -138,6 +138,7 @@ final class Dial {
 
   /** Agrees upon TLS, where it is spoken. */
   private void agree(Place place, SocketChannel channel) {
+    BrokerRoute.attach(channel, place.endpoint());
     encryption.speakWith(channel, place.endpoint(), engine);
     var tls = Handshakes.of(channel);
     if (tls == null) {
@@ -155,7 +156,7 @@ final class Dial {
                 channel.pipeline().remove(silent);
                 promise.setSuccess(channel);
               } else {
-                distrusted = true;
+                distrusted |= Handshakes.isNegotiationFailure(agreed.cause());
                 if (agreed.cause() instanceof SslHandshakeTimeoutException) {
                   way.reached(Limit.TLS_HANDSHAKE);
                 }
@@ -170,7 +171,14 @@ final class Dial {
   private static final class Silent extends ChannelInboundHandlerAdapter {
     @Override
     public void exceptionCaught(ChannelHandlerContext channel, Throwable failure) {
-      channel.close();
+      Handshakes.cut((SocketChannel) channel.channel());
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext channel, Object event) {
+      if (Handshakes.isEnd(event)) {
+        Handshakes.cut((SocketChannel) channel.channel());
+      }
     }
   }
 }

@@ -10,6 +10,8 @@ public enum DisconnectCause {
   UPSTREAM_CLOSED,
   /** No address of the Kafka broker could be reached. */
   UPSTREAM_UNREACHABLE,
+  /** The client authenticated with another broker before its own broker's address was known. */
+  REROUTED,
   /** The client sent what is no Kafka request, or one that the proxy does not know. */
   BAD_REQUEST,
   /** The Kafka broker sent what is no answer to what was asked. */

@@ -1,38 +1,24 @@
 package dev.sluice.proxy;
 
-import dev.sluice.protocol.Addresses;
 import dev.sluice.protocol.BrokerQuestion;
-import dev.sluice.protocol.FrameCheck;
-import dev.sluice.protocol.MalformedFrameException;
-import io.netty.buffer.ByteBuf;
+import dev.sluice.protocol.BrokerQuestion.ClusterMetadata;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the Kafka cluster where its brokers are, for clients that come back to a node's port before
- * any metadata has passed by. A cluster that tells nothing before authentication costs one short
- * connection now and then, and its clients are led to a bootstrap server instead.
+ * Fetches broker addresses and the cluster ID over a connection without credentials. This fails on
+ * a SASL listener; addresses are then learned over clients' connections (see {@link BrokerRoute}).
  */
 final class Discovery {
 
   /** After an attempt, successful or not, the next one waits for so long. */
   private static final long PAUSE_SECONDS = 5;
-
-  /** The longest that an answer is waited for. */
-  private static final long ANSWER_SECONDS = 5;
-
-  /** Bound on the answer: a list of brokers, in bytes. */
-  private static final int MAX_ANSWER_BYTES = 4 * 1024 * 1024;
 
   private static final Logger LOG = LoggerFactory.getLogger(Discovery.class);
 
@@ -43,6 +29,7 @@ final class Discovery {
 
   private volatile @Nullable String distrust;
   private volatile @Nullable String clusterId;
+  private volatile boolean connected;
 
   private @Nullable Promise<Void> underWay;
   private long endedAt;
@@ -96,6 +83,7 @@ final class Discovery {
 
   private void ask(Future<Channel> dialled, Promise<Void> promise) {
     distrust = dialled.cause() instanceof DistrustException failure ? failure.getMessage() : null;
+    connected = dialled.isSuccess();
     if (!dialled.isSuccess()) {
       LOG.atWarn()
           .addKeyValue("virtualCluster", virtualCluster)
@@ -105,62 +93,63 @@ final class Discovery {
       return;
     }
     var channel = dialled.getNow();
-    channel
-        .pipeline()
-        .addLast(
-            new LengthFieldBasedFrameDecoder(
-                MAX_ANSWER_BYTES, 0, FrameCheck.LENGTH_BYTES, 0, FrameCheck.LENGTH_BYTES))
-        .addLast(new Answer(promise));
-    channel.closeFuture().addListener(_ -> promise.trySuccess(null));
-    channel.config().setAutoRead(true);
-    channel.writeAndFlush(BrokerQuestion.frame(channel.alloc()));
-    channel.eventLoop().schedule(() -> channel.close(), ANSWER_SECONDS, TimeUnit.SECONDS);
+    SingleResponseHandler.send(channel, BrokerQuestion::frame, BrokerQuestion::parse)
+        .addListener(
+            (Future<ClusterMetadata> response) -> {
+              try {
+                onMetadata(response);
+              } finally {
+                promise.trySuccess(null);
+                channel.close();
+              }
+            });
   }
 
-  private final class Answer extends ChannelInboundHandlerAdapter {
-    private final Promise<Void> promise;
-
-    Answer(Promise<Void> promise) {
-      this.promise = promise;
+  private void onMetadata(Future<ClusterMetadata> response) {
+    if (response.isSuccess()) {
+      clusterId = response.getNow().clusterId().orElse(clusterId);
+      brokers.update(response.getNow().brokers());
+      return;
     }
-
-    @Override
-    public void channelRead(ChannelHandlerContext channel, Object message)
-        throws MalformedFrameException {
-      var frame = (ByteBuf) message;
-      try {
-        clusterId = BrokerQuestion.clusterId(frame).orElse(clusterId);
-        var addresses =
-            new Addresses(_ -> null, (node, host, port, _) -> brokers.seen(node, host, port));
-        addresses
-            .rewrite(BrokerQuestion.API_KEY, BrokerQuestion.VERSION, frame, channel.alloc())
-            .release();
-        promise.trySuccess(null);
-      } finally {
-        frame.release();
-        channel.close();
-      }
+    if (Handshakes.isNegotiationFailure(response.cause())) {
+      // With TLS 1.3, a broker rejects the client certificate only after the handshake.
+      distrust = "the broker rejected the connection: " + response.cause().getMessage();
     }
+    LOG.atDebug()
+        .addKeyValue("virtualCluster", virtualCluster)
+        .setCause(response.cause())
+        .log("Discovery failed");
+  }
 
-    /** It will not answer any more. */
-    @Override
-    public void userEventTriggered(ChannelHandlerContext channel, Object event) {
-      if (Handshakes.isEnd(event)) {
-        channel.close();
-      }
+  /**
+   * Reports a TLS failure if TLS is configured, the last discovery could not connect, and a
+   * bootstrap server responds in plaintext. A plaintext listener drops a TLS handshake just as a
+   * restarting broker does, so the handshake alone cannot distinguish them.
+   */
+  void detectPlaintextListener(Runnable onComplete) {
+    if (connected || distrust != null || dialler.encryption().towardsBrokers() == null) {
+      onComplete.run();
+      return;
     }
-
-    @Override
-    public void exceptionCaught(ChannelHandlerContext channel, Throwable failure) {
-      if (Handshakes.cause(failure) instanceof SSLException refusal) {
-        distrust =
-            "the broker refuses: " + refusal.getMessage(); // Of our own certificate, in TLS 1.3.
-      }
-      LOG.atDebug()
-          .addKeyValue("virtualCluster", virtualCluster)
-          .setCause(failure)
-          .log("Discovery failed");
-      channel.close();
-    }
+    new Dialler(engine, _ -> {})
+        .to(brokers.bootstrapServers(), engine.loops().next())
+        .addListener(
+            (Future<Channel> attempt) -> {
+              if (!attempt.isSuccess()) {
+                onComplete.run();
+                return;
+              }
+              var channel = attempt.getNow();
+              SingleResponseHandler.send(channel, BrokerQuestion::apiVersionsFrame, _ -> true)
+                  .addListener(
+                      response -> {
+                        if (response.isSuccess()) {
+                          distrust =
+                              BrokerRoute.of(channel).endpoint() + " is a plaintext listener";
+                        }
+                        channel.close();
+                        onComplete.run();
+                      });
+            });
   }
 }

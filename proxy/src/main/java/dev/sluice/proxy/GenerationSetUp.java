@@ -170,9 +170,9 @@ final class GenerationSetUp {
     var failure =
         new SetUpException(
             "upstream-distrusted",
-            "targetCluster: expected its brokers to be spoken with as its tls says, found "
+            "Cannot connect to the target cluster with TLS: "
                 + distrust.get()
-                + "; correct tls of the target, or what it names");
+                + ". Check targetCluster.tls.");
     sockets.forget(named).addListener(_ -> done.setFailure(failure));
   }
 

@@ -111,6 +111,9 @@ final class Generations {
 
   private void ended(Future<Generation> done, Generation fresh, int attempt) {
     if (done.isSuccess()) {
+      for (var previous : held.descendingMap().values()) {
+        fresh.upstream().brokers().maybeInherit(previous.upstream().brokers());
+      }
       held.put(fresh.number(), fresh);
       answers.prepared(fresh.number(), attempt);
     } else {

@@ -5,7 +5,9 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
+import io.netty.handler.ssl.SslClosedEngineException;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import javax.net.ssl.SSLException;
@@ -54,6 +56,19 @@ final class Handshakes {
   static boolean isDeparture(Throwable failure) {
     return failure instanceof ClosedChannelException
         || !(failure instanceof SSLException || failure.getCause() instanceof SSLException);
+  }
+
+  /**
+   * Returns whether TLS failed because of certificates or settings, not a timeout or disconnect.
+   */
+  static boolean isNegotiationFailure(Throwable failure) {
+    // Netty wraps a failed socket write during the handshake in an SSLException.
+    boolean writeFailed =
+        failure.getCause() instanceof IOException cause && !(cause instanceof SSLException);
+    return failure instanceof SSLException
+        && !(failure instanceof SslHandshakeTimeoutException)
+        && !(failure instanceof SslClosedEngineException)
+        && !writeFailed;
   }
 
   /** For a person. What the peer sent is not shown: it may be a password in plain text. */

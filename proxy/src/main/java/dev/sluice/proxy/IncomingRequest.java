@@ -88,6 +88,10 @@ final class IncomingRequest {
     return peek.bytesNeeded();
   }
 
+  short apiKey() {
+    return peek.apiKey();
+  }
+
   /** KIP-511: whatever version a client asks for, it is told which ones there are. */
   boolean isAnsweredHere() {
     return !Apis.known(peek.apiKey(), peek.apiVersion());

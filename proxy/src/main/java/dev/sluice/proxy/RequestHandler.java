@@ -240,7 +240,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   }
 
   private boolean mayForward() {
-    return request.isAnsweredHere() || connection.brokerSide().isReady();
+    return request.isAnsweredHere() || connection.brokerSide().isReady(request.apiKey());
   }
 
   private void forward(ByteBuf chunk, int from, int to) {

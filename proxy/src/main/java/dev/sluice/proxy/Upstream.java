@@ -6,7 +6,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
-import io.netty.util.concurrent.PromiseNotifier;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,7 +79,7 @@ final class Upstream {
     if (patience.isZero()) {
       return asked.setSuccess(null);
     }
-    answered.addListener(_ -> asked.trySuccess(null));
+    answered.addListener(_ -> discovery.detectPlaintextListener(() -> asked.trySuccess(null)));
     var timer =
         engine
             .control()
@@ -115,31 +114,68 @@ final class Upstream {
     return (node, host, port, _) -> brokers.seen(node, host, port);
   }
 
-  /** A connected channel for a node, or for any if empty; see {@link Dial#to}. */
-  Future<Channel> dial(OptionalInt node, EventLoop loop) {
-    if (!brokers.knows(node)) {
-      Promise<Channel> dialled = loop.newPromise();
-      discovery
-          .refresh()
-          .addListener(
-              _ ->
-                  loop.execute(
-                      () -> dialNow(node, loop).addListener(new PromiseNotifier<>(dialled))));
-      return dialled;
-    }
-    var dialled = dialNow(node, loop);
-    if (node.isPresent()) {
-      dialled.addListener(
-          done -> {
-            if (!done.isSuccess()) {
-              discovery.refresh(); // It may have moved: the client's next attempt should know.
-            }
-          });
-    }
-    return dialled;
+  Brokers brokers() {
+    return brokers;
   }
 
-  private Future<Channel> dialNow(OptionalInt node, EventLoop loop) {
-    return dialler.to(brokers.candidates(node), loop);
+  /**
+   * Connects to a broker, or to a bootstrap server if {@code node} is empty. If the broker's
+   * address is unknown or stale, this connects to a bootstrap server and marks the channel's {@link
+   * BrokerRoute} as unverified.
+   */
+  Future<Channel> dial(OptionalInt node, EventLoop loop) {
+    if (node.isEmpty()) {
+      return dialler.to(brokers.bootstrapServers(), loop);
+    }
+    int nodeId = node.getAsInt();
+    Promise<Channel> result = loop.newPromise();
+    if (brokers.addresses().containsKey(nodeId)) {
+      connectToBroker(nodeId, loop, result);
+    } else {
+      discovery
+          .refresh()
+          .addListener(_ -> loop.execute(() -> connectToBroker(nodeId, loop, result)));
+    }
+    return result;
+  }
+
+  private void connectToBroker(int nodeId, EventLoop loop, Promise<Channel> result) {
+    var address = brokers.addresses().get(nodeId);
+    if (address == null) {
+      connectUnverified(loop, result);
+      return;
+    }
+    dialler
+        .to(List.of(address), loop)
+        .addListener(
+            (Future<Channel> attempt) -> {
+              if (attempt.isSuccess()) {
+                result.setSuccess(attempt.getNow());
+                return;
+              }
+              long nowNanos = System.nanoTime();
+              brokers.onConnectFailed(nowNanos);
+              discovery.refresh(); // The broker may have moved.
+              boolean discoveryWorks = clusterId().isPresent();
+              if (!discoveryWorks && brokers.mayBeStale(nowNanos)) {
+                connectUnverified(loop, result);
+              } else {
+                result.setFailure(attempt.cause());
+              }
+            });
+  }
+
+  private void connectUnverified(EventLoop loop, Promise<Channel> result) {
+    dialler
+        .to(brokers.bootstrapServers(), loop)
+        .addListener(
+            (Future<Channel> attempt) -> {
+              if (attempt.isSuccess()) {
+                BrokerRoute.of(attempt.getNow()).requireVerification();
+                result.setSuccess(attempt.getNow());
+              } else {
+                result.setFailure(attempt.cause());
+              }
+            });
   }
 }

@@ -6,7 +6,8 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.util.ReferenceCountUtil;
 
 /** One connection to a broker, who reads it, and how it ends. */
-record UpstreamConnection(SocketChannel channel, ResponseHandler responses, Farewell farewell) {
+record UpstreamConnection(
+    SocketChannel channel, BrokerRoute route, ResponseHandler responses, Farewell farewell) {
 
   /** Puts a connected channel behind a client's connection. */
   static UpstreamConnection serving(ClientConnection connection, SocketChannel channel) {
@@ -15,6 +16,7 @@ record UpstreamConnection(SocketChannel channel, ResponseHandler responses, Fare
     channel.pipeline().addLast(responses);
     return new UpstreamConnection(
         channel,
+        BrokerRoute.of(channel),
         responses,
         new Farewell(channel, generation.idleTimeout(), connection.parting()::leaveIfOver));
   }

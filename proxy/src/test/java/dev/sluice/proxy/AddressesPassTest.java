@@ -151,18 +151,6 @@ class AddressesPassTest {
   }
 
   @Test
-  void the_port_of_a_node_leads_to_a_bootstrap_server_where_the_cluster_does_not_tell()
-      throws Exception {
-    try (var first = StubBroker.echo();
-        var proxy = ProxyUnderTest.inFrontOf(first);
-        var client = Peer.connect(proxy.node(2))) {
-      client.write(Frames.heartbeat(1));
-      client.frame();
-      assertThat(first.served()).isEqualTo(1);
-    }
-  }
-
-  @Test
   void a_broker_that_has_moved_is_found_again() throws Exception {
     var asked = new AtomicInteger();
     var gone = FreePorts.inARow(1);

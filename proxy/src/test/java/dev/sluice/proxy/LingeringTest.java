@@ -61,16 +61,6 @@ class LingeringTest {
   }
 
   @Test
-  void an_old_port_of_a_node_that_is_gone_leads_to_any_node() throws Exception {
-    try (var proxy = running(cluster(ONE, first))) {
-      reload(proxy, cluster(ONE, "local", second, 1));
-      ProxyUnderTest.assertEchoedAt(at(first + 2));
-      assertThat(node.served()).isZero();
-      assertThat(anyNode.served()).isEqualTo(1);
-    }
-  }
-
-  @Test
   void ports_that_are_gone_back_to_serve_on_and_the_others_linger() throws Exception {
     try (var proxy = running(cluster(ONE, first))) {
       for (int time = 0; time < 3; time++) {

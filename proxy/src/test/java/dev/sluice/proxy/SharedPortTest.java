@@ -54,7 +54,7 @@ class SharedPortTest {
         var silent = new StubBroker(client -> client.write(Frames.answer(1, 3)).readToEnd());
         var proxy = start(cluster(ONE, broker), cluster(TWO, silent));
         var one = new Peer(tls.client(at, "ONE.example"));
-        var two = new Peer(tls.client(at, "broker-7.two.example"))) {
+        var two = new Peer(tls.client(at, "broker-2.two.example"))) {
       one.write(Frames.heartbeat(1));
       assertThat(one.frame()).isEqualTo(Frames.echoed(Frames.heartbeat(1)));
       two.write(Frames.heartbeat(1));

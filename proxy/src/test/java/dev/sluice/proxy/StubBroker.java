@@ -14,6 +14,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,9 +39,23 @@ final class StubBroker implements AutoCloseable {
   private final AtomicInteger served = new AtomicInteger();
   private final CountDownLatch ended = new CountDownLatch(1);
 
-  /** Tells nothing to who asks for its brokers. */
+  /** Advertises itself as every node, without a cluster ID. */
   StubBroker(Script script) {
-    this(script, _ -> {});
+    this(script, StubBroker::advertiseSelf);
+  }
+
+  static void advertiseSelf(Peer client) throws IOException {
+    var metadata = new MetadataResponseData();
+    for (int node = 1; node <= ProxyUnderTest.NODES; node++) {
+      metadata
+          .brokers()
+          .add(
+              new MetadataResponseBroker()
+                  .setNodeId(node)
+                  .setHost("127.0.0.1")
+                  .setPort(client.socket().getLocalPort()));
+    }
+    client.write(Frames.response(ApiKeys.METADATA, BrokerQuestion.VERSION, 0, metadata));
   }
 
   StubBroker(Script script, Script whenAskedForBrokers) {

@@ -1,0 +1,115 @@
+package dev.sluice.proxy;
+
+import dev.sluice.protocol.ApiVersions;
+import dev.sluice.protocol.BrokerQuestion;
+import dev.sluice.protocol.Endpoint;
+import io.netty.channel.Channel;
+import io.netty.util.AttributeKey;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks whether an upstream connection leads to the broker that the client requested.
+ *
+ * <p>A SASL listener returns broker addresses only to authenticated clients, and the proxy has no
+ * credentials. While a broker's address is unknown, its clients therefore authenticate with a
+ * bootstrap server. The proxy then verifies the route with a Metadata request on that connection,
+ * before it forwards any other request.
+ *
+ * <p>Not thread-safe; use only on the channel's event loop.
+ */
+final class BrokerRoute {
+
+  /** What to do with the client's next request. */
+  enum Action {
+    FORWARD,
+    VERIFY,
+    WAIT,
+    /** The requested broker has another address. */
+    RECONNECT,
+    /** The requested broker is not in the cluster's metadata. */
+    REJECT
+  }
+
+  private enum State {
+    VERIFIED,
+    UNVERIFIED,
+    VERIFYING,
+    MISROUTED,
+    BROKER_OFFLINE
+  }
+
+  private static final AttributeKey<BrokerRoute> ATTRIBUTE =
+      AttributeKey.valueOf(BrokerRoute.class, "route");
+
+  private final Endpoint endpoint;
+  private State state = State.VERIFIED;
+  private @Nullable Map<Integer, Endpoint> checkedAddresses;
+
+  private BrokerRoute(Endpoint endpoint) {
+    this.endpoint = endpoint;
+  }
+
+  static void attach(Channel channel, Endpoint endpoint) {
+    channel.attr(ATTRIBUTE).set(new BrokerRoute(endpoint));
+  }
+
+  static BrokerRoute of(Channel channel) {
+    return Objects.requireNonNull(channel.attr(ATTRIBUTE).get());
+  }
+
+  Endpoint endpoint() {
+    return endpoint;
+  }
+
+  boolean isVerifying() {
+    return state == State.VERIFYING;
+  }
+
+  void requireVerification() {
+    state = State.UNVERIFIED;
+  }
+
+  void onVerificationStarted() {
+    state = State.VERIFYING;
+  }
+
+  /** Completes verification with the broker's advertised address, or null if it has none. */
+  void onVerified(@Nullable Endpoint advertised) {
+    if (advertised == null) {
+      state = State.BROKER_OFFLINE;
+    } else {
+      state = endpoint.equals(advertised) ? State.VERIFIED : State.MISROUTED;
+    }
+  }
+
+  /**
+   * Requires verification if another broker has taken over this connection's address.
+   *
+   * @param addresses an immutable snapshot, compared by identity because this runs for every
+   *     request
+   */
+  @SuppressWarnings("ReferenceEquality")
+  void checkAddresses(int nodeId, Map<Integer, Endpoint> addresses) {
+    if (state == State.VERIFIED && addresses != checkedAddresses) {
+      checkedAddresses = addresses;
+      if (!endpoint.equals(addresses.get(nodeId)) && addresses.containsValue(endpoint)) {
+        state = State.UNVERIFIED;
+      }
+    }
+  }
+
+  Action actionFor(short apiKey) {
+    boolean handshake = apiKey == ApiVersions.API_KEY || Requests.isAuthentication(apiKey);
+    return switch (state) {
+      case VERIFIED -> Action.FORWARD;
+      case UNVERIFIED -> handshake ? Action.FORWARD : Action.VERIFY;
+      case VERIFYING -> Action.WAIT;
+      case MISROUTED -> Action.RECONNECT;
+      // Metadata lets a client that knows only this broker find the others.
+      case BROKER_OFFLINE ->
+          handshake || apiKey == BrokerQuestion.API_KEY ? Action.FORWARD : Action.REJECT;
+    };
+  }
+}
