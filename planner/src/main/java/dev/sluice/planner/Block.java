@@ -125,6 +125,19 @@ public sealed interface Block {
     }
   }
 
+  /** The broker may host partitions that are missing from the observation. */
+  record IncompleteVisibility(String reason) implements Block {
+    @Override
+    public Rule rule() {
+      return Rule.VISIBILITY;
+    }
+
+    @Override
+    public String sentence() {
+      return "may host partitions that cannot be checked: " + reason;
+    }
+  }
+
   /** The ground moves. */
   record BeingReassigned(String what) implements Block {
     @Override

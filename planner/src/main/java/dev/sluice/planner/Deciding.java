@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** One decision, from one view. Lives as long as the decision. */
 final class Deciding {
@@ -89,7 +90,29 @@ final class Deciding {
     if (view.anotherRoll().isPresent()) {
       return hold(new HoldReason.AnotherRoll(view.anotherRoll().get()));
     }
+    // Do not begin a roll that cannot finish, but start stopped nodes first: that is always safe.
+    if (staging.in(Stage.NOT_RUNNING).isEmpty() && !aclsBlockingBrokers().isEmpty()) {
+      return haltForMissingAcls();
+    }
     return act().map(this::inWindow).orElseGet(this::nothingAllowed);
+  }
+
+  private List<String> aclsBlockingBrokers() {
+    boolean exempt =
+        staging.brokersToStop().stream()
+            .allMatch(broker -> policy.exempts(broker.server(), Rule.VISIBILITY));
+    return exempt
+        ? List.of()
+        : safety
+            .partitions()
+            .map(known -> known.read().visibility().missingAcls())
+            .orElse(List.of());
+  }
+
+  private Plan haltForMissingAcls() {
+    Set<String> acls = new TreeSet<>(view.missingAcls());
+    acls.addAll(aclsBlockingBrokers());
+    return halt(new HaltReason.MissingAcls(List.copyOf(acls)));
   }
 
   List<Blocked> recheck(Plan.Act act) {
@@ -270,6 +293,9 @@ final class Deciding {
   }
 
   private Plan nothingAllowed() {
+    if (!view.missingAcls().isEmpty() || !aclsBlockingBrokers().isEmpty()) {
+      return haltForMissingAcls();
+    }
     Optional<Instant> since = memory.blockedSince();
     Duration waited = Duration.between(since.orElse(view.now()), view.now());
     return waited.compareTo(policy.patience().holdMax()) >= 0

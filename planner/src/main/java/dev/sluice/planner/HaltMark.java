@@ -33,7 +33,9 @@ public record HaltMark(
           case HaltReason.DownAndCurrent(int server, _) -> Optional.of(server);
           default -> Optional.empty();
         };
-    return new HaltMark(culprit, why instanceof HaltReason.NothingMoved, needs(since));
+    boolean blocked =
+        why instanceof HaltReason.NothingMoved || why instanceof HaltReason.MissingAcls;
+    return new HaltMark(culprit, blocked, needs(since));
   }
 
   /**
@@ -46,7 +48,10 @@ public record HaltMark(
         culprit.isPresent()
             && now.servers().stream()
                 .anyMatch(server -> server.server() == culprit.get() && server.steady());
-    boolean free = blocked && !(now instanceof Plan.Hold);
+    boolean free =
+        blocked
+            && !(now instanceof Plan.Hold)
+            && !(now instanceof Plan.Halt(_, _, HaltReason.MissingAcls _));
     return cured || free || !needs.equals(needs(now));
   }
 

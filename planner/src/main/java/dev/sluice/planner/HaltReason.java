@@ -36,6 +36,20 @@ public sealed interface HaltReason {
     }
   }
 
+  /** The principal is not authorized to read what the safety checks need. */
+  record MissingAcls(List<String> acls) implements HaltReason {
+    public MissingAcls {
+      acls = List.copyOf(acls);
+    }
+
+    @Override
+    public String sentence() {
+      return "cannot verify that the roll is safe because the Kafka principal lacks these ACLs: "
+          + String.join("; ", acls)
+          + ". Grant them and remove any matching DENY ACL.";
+    }
+  }
+
   /** A server is down and a restart would not change what it runs: others may go the same way. */
   record DownAndCurrent(int server, Condition condition) implements HaltReason {
     @Override

@@ -83,7 +83,9 @@ final class PartitionSafety {
   /** Which of these servers may go together, each of which may go alone. */
   Puzzle puzzle(List<Integer> candidates, int sizeMax) {
     survey(candidates);
-    return puzzle.build(sizeMax);
+    // Brokers that are exempt from the visibility rule may share a hidden partition.
+    boolean complete = candidates.stream().allMatch(partitions.visibility()::covers);
+    return puzzle.build(complete ? sizeMax : 1);
   }
 
   private void survey(List<Integer> candidates) {

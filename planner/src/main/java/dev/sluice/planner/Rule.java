@@ -8,6 +8,8 @@ public enum Rule {
   PARTITION_MINIMUM,
   /** The server may be the last that can lead a partition which is below its minimum. */
   ELIGIBLE_LEADER,
+  /** The broker may host partitions that cannot be described. */
+  VISIBILITY,
   /** The metadata quorum would lose its majority, or has none, or is not known. */
   QUORUM,
   /** Partitions of the server are being moved. */

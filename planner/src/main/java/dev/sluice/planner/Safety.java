@@ -7,6 +7,7 @@ import dev.sluice.planner.reading.PlatformReading;
 import dev.sluice.planner.reading.Reassignments;
 import dev.sluice.planner.reading.ServerReading;
 import dev.sluice.planner.reading.View;
+import dev.sluice.planner.reading.Visibility;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +61,7 @@ final class Safety {
         quorum.block(server).ifPresent(own::add);
         if (server.broker()) {
           reassigned(server).ifPresent(own::add);
-          unseen().ifPresent(own::add);
+          unseen(server.server()).ifPresent(own::add);
           own.addAll(byPartitions.getOrDefault(server.server(), List.of()));
         }
       }
@@ -92,10 +93,18 @@ final class Safety {
     };
   }
 
-  private Optional<Block> unseen() {
+  private Optional<Block> unseen(int brokerId) {
     return switch (view.partitions()) {
       case Missing<Partitions>(String why) -> Optional.of(new Block.PartitionsUnknown(why));
-      case Known<Partitions> _ -> Optional.empty();
+      case Known<Partitions>(Partitions read, _) -> incomplete(read.visibility(), brokerId);
     };
+  }
+
+  private static Optional<Block> incomplete(Visibility visibility, int brokerId) {
+    String reason =
+        visibility.missingAcls().isEmpty()
+            ? visibility.unverifiedBrokers().get(brokerId)
+            : "missing ACLs: " + String.join("; ", visibility.missingAcls());
+    return Optional.ofNullable(reason).map(Block.IncompleteVisibility::new);
   }
 }

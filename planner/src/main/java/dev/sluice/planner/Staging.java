@@ -56,9 +56,16 @@ final class Staging {
 
   /** Whether a restart of a broker is among what is needed, whatever forbids it now. */
   boolean restartsBrokers() {
+    return !brokersToStop().isEmpty();
+  }
+
+  /** Returns the running brokers that are candidates for a restart. */
+  List<Assessment> brokersToStop() {
     return candidates.entrySet().stream()
         .filter(each -> each.getKey() != Stage.RECONFIGURE && each.getKey() != Stage.NOT_RUNNING)
-        .anyMatch(each -> each.getValue().stream().anyMatch(Assessment::broker));
+        .flatMap(each -> each.getValue().stream())
+        .filter(Assessment::broker)
+        .toList();
   }
 
   private void stage(Assessment server) {

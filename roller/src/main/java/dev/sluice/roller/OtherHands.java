@@ -42,7 +42,8 @@ final class OtherHands {
         view.quorum(),
         view.partitions(),
         view.reassignments(),
-        recent ? seen : Optional.empty());
+        recent ? seen : Optional.empty(),
+        view.missingAcls());
   }
 
   private void started(int server, Instant since, Instant now, Memory memory) {

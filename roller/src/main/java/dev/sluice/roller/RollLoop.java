@@ -178,7 +178,8 @@ public final class RollLoop {
           words.put(server, actuator.lastWords(server));
       case HaltReason.DownAndCurrent(int server, _) ->
           words.put(server, actuator.lastWords(server));
-      case HaltReason.Loop _,
+      case HaltReason.MissingAcls _,
+          HaltReason.Loop _,
           HaltReason.TooManyRestarts _,
           HaltReason.DesiredConflicts _,
           HaltReason.NothingMoved _ -> {}

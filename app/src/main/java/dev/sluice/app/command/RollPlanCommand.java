@@ -2,6 +2,8 @@ package dev.sluice.app.command;
 
 import dev.sluice.app.management.RollJson;
 import dev.sluice.app.run.RunningRoll;
+import dev.sluice.planner.HaltReason;
+import dev.sluice.planner.Plan;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -53,6 +55,8 @@ final class RollPlanCommand implements Callable<Integer> {
     } else {
       terminal.out().println(output.text(RollJson.of(forecast)));
     }
-    return ExitStatus.DONE;
+    return forecast.next() instanceof Plan.Halt(_, _, HaltReason.MissingAcls _)
+        ? ExitStatus.HALTED_FOR_SAFETY
+        : ExitStatus.DONE;
   }
 }

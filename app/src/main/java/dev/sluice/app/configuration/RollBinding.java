@@ -141,21 +141,32 @@ final class RollBinding {
 
   private Optional<Kafka> kafka() {
     var kafka = root.entry("kafka");
-    var properties = new TreeMap<String, String>();
-    kafka.path("propertiesFile", directory).ifPresent(file -> properties.putAll(file(kafka, file)));
-    properties.putAll(kafka.pairs("properties"));
+    var properties = clientProperties(kafka, "properties", "propertiesFile");
+    var controllerProperties =
+        kafka.has("controllerProperties") || kafka.has("controllerPropertiesFile")
+            ? clientProperties(kafka, "controllerProperties", "controllerPropertiesFile")
+            : properties;
     return kafka
         .text("bootstrapServers")
-        .map(brokers -> new Kafka(brokers, kafka.text("bootstrapControllers"), properties));
+        .map(
+            brokers ->
+                new Kafka(
+                    brokers, kafka.text("bootstrapControllers"), properties, controllerProperties));
   }
 
-  private static Map<String, String> file(Entry kafka, Path file) {
+  private Map<String, String> clientProperties(Entry kafka, String inlineKey, String fileKey) {
+    var properties = new TreeMap<String, String>();
+    kafka.path(fileKey, directory).ifPresent(file -> properties.putAll(file(kafka, fileKey, file)));
+    properties.putAll(kafka.pairs(inlineKey));
+    return properties;
+  }
+
+  private static Map<String, String> file(Entry kafka, String key, Path file) {
     var properties = new Properties();
     try (var reader = Files.newBufferedReader(file)) {
       properties.load(reader);
     } catch (IOException | IllegalArgumentException _) {
-      kafka.error(
-          "propertiesFile", "expected a readable file, found " + kafka.shown("propertiesFile"));
+      kafka.error(key, "expected a readable file, found " + kafka.shown(key));
     }
     return properties.entrySet().stream()
         .collect(Collectors.toMap(e -> e.getKey().toString(), e -> e.getValue().toString()));

@@ -56,10 +56,14 @@ public record RollConfiguration(
    *
    * @param brokers bootstrap addresses
    * @param controllers the same of controllers; empty when they cannot be reached
-   * @param properties of clients, with secrets
+   * @param properties client properties for brokers, including secrets
+   * @param controllerProperties client properties for controllers, including secrets
    */
   public record Kafka(
-      String brokers, Optional<String> controllers, Map<String, String> properties) {
+      String brokers,
+      Optional<String> controllers,
+      Map<String, String> properties,
+      Map<String, String> controllerProperties) {
 
     /** Values may be secrets: only keys are shown. */
     @Override

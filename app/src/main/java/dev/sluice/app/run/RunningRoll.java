@@ -120,7 +120,8 @@ public final class RunningRoll implements AutoCloseable {
   /** Names that nobody resolves yet are no fault of the program. */
   private static KafkaAccess access(RollConfiguration.Kafka to) throws IOException {
     try {
-      return KafkaAccess.open(to.brokers(), to.controllers(), to.properties());
+      return KafkaAccess.open(
+          to.brokers(), to.controllers(), to.properties(), to.controllerProperties());
     } catch (RuntimeException e) {
       var cause = e.getCause() == null ? e : e.getCause();
       throw new IOException(

@@ -35,6 +35,7 @@ public final class Partitions {
   private final int count;
   private final int withNoneToSpare;
   private final long bytes;
+  private final Visibility visibility;
 
   private Partitions(Builder from) {
     this.chunks = List.copyOf(from.chunks);
@@ -44,6 +45,7 @@ public final class Partitions {
     this.count = from.count;
     this.withNoneToSpare = from.withNoneToSpare;
     this.bytes = from.bytes;
+    this.visibility = from.visibility;
   }
 
   /** Partitions of one topic with consecutive numbers, from one offset on. */
@@ -51,6 +53,10 @@ public final class Partitions {
 
   public static Builder builder() {
     return new Builder();
+  }
+
+  public Visibility visibility() {
+    return visibility;
   }
 
   public int count() {
@@ -137,6 +143,7 @@ public final class Partitions {
     private int runLength;
     private int runChunk;
     private int runOffset;
+    private Visibility visibility = Visibility.COMPLETE;
 
     private Builder() {}
 
@@ -191,6 +198,11 @@ public final class Partitions {
 
     public Builder partition(int number, int[] replicas, int[] inSync) {
       return partition(number, replicas, inSync, new int[0]);
+    }
+
+    public Builder visibility(Visibility visibility) {
+      this.visibility = visibility;
+      return this;
     }
 
     public Partitions build() {

@@ -1,10 +1,12 @@
 package dev.sluice.planner.reading;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * The metadata quorum, as its leader or, without one, every controller describes it.
@@ -32,6 +34,26 @@ public record QuorumReading(
       throw new IllegalArgumentException(
           "expected a positive fetch time-out, found " + fetchTimeout);
     }
+  }
+
+  /**
+   * Returns whether the process that a node started at the given time is caught up with the leader.
+   */
+  public boolean isCaughtUp(int nodeId, Instant startedAt) {
+    long leaderTimeMs = leader.isPresent() ? caughtUpAt(leader.getAsInt()) : NEVER;
+    long oldestMs = leaderTimeMs - fetchTimeout.toMillis();
+    // Within a fetch timeout of the start, the last fetch may be that of the previous process.
+    return leaderTimeMs != NEVER
+        && oldestMs > startedAt.toEpochMilli()
+        && caughtUpAt(nodeId) >= oldestMs;
+  }
+
+  private long caughtUpAt(int nodeId) {
+    return Stream.concat(voters.stream(), observers.stream())
+        .filter(replica -> replica.id() == nodeId)
+        .mapToLong(Replica::caughtUpAt)
+        .max()
+        .orElse(NEVER);
   }
 
   /**

@@ -2,6 +2,7 @@ package dev.sluice.planner.reading;
 
 import java.time.Instant;
 import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -16,6 +17,7 @@ import java.util.TreeMap;
  * @param partitions of all topics; missing as long as nobody needs them
  * @param reassignments under way
  * @param anotherRoll whoever else restarts servers of this cluster, by name
+ * @param missingAcls cluster ACLs that explain missing facts, so that waiting for those is futile
  */
 public record View(
     Instant now,
@@ -23,7 +25,18 @@ public record View(
     Fact<QuorumReading> quorum,
     Fact<Partitions> partitions,
     Fact<Reassignments> reassignments,
-    Optional<String> anotherRoll) {
+    Optional<String> anotherRoll,
+    List<String> missingAcls) {
+
+  public View(
+      Instant now,
+      SortedMap<Integer, ServerReading> servers,
+      Fact<QuorumReading> quorum,
+      Fact<Partitions> partitions,
+      Fact<Reassignments> reassignments,
+      Optional<String> anotherRoll) {
+    this(now, servers, quorum, partitions, reassignments, anotherRoll, List.of());
+  }
 
   public View {
     Objects.requireNonNull(now, "now");
@@ -31,6 +44,7 @@ public record View(
     Objects.requireNonNull(partitions, "partitions");
     Objects.requireNonNull(reassignments, "reassignments");
     Objects.requireNonNull(anotherRoll, "anotherRoll");
+    missingAcls = List.copyOf(missingAcls);
     servers = Collections.unmodifiableSortedMap(new TreeMap<>(servers));
     servers.forEach(
         (id, server) -> {
@@ -51,14 +65,15 @@ public record View(
         quorum.notBefore(oldest),
         partitions.notBefore(oldest),
         reassignments.notBefore(oldest),
-        anotherRoll);
+        anotherRoll,
+        missingAcls);
   }
 
   public View withQuorum(Fact<QuorumReading> other) {
-    return new View(now, servers, other, partitions, reassignments, anotherRoll);
+    return new View(now, servers, other, partitions, reassignments, anotherRoll, missingAcls);
   }
 
   public View withPartitions(Fact<Partitions> other) {
-    return new View(now, servers, quorum, other, reassignments, anotherRoll);
+    return new View(now, servers, quorum, other, reassignments, anotherRoll, missingAcls);
   }
 }

@@ -1,5 +1,8 @@
 package dev.sluice.roller.cluster;
 
+import static dev.sluice.roller.cluster.MissingAclCollector.ALTER;
+import static dev.sluice.roller.cluster.MissingAclCollector.DESCRIBE;
+
 import dev.sluice.planner.Memory;
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.Policy;
@@ -29,7 +32,9 @@ import dev.sluice.roller.ServerSpec;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -37,10 +42,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.ListPartitionReassignmentsOptions;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
 
 /**
  * Looks at a real cluster: everything at once, each fact within one bound and failing alone.
@@ -62,6 +71,10 @@ public final class ClusterObserver implements Observer, AutoCloseable {
   private final Gathering partitionGathering;
   private final PortLook ports;
   private final Leaderless leaderless = new Leaderless();
+  private final MissingAclCollector missingAcls = new MissingAclCollector();
+
+  /** Nodes that are configured as brokers or were seen as brokers. */
+  private final Set<Integer> brokerIds = ConcurrentHashMap.newKeySet();
 
   /**
    * What is asked.
@@ -97,7 +110,8 @@ public final class ClusterObserver implements Observer, AutoCloseable {
     this.gathering = new Gathering(clock, parts.limit());
     this.partitionGathering =
         new Gathering(clock, parts.limit().multipliedBy(PARTITIONS_LIMIT_FACTOR));
-    this.ports = new PortLook(parts);
+    this.ports = new PortLook(parts, missingAcls);
+    parts.servers().stream().filter(ServerSpec::broker).map(ServerSpec::id).forEach(brokerIds::add);
   }
 
   @Override
@@ -107,15 +121,21 @@ public final class ClusterObserver implements Observer, AutoCloseable {
     if (!Planner.looksAtPartitions(cheap, memory, policy)) {
       return Look.of(cheap);
     }
-    if (seen.registered() instanceof Missing<Map<Integer, Node>>(String why)) {
-      return Look.of(cheap.withPartitions(Fact.missing(why)));
-    }
+    return switch (seen.registered()) {
+      case Missing<Map<Integer, Node>>(String why) ->
+          Look.of(cheap.withPartitions(Fact.missing(why)));
+      case Known<Map<Integer, Node>>(Map<Integer, Node> brokers, _) ->
+          withPartitions(cheap, brokers.values());
+    };
+  }
+
+  private Look withPartitions(View cheap, Collection<Node> brokers) throws InterruptedException {
     Fact<PartitionLook.Reduced> reduced =
         partitionGathering
             .ask(
                 "partitions",
                 partitionGathering.deadline(),
-                () -> PartitionLook.of(parts.kafka().brokers(), parts.limit()))
+                () -> PartitionLook.of(parts.kafka().brokers(), brokers, parts.limit()))
             .answer();
     View view =
         new View(
@@ -124,7 +144,8 @@ public final class ClusterObserver implements Observer, AutoCloseable {
             cheap.quorum(),
             reduced.map(PartitionLook.Reduced::partitions),
             cheap.reassignments(),
-            cheap.anotherRoll());
+            cheap.anotherRoll(),
+            cheap.missingAcls());
     return reduced instanceof Known<PartitionLook.Reduced>(PartitionLook.Reduced read, _)
         ? new Look(view, read.astray(), read.starving())
         : Look.of(view);
@@ -136,18 +157,19 @@ public final class ClusterObserver implements Observer, AutoCloseable {
   private Cheap cheap(Duration grace) throws InterruptedException {
     long deadline = gathering.deadline();
     var brokers = gathering.ask("brokers", deadline, this::brokers);
-    var controllers = gathering.ask("controllers", deadline, this::controllers);
-    var quorum =
-        gathering.ask("quorum", deadline, () -> QuorumLook.of(parts.kafka(), parts.limit()));
-    var reassignments = gathering.ask("reassignments", deadline, this::reassignments);
+    var controllers =
+        gathering.ask("controllers", deadline, missingAcls.requiring(ALTER, this::controllers));
+    var quorum = gathering.ask("quorum", deadline, this::quorum);
+    var reassignments =
+        gathering.ask(
+            "reassignments", deadline, missingAcls.requiring(DESCRIBE, this::reassignments));
     List<ServerQuestions> questions = new ArrayList<>();
     for (ServerSpec server : parts.servers()) {
       questions.add(ask(server, deadline));
     }
     Fact<Map<Integer, Node>> registered = brokers.answer();
     Fact<Map<Integer, Node>> known = controllers.answer();
-    ports.remember(registered);
-    ports.remember(known);
+    ports.remember(registered, known);
     questions.replaceAll(
         each -> each.port().isPresent() ? each : each.withPort(port(each.server(), deadline)));
     Fact<QuorumReading> described =
@@ -169,7 +191,8 @@ public final class ClusterObserver implements Observer, AutoCloseable {
             seenQuorum,
             Fact.<Partitions>missing(NOT_NEEDED),
             moving,
-            Optional.empty());
+            Optional.empty(),
+            missingAcls.drain());
     return new Cheap(view, registered);
   }
 
@@ -197,7 +220,26 @@ public final class ClusterObserver implements Observer, AutoCloseable {
   // --- questions, each on a thread of its own
 
   private Map<Integer, Node> brokers() throws Exception {
-    var options = new DescribeClusterOptions().includeFencedBrokers(true);
+    Map<Integer, Node> brokers;
+    try {
+      brokers = describeBrokers(true);
+    } catch (ExecutionException e) {
+      if (!(e.getCause() instanceof UnsupportedVersionException)) {
+        throw e;
+      }
+      // Kafka omits fenced brokers before 4.0. Without an entry, a fenced combined node would be
+      // taken for a dedicated controller and skip the partition checks.
+      brokers = describeBrokers(false);
+      for (int id : brokerIds) {
+        brokers.putIfAbsent(id, new Node(id, "", -1, null, true));
+      }
+    }
+    brokerIds.addAll(brokers.keySet());
+    return brokers;
+  }
+
+  private Map<Integer, Node> describeBrokers(boolean includeFenced) throws Exception {
+    var options = new DescribeClusterOptions().includeFencedBrokers(includeFenced);
     return MembersLook.of(parts.kafka().brokers(), options, parts.clusterId(), parts.limit());
   }
 
@@ -207,6 +249,15 @@ public final class ClusterObserver implements Observer, AutoCloseable {
         ? Map.of()
         : MembersLook.of(
             controllers.get(), new DescribeClusterOptions(), parts.clusterId(), parts.limit());
+  }
+
+  private QuorumReading quorum() throws Exception {
+    Callable<QuorumReading> request = () -> QuorumLook.of(parts.kafka(), parts.limit());
+    // The controller client also fails this request if it only lacks Alter, which it needs to
+    // bootstrap. Listing the reassignments detects a missing Describe in that case.
+    return parts.kafka().controllers().isPresent()
+        ? request.call()
+        : missingAcls.requiring(DESCRIBE, request).call();
   }
 
   private Reassignments reassignments() throws Exception {
@@ -235,9 +286,31 @@ public final class ClusterObserver implements Observer, AutoCloseable {
         roles,
         told.platform().map(reading -> withRequest(server, reading)),
         told.recovery(),
-        ports.answering(server, told.port(), told.platform(), grace),
+        answering(told, roles, quorum, grace),
         brokers.map(nodes -> roles.contains(Role.BROKER) && isFenced(nodes, server)),
         differences(server, roles, PortLook.configuration(told.port())));
+  }
+
+  /**
+   * Falls back to the quorum status for a dedicated controller whose listener is not accessible.
+   */
+  private Fact<Boolean> answering(
+      ServerAnswers told, Set<Role> roles, Fact<QuorumReading> quorum, Duration grace) {
+    ServerSpec server = told.server();
+    Fact<Boolean> probed = ports.answering(server, told.port(), told.platform(), grace);
+    // A probe that failed outright may have reached a node of another cluster.
+    boolean probeFailed = ports.knows(server) && told.port() instanceof Missing<PortLook.Seen>;
+    if (roles.contains(Role.BROKER) || parts.kafka().controllers().isPresent() || probeFailed) {
+      return probed;
+    }
+    if (quorum instanceof Known<QuorumReading>(QuorumReading status, Instant at)
+        && told.platform() instanceof Known<PlatformReading>(PlatformReading process, _)
+        && status.isCaughtUp(server.id(), process.since())) {
+      return Fact.known(true, at);
+    }
+    return ports.knows(server)
+        ? probed
+        : Fact.missing("the metadata quorum does not report the controller as caught up");
   }
 
   /** As Kafka knows it; what it was meant to be counts only where Kafka does not know it at all. */

@@ -33,10 +33,13 @@ public final class KafkaAccess implements AutoCloseable {
 
   private final Way brokers;
   private final Optional<Way> controllers;
+  private final Map<String, Object> controllerSettings;
 
-  private KafkaAccess(Way brokers, Optional<Way> controllers) {
+  private KafkaAccess(
+      Way brokers, Optional<Way> controllers, Map<String, Object> controllerSettings) {
     this.brokers = brokers;
     this.controllers = controllers;
+    this.controllerSettings = controllerSettings;
   }
 
   /**
@@ -44,21 +47,36 @@ public final class KafkaAccess implements AutoCloseable {
    */
   private record Way(Admin admin, Map<String, Object> settings) {}
 
+  /** Opens clients that use the same properties for brokers and controllers. */
+  public static KafkaAccess open(
+      String brokers, Optional<String> controllers, Map<String, String> properties) {
+    return open(brokers, controllers, properties, properties);
+  }
+
   /**
    * Opens it; nothing is connected yet.
    *
    * @param brokers {@code host:port,...}
    * @param controllers the same; empty when controllers cannot be reached
-   * @param properties of clients beside that: security, for a start
+   * @param properties client properties for brokers
+   * @param controllerProperties client properties for controllers
    */
   public static KafkaAccess open(
-      String brokers, Optional<String> controllers, Map<String, String> properties) {
+      String brokers,
+      Optional<String> controllers,
+      Map<String, String> properties,
+      Map<String, String> controllerProperties) {
     Way first = way(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, brokers, properties);
     try {
       return new KafkaAccess(
           first,
           controllers.map(
-              servers -> way(AdminClientConfig.BOOTSTRAP_CONTROLLERS_CONFIG, servers, properties)));
+              servers ->
+                  way(
+                      AdminClientConfig.BOOTSTRAP_CONTROLLERS_CONFIG,
+                      servers,
+                      controllerProperties)),
+          new HashMap<>(controllerProperties));
     } catch (RuntimeException e) {
       first.admin().close(Duration.ZERO); // whoever tries again would leave one behind each time
       throw e;
@@ -67,6 +85,9 @@ public final class KafkaAccess implements AutoCloseable {
 
   private static Way way(String key, String servers, Map<String, String> properties) {
     Map<String, Object> settings = new HashMap<>(properties);
+    // A shared properties file may name bootstrap servers, and the client rejects having both keys.
+    settings.remove(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG);
+    settings.remove(AdminClientConfig.BOOTSTRAP_CONTROLLERS_CONFIG);
     settings.put(key, servers);
     settings.putIfAbsent(AdminClientConfig.CLIENT_ID_CONFIG, "sluice-roller");
     settings.putIfAbsent(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, REQUEST_TIMEOUT_MILLIS);
@@ -96,7 +117,9 @@ public final class KafkaAccess implements AutoCloseable {
 
   /** With what settings a server's port is reached. */
   Map<String, Object> settings(ServerSpec server) {
-    return server.broker() ? brokers.settings() : controllers.orElse(brokers).settings();
+    return server.broker()
+        ? brokers.settings()
+        : controllers.map(Way::settings).orElse(controllerSettings);
   }
 
   /**

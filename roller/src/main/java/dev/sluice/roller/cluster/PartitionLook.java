@@ -1,31 +1,34 @@
 package dev.sluice.roller.cluster;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.sluice.planner.reading.Partitions;
+import dev.sluice.planner.reading.Visibility;
 import dev.sluice.roller.Look;
 import dev.sluice.roller.Look.Astray;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
-import org.apache.kafka.clients.admin.ListConfigResourcesOptions;
-import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
-import org.apache.kafka.common.errors.UnsupportedVersionException;
 
 /**
  * Reads all partitions, a chunk of topics at a time, and keeps of each what a plan needs: 16 bytes
@@ -50,6 +53,8 @@ final class PartitionLook {
   private final Partitions.Builder builder = Partitions.builder();
   private final List<Astray> astray = new ArrayList<>();
   private final List<String> starving = new ArrayList<>();
+  private final MissingAclCollector missingAcls = new MissingAclCollector();
+  private final NavigableSet<String> unknownTopics = new TreeSet<>();
   private int topics;
   private int partitions;
 
@@ -64,43 +69,39 @@ final class PartitionLook {
   /**
    * Looks.
    *
+   * @param brokers the registered brokers
    * @param limit of each request
    */
-  static Reduced of(Admin admin, Duration limit)
+  static Reduced of(Admin admin, Collection<Node> brokers, Duration limit)
       throws ExecutionException, InterruptedException, TimeoutException {
-    return new PartitionLook(admin, limit).read();
+    return new PartitionLook(admin, limit).readAll(brokers);
   }
 
-  private Reduced read() throws ExecutionException, InterruptedException, TimeoutException {
-    List<String> names = names();
+  private Reduced readAll(Collection<Node> brokers)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    var lister = new TopicLister(admin, brokers, Duration.ofMillis(limitMillis), missingAcls);
+    readInChunks(List.copyOf(lister.list()));
+    if (!unknownTopics.isEmpty()) {
+      // An unknown topic was either deleted or is too new for the broker that responded.
+      List<String> stillListed = lister.list().stream().filter(unknownTopics::contains).toList();
+      unknownTopics.clear();
+      readInChunks(stillListed);
+    }
+    Map<Integer, String> unverified = new HashMap<>(lister.unverifiedBrokers());
+    if (!unknownTopics.isEmpty()) {
+      String reason = "brokers disagree on whether topic " + unknownTopics.getFirst() + " exists";
+      brokers.forEach(broker -> unverified.putIfAbsent(broker.id(), reason));
+    }
+    builder.visibility(new Visibility(missingAcls.drain(), unverified));
+    return new Reduced(builder.build(), astray, starving);
+  }
+
+  private void readInChunks(List<String> names)
+      throws ExecutionException, InterruptedException, TimeoutException {
     for (int from = 0; from < names.size(); ) {
       int to = Math.min(from + chunk(), names.size());
       read(names.subList(from, to));
       from = to;
-    }
-    return new Reduced(builder.build(), astray, starving);
-  }
-
-  /**
-   * Of all topics, sorted. A listing of topics brings all their partitions along, which alone can
-   * be more than there is memory for; a listing of what can be configured brings names only
-   * (KIP-1142, brokers from 4.1 on).
-   */
-  private List<String> names() throws ExecutionException, InterruptedException, TimeoutException {
-    try {
-      var options = new ListConfigResourcesOptions().timeoutMs(limitMillis);
-      return get(admin.listConfigResources(Set.of(ConfigResource.Type.TOPIC), options).all())
-          .stream()
-          .map(ConfigResource::name)
-          .sorted()
-          .toList();
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof UnsupportedVersionException
-          || e.getCause() instanceof ClusterAuthorizationException) {
-        var options = new ListTopicsOptions().listInternal(true).timeoutMs(limitMillis);
-        return get(admin.listTopics(options).names()).stream().sorted().toList();
-      }
-      throw e;
     }
   }
 
@@ -122,25 +123,32 @@ final class PartitionLook {
         admin.describeTopics(TopicCollection.ofTopicNames(names), options).topicNameValues();
     for (String name : names) {
       Integer minimum = minima.get(name);
-      KafkaFuture<TopicDescription> future = described.get(name);
-      if (minimum != null && future != null) {
-        reduceUnlessGone(name, minimum, future);
+      Optional<TopicDescription> topic =
+          topicResult(name, MissingAclCollector.DESCRIBE, requireNonNull(described.get(name)));
+      if (minimum != null && topic.isPresent()) {
+        reduce(name, minimum, topic.get().partitions());
       }
     }
   }
 
-  private void reduceUnlessGone(String name, int minimum, KafkaFuture<TopicDescription> future)
+  /** Returns the result for a topic, or records that the topic is denied or unknown. */
+  private <T> Optional<T> topicResult(String topic, String operation, KafkaFuture<T> future)
       throws ExecutionException, InterruptedException, TimeoutException {
     try {
-      reduce(name, minimum, get(future).partitions());
+      return Optional.of(get(future));
     } catch (ExecutionException e) {
-      if (!(e.getCause() instanceof UnknownTopicOrPartitionException)) {
+      if (e.getCause() instanceof TopicAuthorizationException) {
+        missingAcls.onTopicDenied(operation, topic);
+      } else if (e.getCause() instanceof UnknownTopicOrPartitionException) {
+        unknownTopics.add(topic);
+      } else {
         throw e;
       }
+      return Optional.empty();
     }
   }
 
-  /** Of topics that are still there. */
+  /** Returns the min ISR of each topic whose configuration can be described. */
   private Map<String, Integer> minima(List<String> names)
       throws ExecutionException, InterruptedException, TimeoutException {
     List<ConfigResource> resources =
@@ -150,16 +158,12 @@ final class PartitionLook {
         admin.describeConfigs(resources, options).values();
     Map<String, Integer> minima = new HashMap<>();
     for (ConfigResource resource : resources) {
-      KafkaFuture<Config> future = described.get(resource);
-      try {
-        if (future != null) {
-          minima.put(resource.name(), Integer.valueOf(get(future).get(MINIMUM).value()));
-        }
-      } catch (ExecutionException e) {
-        if (!(e.getCause() instanceof UnknownTopicOrPartitionException)) {
-          throw e;
-        }
-      }
+      topicResult(
+              resource.name(),
+              MissingAclCollector.DESCRIBE_CONFIGS,
+              requireNonNull(described.get(resource)))
+          .ifPresent(
+              config -> minima.put(resource.name(), Integer.valueOf(config.get(MINIMUM).value())));
     }
     return minima;
   }

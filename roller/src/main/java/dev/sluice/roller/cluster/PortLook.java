@@ -36,11 +36,13 @@ final class PortLook {
   private static final Duration SILENCE_COUNTS = Duration.ofSeconds(30);
 
   private final ClusterObserver.Parts parts;
+  private final MissingAclCollector missingAcls;
   private final Map<Integer, String> addresses = new ConcurrentHashMap<>();
   private final Map<Integer, Instant> silentSince = new HashMap<>();
 
-  PortLook(ClusterObserver.Parts parts) {
+  PortLook(ClusterObserver.Parts parts, MissingAclCollector missingAcls) {
     this.parts = parts;
+    this.missingAcls = missingAcls;
     parts.servers().forEach(each -> each.address().ifPresent(at -> addresses.put(each.id(), at)));
   }
 
@@ -99,6 +101,7 @@ final class PortLook {
     try {
       return Fact.known(ConfigurationLook.of(admin.get(), server.id(), limit), at);
     } catch (ExecutionException | TimeoutException e) {
+      missingAcls.onClusterRequestFailed(MissingAclCollector.DESCRIBE_CONFIGS, e);
       return Fact.missing(Gathering.said(e));
     }
   }
@@ -136,11 +139,16 @@ final class PortLook {
   }
 
   /** Addresses that Kafka tells, of servers whose address nobody wrote down. */
-  void remember(Fact<Map<Integer, Node>> nodes) {
-    if (nodes instanceof Known<Map<Integer, Node>>(Map<Integer, Node> seen, Instant _)) {
-      seen.values().stream()
-          .filter(node -> !node.host().isEmpty())
-          .forEach(node -> addresses.putIfAbsent(node.id(), node.host() + ":" + node.port()));
+  void remember(Fact<Map<Integer, Node>> brokers, Fact<Map<Integer, Node>> controllers) {
+    for (ServerSpec server : parts.servers()) {
+      // A combined node is probed with the broker settings, so its controller address is unusable.
+      if ((server.broker() ? brokers : controllers)
+          instanceof Known<Map<Integer, Node>>(Map<Integer, Node> nodes, _)) {
+        Node node = nodes.get(server.id());
+        if (node != null && !node.isEmpty()) {
+          addresses.putIfAbsent(node.id(), node.host() + ":" + node.port());
+        }
+      }
     }
   }
 }

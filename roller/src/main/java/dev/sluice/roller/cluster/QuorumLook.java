@@ -20,6 +20,9 @@ final class QuorumLook {
   /** Kafka's default, for when the leader does not tell its own. */
   private static final Duration FETCH_TIMEOUT_DEFAULT = Duration.ofSeconds(2);
 
+  /** Reading the fetch timeout is optional, so it must not use up the time of the observation. */
+  private static final int CONFIG_TIMEOUT_DIVISOR = 4;
+
   private QuorumLook() {}
 
   static QuorumReading of(KafkaAccess kafka, Duration limit)
@@ -37,7 +40,7 @@ final class QuorumLook {
         OptionalInt.of(quorum.leaderId()),
         replicas(quorum.voters()),
         replicas(quorum.observers()),
-        fetchTimeout(kafka, quorum.leaderId(), limit));
+        fetchTimeout(kafka, quorum.leaderId(), limit.dividedBy(CONFIG_TIMEOUT_DIVISOR)));
   }
 
   private static List<Replica> replicas(List<QuorumInfo.ReplicaState> states) {
@@ -56,6 +59,12 @@ final class QuorumLook {
   private static Duration fetchTimeout(KafkaAccess kafka, int leader, Duration limit)
       throws InterruptedException {
     try {
+      // The broker client would wait for a dedicated controller to register as a broker.
+      if (kafka.controllers().isEmpty()
+          && KafkaAccess.get(kafka.brokers().describeCluster().nodes(), limit).stream()
+              .noneMatch(broker -> broker.id() == leader)) {
+        return FETCH_TIMEOUT_DEFAULT;
+      }
       ActualEntry entry = ConfigurationLook.of(kafka.quorum(), leader, limit).get(FETCH_TIMEOUT);
       return entry == null || entry.value() == null
           ? FETCH_TIMEOUT_DEFAULT

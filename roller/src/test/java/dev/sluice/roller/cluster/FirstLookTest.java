@@ -57,7 +57,7 @@ class FirstLookTest {
         LIMIT);
   }
 
-  private record Running() implements Platform {
+  record Running() implements Platform {
     @Override
     public PlatformReading look(ServerSpec server) {
       return new PlatformReading(Phase.RUNNING, Instant.EPOCH, true, "", "", "", List.of());

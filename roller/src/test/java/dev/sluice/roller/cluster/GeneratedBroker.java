@@ -10,19 +10,24 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
+import org.apache.kafka.common.message.DescribeQuorumResponseData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponsePartition;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponseTopic;
 import org.apache.kafka.common.message.ListConfigResourcesResponseData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -30,6 +35,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
 
@@ -40,7 +46,7 @@ import org.apache.kafka.common.requests.RequestUtils;
  */
 final class GeneratedBroker implements AutoCloseable {
 
-  private static final int BROKERS = 50;
+  static final int BROKERS = 50;
   private static final int REPLICAS = 3;
   private static final int CONFIGS = 35;
   private static final byte TOPIC = 2;
@@ -48,6 +54,25 @@ final class GeneratedBroker implements AutoCloseable {
   /** Topics that are listed, and gone when they are described. */
   private final Set<String> vanished = ConcurrentHashMap.newKeySet();
 
+  /** The only voter, a dedicated controller. */
+  static final int CONTROLLER_ID = 101;
+
+  /** Topics without the Describe permission. */
+  final Set<String> hiddenTopics = ConcurrentHashMap.newKeySet();
+
+  /** Topics without the DescribeConfigs permission. */
+  final Set<String> hiddenConfigs = ConcurrentHashMap.newKeySet();
+
+  /** Topics that stay listed although the broker that describes them does not know them yet. */
+  final Set<String> unpropagatedTopics = ConcurrentHashMap.newKeySet();
+
+  /** Top-level errors of the APIs that need a cluster permission. */
+  final Map<ApiKeys, Errors> errors = new ConcurrentHashMap<>();
+
+  /** Whether to omit the API versions that Kafka 3.9 lacks. */
+  volatile boolean kafka39;
+
+  private final Set<String> deleted = ConcurrentHashMap.newKeySet();
   private final ServerSocket socket;
   private final int topics;
   private final int partitions;
@@ -111,7 +136,11 @@ final class GeneratedBroker implements AutoCloseable {
     ApiMessage answer =
         switch (header.apiKey()) {
           case API_VERSIONS -> versions();
-          case METADATA -> metadata();
+          case METADATA -> metadata(((MetadataRequest) request).isAllTopics());
+          case DESCRIBE_LOG_DIRS -> logDirs();
+          case DESCRIBE_QUORUM -> quorum();
+          case LIST_PARTITION_REASSIGNMENTS ->
+              new ListPartitionReassignmentsResponseData().setErrorCode(errorCode(header.apiKey()));
           case DESCRIBE_CLUSTER -> cluster();
           case LIST_CONFIG_RESOURCES -> names();
           case DESCRIBE_CONFIGS -> configs((DescribeConfigsRequestData) request.data());
@@ -126,7 +155,7 @@ final class GeneratedBroker implements AutoCloseable {
         header.apiVersion());
   }
 
-  private static ApiMessage versions() {
+  private ApiMessage versions() {
     var versions = new ApiVersionsResponseData();
     for (ApiKeys key :
         List.of(
@@ -135,6 +164,9 @@ final class GeneratedBroker implements AutoCloseable {
             ApiKeys.DESCRIBE_CLUSTER,
             ApiKeys.LIST_CONFIG_RESOURCES,
             ApiKeys.DESCRIBE_CONFIGS,
+            ApiKeys.DESCRIBE_LOG_DIRS,
+            ApiKeys.DESCRIBE_QUORUM,
+            ApiKeys.LIST_PARTITION_REASSIGNMENTS,
             ApiKeys.DESCRIBE_TOPIC_PARTITIONS)) {
       versions
           .apiKeys()
@@ -142,13 +174,68 @@ final class GeneratedBroker implements AutoCloseable {
               new ApiVersionsResponseData.ApiVersion()
                   .setApiKey(key.id)
                   .setMinVersion(key.oldestVersion())
-                  .setMaxVersion(key.latestVersion()));
+                  .setMaxVersion(maxVersion(key)));
     }
     return versions;
   }
 
+  private short maxVersion(ApiKeys key) {
+    if (kafka39 && key == ApiKeys.DESCRIBE_CLUSTER) {
+      return 1;
+    }
+    return kafka39 && key == ApiKeys.LIST_CONFIG_RESOURCES ? 0 : key.latestVersion();
+  }
+
+  private short errorCode(ApiKeys key) {
+    return errors.getOrDefault(key, Errors.NONE).code();
+  }
+
+  private List<String> topicNames() {
+    return IntStream.range(0, topics)
+        .mapToObj(GeneratedBroker::topic)
+        .filter(name -> !deleted.contains(name))
+        .toList();
+  }
+
+  private ApiMessage logDirs() {
+    var response =
+        new DescribeLogDirsResponseData().setErrorCode(errorCode(ApiKeys.DESCRIBE_LOG_DIRS));
+    if (response.errorCode() == Errors.NONE.code()) {
+      var directory = new DescribeLogDirsResponseData.DescribeLogDirsResult().setLogDir("/data");
+      var replicas = List.of(new DescribeLogDirsResponseData.DescribeLogDirsPartition());
+      for (String name : topicNames()) {
+        directory
+            .topics()
+            .add(
+                new DescribeLogDirsResponseData.DescribeLogDirsTopic()
+                    .setName(name)
+                    .setPartitions(replicas));
+      }
+      response.results().add(directory);
+    }
+    return response;
+  }
+
+  private ApiMessage quorum() {
+    var voter =
+        new DescribeQuorumResponseData.ReplicaState()
+            .setReplicaId(CONTROLLER_ID)
+            .setLastCaughtUpTimestamp(System.currentTimeMillis());
+    var partition =
+        new DescribeQuorumResponseData.PartitionData()
+            .setLeaderId(CONTROLLER_ID)
+            .setCurrentVoters(List.of(voter));
+    var topic =
+        new DescribeQuorumResponseData.TopicData()
+            .setTopicName("__cluster_metadata")
+            .setPartitions(List.of(partition));
+    return new DescribeQuorumResponseData()
+        .setErrorCode(errorCode(ApiKeys.DESCRIBE_QUORUM))
+        .setTopics(List.of(topic));
+  }
+
   /** All brokers are this one. */
-  private ApiMessage metadata() {
+  private ApiMessage metadata(boolean allTopics) {
     var metadata = new MetadataResponseData().setClusterId("generated").setControllerId(0);
     for (int id = 0; id < BROKERS; id++) {
       metadata
@@ -158,6 +245,15 @@ final class GeneratedBroker implements AutoCloseable {
                   .setNodeId(id)
                   .setHost("127.0.0.1")
                   .setPort(socket.getLocalPort()));
+    }
+    if (allTopics) {
+      topicNames().stream()
+          .filter(name -> !hiddenTopics.contains(name))
+          .forEach(
+              name ->
+                  metadata
+                      .topics()
+                      .add(new MetadataResponseData.MetadataResponseTopic().setName(name)));
     }
     return metadata;
   }
@@ -177,13 +273,15 @@ final class GeneratedBroker implements AutoCloseable {
   }
 
   private ApiMessage names() {
-    var names = new ListConfigResourcesResponseData();
-    for (int i = 0; i < topics; i++) {
+    var names =
+        new ListConfigResourcesResponseData()
+            .setErrorCode(errorCode(ApiKeys.LIST_CONFIG_RESOURCES));
+    for (String name : topicNames()) {
       names
           .configResources()
           .add(
               new ListConfigResourcesResponseData.ConfigResource()
-                  .setResourceName(topic(i))
+                  .setResourceName(name)
                   .setResourceType(TOPIC));
     }
     return names;
@@ -196,7 +294,10 @@ final class GeneratedBroker implements AutoCloseable {
           new DescribeConfigsResponseData.DescribeConfigsResult()
               .setResourceName(resource.resourceName())
               .setResourceType(resource.resourceType());
-      if (vanished.contains(resource.resourceName())) {
+      if (hiddenConfigs.contains(resource.resourceName())) {
+        result.setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+      } else if (vanished.contains(resource.resourceName())) {
+        deleted.add(resource.resourceName());
         result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
       } else {
         result.configs().add(config("min.insync.replicas", "2"));
@@ -256,7 +357,10 @@ final class GeneratedBroker implements AutoCloseable {
         new DescribeTopicPartitionsResponseTopic()
             .setName(name)
             .setTopicId(new Uuid(name.hashCode(), 1));
-    if (vanished.contains(name)) {
+    if (hiddenTopics.contains(name)) {
+      return topic.setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+    }
+    if (vanished.contains(name) || unpropagatedTopics.contains(name)) {
       return topic.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
     }
     for (int partition = from; partition < to; partition++) {

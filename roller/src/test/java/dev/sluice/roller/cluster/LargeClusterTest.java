@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -51,7 +52,7 @@ class LargeClusterTest {
         var kafka = KafkaAccess.open(broker.address(), Optional.empty(), Map.of())) {
       broker.vanish(GeneratedBroker.topic(42));
 
-      var reduced = PartitionLook.of(kafka.brokers(), Duration.ofSeconds(60));
+      var reduced = PartitionLook.of(kafka.brokers(), List.of(), Duration.ofSeconds(60));
 
       assertThat(reduced.partitions().count()).isEqualTo(99 * 3);
       assertThat(reduced.starving()).isEmpty();

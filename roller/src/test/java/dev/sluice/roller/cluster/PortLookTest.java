@@ -61,7 +61,8 @@ class PortLookTest {
             DesiredConfiguration.NONE,
             List.of(server),
             Optional.empty(),
-            LIMIT));
+            LIMIT),
+        new MissingAclCollector());
   }
 
   private static Fact<PlatformReading> running(Instant since) {

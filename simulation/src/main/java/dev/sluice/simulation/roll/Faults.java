@@ -47,7 +47,10 @@ final class Faults {
       case 0, 1 -> crash(server);
       case 2 -> silenceAgent(server, now);
       case 3 -> silencePlatform(server, now);
-      case 4 -> topics();
+      case 4 -> {
+        topics();
+        hideTopic(now);
+      }
       case 5 -> reassign();
       case 6, 7 -> shrink();
       case 8 -> {
@@ -89,6 +92,14 @@ final class Faults {
       cluster.partitions.remove(chance.oneOf(cluster.partitions));
     } else if (cluster.partitions.size() < 16) {
       cluster.createTopic();
+    }
+  }
+
+  private void hideTopic(Instant now) {
+    if (swarm.hiddenTopics() && !cluster.partitions.isEmpty()) {
+      SimPartition partition = chance.oneOf(cluster.partitions);
+      partition.hiddenUntil = now.plus(chance.millis(10_000, 300_000));
+      partition.denied = chance.onceIn(2);
     }
   }
 

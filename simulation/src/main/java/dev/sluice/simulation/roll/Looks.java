@@ -13,9 +13,11 @@ import dev.sluice.planner.reading.Reassignments;
 import dev.sluice.planner.reading.RecoveryReading;
 import dev.sluice.planner.reading.ServerReading;
 import dev.sluice.planner.reading.View;
+import dev.sluice.planner.reading.Visibility;
 import dev.sluice.simulation.roll.SimServer.State;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -137,12 +139,21 @@ final class Looks {
 
   private Partitions partitions() {
     Partitions.Builder builder = Partitions.builder();
+    List<String> missingAcls = new ArrayList<>();
+    SortedMap<Integer, String> unverifiedBrokers = new TreeMap<>();
     for (SimPartition partition : cluster.partitions) {
-      builder
-          .topic(partition.topic, partition.minimum)
-          .partition(0, ids(partition.replicas), ids(partition.inSync), ids(partition.eligible));
+      if (!cluster.time.now().isBefore(partition.hiddenUntil)) {
+        builder
+            .topic(partition.topic, partition.minimum)
+            .partition(0, ids(partition.replicas), ids(partition.inSync), ids(partition.eligible));
+      } else if (partition.denied) {
+        missingAcls.add("Describe on Topic " + partition.topic);
+      } else {
+        Arrays.stream(ids(partition.replicas))
+            .forEach(id -> unverifiedBrokers.put(id, "DescribeLogDirs timed out"));
+      }
     }
-    return builder.build();
+    return builder.visibility(new Visibility(missingAcls, unverifiedBrokers)).build();
   }
 
   private Reassignments reassignments() {

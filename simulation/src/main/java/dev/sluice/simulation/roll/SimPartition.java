@@ -12,6 +12,12 @@ final class SimPartition {
   int eligible;
   boolean reassigning;
 
+  /** Observations omit the partition until this time. */
+  Instant hiddenUntil = Instant.MIN;
+
+  /** Whether an ACL hides it, rather than brokers that fail to list their replicas. */
+  boolean denied;
+
   /** When something changed of it that no look from before can show. */
   Instant changed;
 

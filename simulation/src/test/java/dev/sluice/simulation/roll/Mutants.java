@@ -15,6 +15,7 @@ import dev.sluice.planner.reading.QuorumReading.Replica;
 import dev.sluice.planner.reading.RecoveryReading;
 import dev.sluice.planner.reading.ServerReading;
 import dev.sluice.planner.reading.View;
+import dev.sluice.planner.reading.Visibility;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -54,6 +55,10 @@ final class Mutants {
             "counts a replica outside the in-sync set as in",
             Set.of(Invariant.PARTITIONS_KEEP_THEIR_MINIMUM),
             () -> seeing(view -> view.withPartitions(partitions(view, -1, true)))),
+        new Mutant(
+            "ignores hidden topics",
+            Set.of(Invariant.PARTITIONS_KEEP_THEIR_MINIMUM),
+            () -> seeing(Mutants::withCompleteVisibility)),
         new Mutant(
             "forgets eligible leaders",
             Set.of(Invariant.ELIGIBLE_LEADERS_STAY),
@@ -152,22 +157,28 @@ final class Mutants {
     }
   }
 
+  private static View withCompleteVisibility(View view) {
+    return view.withPartitions(
+        view.partitions()
+            .map(read -> copy(read, -1, false).visibility(Visibility.COMPLETE).build()));
+  }
+
   private static Fact<Partitions> partitions(View view, int minimum, boolean allInSync) {
-    return view.partitions()
-        .map(
-            read -> {
-              Partitions.Builder other = Partitions.builder();
-              read.forEach(
-                  partition ->
-                      other
-                          .topic(partition.topic(), minimum < 0 ? partition.minimum() : minimum)
-                          .partition(
-                              partition.number(),
-                              ids(partition.replicas()),
-                              ids(allInSync ? partition.replicas() : partition.inSync()),
-                              minimum == -2 ? new int[0] : eligible(partition)));
-              return other.build();
-            });
+    return view.partitions().map(read -> copy(read, minimum, allInSync).build());
+  }
+
+  private static Partitions.Builder copy(Partitions read, int minimum, boolean allInSync) {
+    Partitions.Builder other = Partitions.builder().visibility(read.visibility());
+    read.forEach(
+        partition ->
+            other
+                .topic(partition.topic(), minimum < 0 ? partition.minimum() : minimum)
+                .partition(
+                    partition.number(),
+                    ids(partition.replicas()),
+                    ids(allInSync ? partition.replicas() : partition.inSync()),
+                    minimum == -2 ? new int[0] : eligible(partition)));
+    return other;
   }
 
   private static int[] eligible(Partition partition) {

@@ -129,6 +129,7 @@ class RollWorldTest {
     rare.addAll(
         List.of(
             HaltReason.DidNotComeBack.class.getSimpleName(),
+            HaltReason.MissingAcls.class.getSimpleName(),
             HaltReason.Loop.class.getSimpleName(),
             HaltReason.TooManyRestarts.class.getSimpleName(),
             HaltReason.DownAndCurrent.class.getSimpleName(),

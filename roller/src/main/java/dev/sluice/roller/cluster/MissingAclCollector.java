@@ -1,0 +1,60 @@
+package dev.sluice.roller.cluster;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
+
+/** Collects the ACLs that denied requests would have needed. Thread-safe. */
+final class MissingAclCollector {
+
+  static final String ALTER = "Alter";
+  static final String DESCRIBE = "Describe";
+  static final String DESCRIBE_CONFIGS = "DescribeConfigs";
+
+  private static final int MAX_NAMED_TOPICS = 5;
+
+  private final Set<String> clusterOperations = new TreeSet<>();
+  private final Map<String, List<String>> topicsByOperation = new TreeMap<>();
+
+  /** Wraps a request that needs an operation on the cluster resource. */
+  <T> Callable<T> requiring(String operation, Callable<T> request) {
+    return () -> {
+      try {
+        return request.call();
+      } catch (ExecutionException e) {
+        onClusterRequestFailed(operation, e);
+        throw e;
+      }
+    };
+  }
+
+  synchronized void onClusterRequestFailed(String operation, Exception failure) {
+    if (failure.getCause() instanceof ClusterAuthorizationException) {
+      clusterOperations.add(operation);
+    }
+  }
+
+  synchronized void onTopicDenied(String operation, String topic) {
+    List<String> topics = topicsByOperation.computeIfAbsent(operation, _ -> new ArrayList<>());
+    if (topics.size() <= MAX_NAMED_TOPICS) {
+      topics.add(topics.size() < MAX_NAMED_TOPICS ? topic : "and others");
+    }
+  }
+
+  /** Returns the ACLs collected since the last call, named as in {@code kafka-acls.sh}. */
+  synchronized List<String> drain() {
+    List<String> acls = new ArrayList<>();
+    clusterOperations.forEach(operation -> acls.add(operation + " on Cluster"));
+    topicsByOperation.forEach(
+        (operation, topics) -> acls.add(operation + " on Topic " + String.join(", ", topics)));
+    clusterOperations.clear();
+    topicsByOperation.clear();
+    return acls;
+  }
+}

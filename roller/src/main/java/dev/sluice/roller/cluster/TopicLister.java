@@ -1,0 +1,124 @@
+package dev.sluice.roller.cluster;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Gatherers;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeLogDirsOptions;
+import org.apache.kafka.clients.admin.ListConfigResourcesOptions;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
+import org.apache.kafka.clients.admin.LogDirDescription;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.apache.kafka.common.errors.KafkaStorageException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
+
+/**
+ * Lists all topics, including those that the principal may not describe.
+ *
+ * <p>A Metadata response silently omits such topics. ListConfigResources (Kafka 4.1) and
+ * DescribeLogDirs check only a cluster permission, so they either list everything or fail.
+ *
+ * <p>Not thread-safe; use one instance per observation.
+ */
+final class TopicLister {
+
+  /** Bounds memory: each response lists all replicas of a broker. */
+  private static final int MAX_CONCURRENT_REQUESTS = 4;
+
+  /** Leaves time for the rest of the observation when a broker does not respond. */
+  private static final int LOG_DIRS_TIMEOUT_DIVISOR = 2;
+
+  private final Admin admin;
+  private final Collection<Node> brokers;
+  private final Duration timeout;
+  private final MissingAclCollector missingAcls;
+  private final Map<Integer, String> unverifiedBrokers = new HashMap<>();
+
+  TopicLister(
+      Admin admin, Collection<Node> brokers, Duration timeout, MissingAclCollector missingAcls) {
+    this.admin = admin;
+    this.brokers = brokers;
+    this.timeout = timeout;
+    this.missingAcls = missingAcls;
+  }
+
+  NavigableSet<String> list() throws ExecutionException, InterruptedException, TimeoutException {
+    NavigableSet<String> topics = new TreeSet<>();
+    try {
+      var options = new ListConfigResourcesOptions().timeoutMs((int) timeout.toMillis());
+      KafkaAccess.get(
+              admin.listConfigResources(Set.of(ConfigResource.Type.TOPIC), options).all(), timeout)
+          .forEach(resource -> topics.add(resource.name()));
+    } catch (ExecutionException e) {
+      if (!(e.getCause() instanceof UnsupportedVersionException
+          || e.getCause() instanceof ClusterAuthorizationException)) {
+        throw e;
+      }
+      // Metadata adds the topics that have no log on any live broker.
+      var options = new ListTopicsOptions().listInternal(true).timeoutMs((int) timeout.toMillis());
+      topics.addAll(KafkaAccess.get(admin.listTopics(options).names(), timeout));
+      addHostedTopics(topics);
+    }
+    return topics;
+  }
+
+  /** Returns the brokers whose topics may be missing from a listing, with the reason. */
+  Map<Integer, String> unverifiedBrokers() {
+    return unverifiedBrokers;
+  }
+
+  private void addHostedTopics(Set<String> topics) throws InterruptedException {
+    // A fenced broker matters only as an eligible leader replica. Those exist since Kafka 4.0,
+    // which is also the first version to report the address of a fenced broker.
+    brokers.stream()
+        .filter(broker -> broker.isFenced() && !broker.isEmpty())
+        .forEach(
+            broker ->
+                unverifiedBrokers.put(broker.id(), "a fenced broker cannot list its replicas"));
+    List<List<Integer>> batches =
+        brokers.stream()
+            .filter(broker -> !broker.isFenced())
+            .map(Node::id)
+            .gather(Gatherers.windowFixed(MAX_CONCURRENT_REQUESTS))
+            .toList();
+    var options =
+        new DescribeLogDirsOptions().timeoutMs((int) timeout.toMillis() / LOG_DIRS_TIMEOUT_DIVISOR);
+    for (List<Integer> batch : batches) {
+      for (var response : admin.describeLogDirs(batch, options).descriptions().entrySet()) {
+        addHostedTopics(topics, response.getKey(), response.getValue());
+      }
+    }
+  }
+
+  private void addHostedTopics(
+      Set<String> topics, int brokerId, KafkaFuture<Map<String, LogDirDescription>> response)
+      throws InterruptedException {
+    try {
+      for (LogDirDescription directory : KafkaAccess.get(response, timeout).values()) {
+        // Replicas in an offline directory are unavailable whether or not the broker runs.
+        if (directory.error() != null && !(directory.error() instanceof KafkaStorageException)) {
+          onLogDirsFailed(brokerId, directory.error());
+        }
+        directory.replicaInfos().keySet().forEach(partition -> topics.add(partition.topic()));
+      }
+    } catch (ExecutionException | TimeoutException e) {
+      onLogDirsFailed(brokerId, e);
+    }
+  }
+
+  private void onLogDirsFailed(int brokerId, Exception failure) {
+    missingAcls.onClusterRequestFailed(MissingAclCollector.DESCRIBE, failure);
+    unverifiedBrokers.put(brokerId, "DescribeLogDirs failed: " + Gathering.said(failure));
+  }
+}
