@@ -281,7 +281,7 @@ final class Deciding {
 
   private Plan inWindow(Plan act) {
     List<MaintenanceWindow> windows = policy.windows();
-    if (windows.isEmpty() || windows.stream().anyMatch(window -> window.contains(view.now()))) {
+    if (MaintenanceWindow.permits(windows, view.now())) {
       return act;
     }
     Instant opening =

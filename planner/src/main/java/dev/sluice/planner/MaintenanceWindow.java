@@ -8,6 +8,7 @@ import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.Collections;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 
 /**
@@ -48,5 +49,10 @@ public record MaintenanceWindow(Set<DayOfWeek> days, LocalTime from, Duration le
     return days.contains(opening.getDayOfWeek())
         && !instant.isBefore(opening.toInstant())
         && instant.isBefore(opening.toInstant().plus(length));
+  }
+
+  /** Returns whether an action may start now. An empty list imposes no restriction. */
+  public static boolean permits(List<MaintenanceWindow> windows, Instant now) {
+    return windows.isEmpty() || windows.stream().anyMatch(window -> window.contains(now));
   }
 }

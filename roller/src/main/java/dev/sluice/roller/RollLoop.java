@@ -5,6 +5,7 @@ import dev.sluice.planner.Assessment.Awaited;
 import dev.sluice.planner.Blocked;
 import dev.sluice.planner.HaltReason;
 import dev.sluice.planner.HoldReason;
+import dev.sluice.planner.MaintenanceWindow;
 import dev.sluice.planner.Memory;
 import dev.sluice.planner.Plan;
 import dev.sluice.planner.Planner;
@@ -88,7 +89,7 @@ public final class RollLoop {
           return ended(new Outcome.Stopped(whyStop), plan.at());
         }
         case Plan.Act act -> {
-          if (isStillSafe(act, memory, policy)) {
+          if (mayStillAct(act, memory, policy)) {
             memory = act(act, memory);
           } else {
             pause(began);
@@ -110,17 +111,20 @@ public final class RollLoop {
   }
 
   /** A plan that a fresh look speaks against is dropped as if it had not been made. */
-  private boolean isStillSafe(Plan.Act act, Memory memory, Policy policy)
+  private boolean mayStillAct(Plan.Act act, Memory memory, Policy policy)
       throws InterruptedException {
     Look fresh = look(memory, policy);
-    if (fresh.view().anotherRoll().isPresent()) {
+    // The observation can take long enough for a stop request or a deadline to intervene.
+    Instant now = fresh.view().now();
+    if (fresh.view().anotherRoll().isPresent()
+        || !MaintenanceWindow.permits(policy.windows(), now)) {
       return false;
     }
     List<Blocked> objections = Planner.recheck(act, fresh.view(), memory, policy);
     if (!objections.isEmpty()) {
       listener.dropped(act, objections);
     }
-    return objections.isEmpty();
+    return objections.isEmpty() && !stops(now);
   }
 
   private Memory act(Plan.Act act, Memory before) throws InterruptedException {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
 import dev.sluice.planner.HoldReason;
+import dev.sluice.planner.MaintenanceWindow;
 import dev.sluice.planner.Memory;
 import dev.sluice.planner.Plan;
 import dev.sluice.planner.Policy;
@@ -12,8 +13,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.DayOfWeek;
 import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -171,6 +176,51 @@ class RollLoopTest {
 
       assertThat(loop.run(Memory.EMPTY, Policy.DEFAULT)).isInstanceOf(Outcome.Stopped.class);
     }
+    assertThat(cluster.done).isEmpty();
+  }
+
+  @Test
+  void shouldNotStartBatchWhenStoppedDuringRecheck() throws Exception {
+    try (var journal = FileJournal.open(file())) {
+      var loop = loop(journal);
+      cluster.afterLook =
+          () -> {
+            if (!plans.isEmpty()) {
+              loop.stopAfterBatch("a test");
+            }
+          };
+
+      assertThat(loop.run(Memory.EMPTY, Policy.DEFAULT)).isInstanceOf(Outcome.Stopped.class);
+    }
+    assertThat(cluster.done).isEmpty();
+  }
+
+  @Test
+  void shouldNotStartBatchWhenDeadlinePassesDuringRecheck() throws Exception {
+    try (var journal = FileJournal.open(file())) {
+      // Each observation takes five seconds.
+      var until = QUICK.withUntil(Optional.of(cluster.now.plusSeconds(7)));
+      var loop = new RollLoop(cluster, cluster, journal, listener, until);
+
+      assertThat(loop.run(Memory.EMPTY, Policy.DEFAULT)).isInstanceOf(Outcome.Stopped.class);
+    }
+    assertThat(cluster.done).isEmpty();
+  }
+
+  @Test
+  void shouldNotStartBatchWhenWindowClosesDuringRecheck() throws Exception {
+    var window =
+        new MaintenanceWindow(
+            EnumSet.allOf(DayOfWeek.class),
+            LocalTime.MIDNIGHT,
+            Duration.ofSeconds(7),
+            ZoneOffset.UTC);
+    try (var journal = FileJournal.open(file())) {
+      var until = QUICK.withUntil(Optional.of(cluster.now.plusSeconds(60)));
+      new RollLoop(cluster, cluster, journal, listener, until)
+          .run(Memory.EMPTY, Policy.DEFAULT.withWindows(List.of(window)));
+    }
+    assertThat(plans.getFirst()).isInstanceOf(Plan.Act.class);
     assertThat(cluster.done).isEmpty();
   }
 
