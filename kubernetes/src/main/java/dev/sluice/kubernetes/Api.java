@@ -141,8 +141,9 @@ final class Api {
     return json.unmarshal(write("update", kind.plural(), path, "PUT", object, client), type);
   }
 
+  /** Does not retry, because the caller may have lost the lease by then. */
   void delete(Kind kind, String name, Object options) throws ApiException {
-    write("delete", kind.plural(), path(kind, name), "DELETE", options, client);
+    write("delete", kind.plural(), path(kind, name), "DELETE", options, once);
   }
 
   /** Asks once, so that a refusal is heard at once. */

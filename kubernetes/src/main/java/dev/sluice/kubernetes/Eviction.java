@@ -55,7 +55,7 @@ final class Eviction {
             .withDeleteOptions(KubernetesPlatform.only(pod))
             .build();
     long deadline = System.nanoTime() + patience.refused().toNanos();
-    while (true) {
+    while (right.held()) {
       try {
         api.createOnce(Kind.PODS, pod.name(), SUBRESOURCE, eviction);
         return;
@@ -63,7 +63,7 @@ final class Eviction {
         if (e.code() != ApiException.TOO_MANY_REQUESTS) {
           throw e;
         }
-        if (System.nanoTime() - deadline > 0 || !right.held()) {
+        if (System.nanoTime() - deadline > 0) {
           throw new IOException(
               "no eviction of pod %s was allowed for %ds: %s"
                   .formatted(pod.name(), patience.refused().toSeconds(), e.getMessage()),
@@ -72,6 +72,7 @@ final class Eviction {
       }
       Thread.sleep(patience.between());
     }
+    throw new IOException("Did not evict pod " + pod.name() + " because the lease was lost");
   }
 
   private String version() throws ApiException {

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Asks a server that throttles once more when it says ({@code Retry-After}, RFC 9110), which the
  * client's own attempts do not: they only know their back-off. Evictions are left out, since a
- * refusal of those is an answer and not a lack of time.
+ * refusal of those is an answer and not a lack of time. Deletions are not retried either, because
+ * the lease may be lost during the wait.
  */
 final class Throttled implements Interceptor {
 
@@ -27,6 +28,7 @@ final class Throttled implements Interceptor {
     OptionalLong seconds = seconds(response.header(HEADER));
     if (response.code() != ApiException.TOO_MANY_REQUESTS
         || seconds.isEmpty()
+        || response.request().method().equals("DELETE")
         || response.request().uri().getPath().endsWith("/" + Eviction.SUBRESOURCE)) {
       return CompletableFuture.completedFuture(false);
     }

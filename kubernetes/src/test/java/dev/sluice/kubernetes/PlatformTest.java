@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -113,6 +114,20 @@ class PlatformTest {
     assertThat(server.requests().stream().filter(each -> each.endsWith("/eviction")).count())
         .isGreaterThan(1);
     assertThat(kubelet.made("kafka-0")).isEqualTo(1);
+  }
+
+  @Test
+  void shouldCheckLeaseBeforeEveryEvictionAttempt() throws Exception {
+    server.forbidEvictions("Cannot evict pod as it would violate the pod's disruption budget.");
+    var pod = reader(Action.EVICT).read().podOf(0).orElseThrow();
+    var patience = new Eviction.Patience(Duration.ofMinutes(1), Duration.ofMillis(1));
+    var leaseHeld = new AtomicBoolean(true);
+    var eviction = new Eviction(api(), () -> leaseHeld.getAndSet(false), patience);
+
+    var failure = assertThatThrownBy(() -> eviction.of(pod));
+
+    assertThat(server.requests()).filteredOn(each -> each.endsWith("/eviction")).hasSize(1);
+    failure.hasMessageContaining("lease");
   }
 
   @Test
