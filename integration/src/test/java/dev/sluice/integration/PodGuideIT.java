@@ -46,6 +46,7 @@ class PodGuideIT {
           Map.entry("kubectl annotate statefulset", "statefulset.apps/combined annotated"),
           Map.entry("kubectl annotate kafka", "kafka.kafka.strimzi.io/my-cluster annotated"),
           Map.entry(PATCH, "statefulset.apps/combined patched"),
+          Map.entry("kubectl wait kafka", "condition met"),
           Map.entry("cp -r", ""),
           Map.entry("kubectl apply -k", "deployment.apps/sluice-roll created"),
           Map.entry("kubectl get deployment", "0/2"),
@@ -75,6 +76,7 @@ class PodGuideIT {
       apiVersion: kafka.strimzi.io/v1beta2
       kind: Kafka
       metadata: { name: my-cluster, namespace: kafka }
+      status: { conditions: [ { type: ReconciliationPaused, status: "True" } ] }
       """;
 
   @TempDir private Path folder;

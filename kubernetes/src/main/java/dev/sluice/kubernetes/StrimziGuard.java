@@ -1,6 +1,7 @@
 package dev.sluice.kubernetes;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -9,6 +10,7 @@ final class StrimziGuard {
 
   private static final String GROUP = "kafka.strimzi.io";
   private static final String VERSION = "v1beta2";
+  private static final String PAUSED_CONDITION = "ReconciliationPaused";
 
   private final Api api;
 
@@ -21,26 +23,40 @@ final class StrimziGuard {
     return forbids(
         cluster,
         api.namespace(),
-        api.get(api.preferred(GROUP, "kafkas", VERSION), cluster, GenericKubernetesResource.class)
-            .map(found -> found.getMetadata().getAnnotations()));
+        api.get(api.preferred(GROUP, "kafkas", VERSION), cluster, GenericKubernetesResource.class));
   }
 
   /**
-   * The rule.
-   *
-   * @param annotations of the Kafka resource; empty when there is none
+   * Requires both the annotation, which requests a pause, and the condition, which the operator
+   * sets once its current reconciliation has finished.
    */
   static Optional<String> forbids(
-      String cluster, String namespace, Optional<Map<String, String>> annotations) {
-    if (annotations.isEmpty()) {
+      String cluster, String namespace, Optional<GenericKubernetesResource> kafka) {
+    if (kafka.isEmpty()) {
       return Optional.of(
           "expected a Kafka resource %s in namespace %s that says whether Strimzi acts on its pods, found none"
               .formatted(cluster, namespace));
     }
-    return "true".equals(annotations.get().get(Annotations.PAUSED))
+    Map<String, String> annotations = kafka.get().getMetadata().getAnnotations();
+    if (annotations == null || !"true".equals(annotations.get(Annotations.PAUSED))) {
+      return Optional.of(
+          "Strimzi's operator restarts the pods of Kafka %s itself, and two must not; pause it: kubectl annotate kafka %s -n %s %s=true"
+              .formatted(cluster, cluster, namespace, Annotations.PAUSED));
+    }
+    return hasPausedCondition(kafka.get())
         ? Optional.empty()
         : Optional.of(
-            "Strimzi's operator restarts the pods of Kafka %s itself, and two must not; pause it: kubectl annotate kafka %s -n %s %s=true"
-                .formatted(cluster, cluster, namespace, Annotations.PAUSED));
+            "Strimzi has not confirmed the pause of Kafka %s and may still restart pods; wait for it: kubectl wait kafka %s -n %s --for=condition=%s"
+                .formatted(cluster, cluster, namespace, PAUSED_CONDITION));
+  }
+
+  private static boolean hasPausedCondition(GenericKubernetesResource kafka) {
+    return kafka.<Object>get("status", "conditions") instanceof List<?> conditions
+        && conditions.stream()
+            .anyMatch(
+                entry ->
+                    entry instanceof Map<?, ?> condition
+                        && PAUSED_CONDITION.equals(condition.get("type"))
+                        && "True".equals(condition.get("status")));
   }
 }

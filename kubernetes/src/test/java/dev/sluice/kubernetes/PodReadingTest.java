@@ -6,6 +6,7 @@ import dev.sluice.kubernetes.ContainerFacts.State;
 import dev.sluice.kubernetes.ContainerFacts.Termination;
 import dev.sluice.planner.reading.Phase;
 import dev.sluice.planner.reading.PlatformReading;
+import io.fabric8.kubernetes.api.model.GenericKubernetesResourceBuilder;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -291,12 +292,17 @@ class PodReadingTest {
   }
 
   @Test
-  void strimzi_must_be_paused() {
-    assertThat(StrimziGuard.forbids("blue", "ns", Optional.of(Map.of())).orElse(""))
-        .contains("kubectl annotate kafka blue -n ns strimzi.io/pause-reconciliation=true");
+  void shouldForbidRestartWithoutKafkaResourceOrStatus() {
+    var kafka =
+        new GenericKubernetesResourceBuilder()
+            .withNewMetadata()
+            .addToAnnotations(Annotations.PAUSED, "true")
+            .endMetadata()
+            .build();
+
     assertThat(StrimziGuard.forbids("blue", "ns", Optional.empty())).isPresent();
-    assertThat(StrimziGuard.forbids("blue", "ns", Optional.of(Map.of(Annotations.PAUSED, "true"))))
-        .isEmpty();
+    assertThat(StrimziGuard.forbids("blue", "ns", Optional.of(kafka)).orElse(""))
+        .contains("kubectl wait kafka blue -n ns --for=condition=ReconciliationPaused");
   }
 
   // --- fixtures

@@ -23,6 +23,11 @@ final class SimStrimzi {
 
   /** The Kafka resource, and whether its operator is paused. */
   void kafka(boolean paused) {
+    kafka(paused, paused ? "ReconciliationPaused" : "Ready", "True");
+  }
+
+  /** Writes the Kafka resource with the pause annotation and one status condition. */
+  void kafka(boolean annotated, String conditionType, String conditionStatus) {
     var kafka =
         object(
             """
@@ -32,8 +37,10 @@ final class SimStrimzi {
               name: mine
               namespace: kafka
               annotations: { strimzi.io/pause-reconciliation: "%s" }
+            status:
+              conditions: [ { type: %s, status: "%s" } ]
             """
-                .formatted(paused));
+                .formatted(annotated, conditionType, conditionStatus));
     admin
         .genericKubernetesResources(kafka.getApiVersion(), kafka.getKind())
         .inNamespace(SimKubelet.NAMESPACE)

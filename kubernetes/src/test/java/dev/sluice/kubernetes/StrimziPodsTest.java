@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -95,6 +96,22 @@ class StrimziPodsTest {
 
     assertThat(platform(pods, Action.EVICT).look(SERVER).forbidden().orElse(""))
         .startsWith("expected the StrimziPodSet of pod mine-broker-7");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "true, Ready, True, kubectl wait",
+    "true, ReconciliationPaused, False, kubectl wait",
+    "false, ReconciliationPaused, True, kubectl annotate"
+  })
+  void shouldRequireBothPauseAnnotationAndCondition(
+      boolean annotated, String type, String status, String remedy) throws Exception {
+    strimzi.kafka(annotated, type, status);
+    var platform = platform(PodSelection.strimzi(SimStrimzi.CLUSTER), Action.DELETE);
+
+    assertThat(platform.look(SERVER).forbidden().orElse("")).contains(remedy);
+    assertThatThrownBy(() -> platform.restart(SERVER, Optional.empty()))
+        .hasMessageContaining(remedy);
   }
 
   private KubernetesPlatform platform(PodSelection pods, Action action) {
