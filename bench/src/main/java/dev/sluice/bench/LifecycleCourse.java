@@ -88,10 +88,15 @@ record LifecycleCourse(Clients clients, ArmStart starter, Programs programs, Str
 
   private ProxyProcess start(String text, int management) throws IOException, InterruptedException {
     Path file = Files.writeString(starter.cluster().folder().resolve("lifecycle.yaml"), text);
+    Files.writeString(tokenFile(), ProxyProcess.TOKEN);
     return ProxyProcess.start(
         starter.pinned(List.of(programs.sluice().toString(), "proxy", "-c", file.toString())),
         file.resolveSibling("lifecycle.out"),
         management);
+  }
+
+  private Path tokenFile() {
+    return starter.cluster().folder().resolve("token");
   }
 
   /** As a person sees it: the process of the command, begun and ended, wherever it runs. */
@@ -101,6 +106,8 @@ record LifecycleCourse(Clients clients, ArmStart starter, Programs programs, Str
             List.of(
                 programs.sluice().toString(),
                 "status",
+                "--token-file",
+                tokenFile().toString(),
                 "--management",
                 "http://127.0.0.1:" + management));
     long begin = System.nanoTime();
@@ -124,7 +131,7 @@ record LifecycleCourse(Clients clients, ArmStart starter, Programs programs, Str
    */
   private String configuration(int management, int firstPort, int clusters, int bound) {
     return """
-        management: { port: %d }
+        management: { port: %d, tokenFile: token }
         network: { proxy: { workerThreadCount: 1 } }
         virtualClusters:
         """

@@ -9,11 +9,15 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /** A proxy that was just started, and what one may ask it. */
 final class ProxyProcess implements AutoCloseable {
+
+  /** The bearer token that the proxy must be configured with. */
+  static final String TOKEN = UUID.randomUUID().toString();
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final Duration LOOK_EVERY = Duration.ofMillis(2);
@@ -128,7 +132,9 @@ final class ProxyProcess implements AutoCloseable {
   }
 
   private HttpRequest.Builder request(String path) {
-    return HttpRequest.newBuilder(URI.create(base + path)).timeout(LIMIT);
+    return HttpRequest.newBuilder(URI.create(base + path))
+        .header("Authorization", "Bearer " + TOKEN)
+        .timeout(LIMIT);
   }
 
   @Override

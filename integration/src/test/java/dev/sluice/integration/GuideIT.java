@@ -47,7 +47,7 @@ class GuideIT {
           "DemoIT",
           "mvn verify",
           "the build itself",
-          "./sluice reload -c next.yaml --dry-run",
+          "./sluice reload",
           "first-steps.md, where it asks a proxy with a file");
 
   @TempDir private Path folder;
@@ -90,6 +90,7 @@ class GuideIT {
   @Tag("acceptance")
   void what_the_page_about_reloads_has_people_type_does_what_it_says() throws Exception {
     port = FreePorts.inARow(RELOAD_PORTS);
+    Files.writeString(folder.resolve("token"), "test-token");
     var file = Files.writeString(folder.resolve("proxy.yaml"), yaml(10_000));
     var next = Files.writeString(folder.resolve("next.yaml"), yaml(20_000));
     var management = "http://127.0.0.1:" + (port + RELOAD_PORTS - 1);
@@ -115,7 +116,7 @@ class GuideIT {
             limits: { maxConnections: %d }
         """;
     return """
-        management: { port: %d }
+        management: { port: %d, tokenFile: token }
         reload: { watch: false }
         virtualClusters:
         %s%s"""

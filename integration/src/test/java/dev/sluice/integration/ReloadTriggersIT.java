@@ -47,11 +47,12 @@ class ReloadTriggersIT {
     var file = write(folder.resolve("proxy.yaml"), 1, false);
     try (var proxy = serving(file)) {
       write(file, 2, false);
-      var dryRun = sluice("reload", "--dry-run", "--management", management());
+      var dryRun =
+          sluice("reload", "--dry-run", "--management", management(), "--token-file", tokenFile());
       assertThat(dryRun).contains("orders", "changed", "Reload planned");
       assertThat(generation()).isEqualTo(1);
 
-      assertThat(sluice("reload", "--management", management()))
+      assertThat(sluice("reload", "--management", management(), "--token-file", tokenFile()))
           .contains("switched", "in-place", "Reload applied: 1 of 1 virtual clusters affected");
       assertThat(generation()).isEqualTo(2);
 
@@ -100,7 +101,9 @@ class ReloadTriggersIT {
     try (var _ = serving(file)) {
       Files.writeString(
           file, Files.readString(file).replace("drainTimeout: 1s", "drainTimout: 1s"));
-      try (var command = SluiceProcess.start("reload", "--management", management())) {
+      try (var command =
+          SluiceProcess.start(
+              "reload", "--management", management(), "--token-file", tokenFile())) {
         assertThat(command.exitStatus()).isEqualTo(1);
         assertThat(command.said())
             .contains(file + ":5:5: virtualClusters[0].drainTimout: unknown key", "drainTimeout")
@@ -122,7 +125,7 @@ class ReloadTriggersIT {
 
   private String yaml(int drainTimeout, boolean watch) {
     return """
-        management: { port: %d }
+        management: { port: %d, tokenFile: token }
         reload: { watch: %s }
         virtualClusters:
           - name: orders
@@ -139,6 +142,7 @@ class ReloadTriggersIT {
   }
 
   private SluiceProcess serving(Path file) throws IOException {
+    Files.writeString(folder.resolve("token"), "test-token");
     var proxy = SluiceProcess.start("proxy", "-c", file.toString());
     try {
       await("it is ready").atMost(LIMIT).until(() -> get("/readyz").contains("\"ready\":true"));
@@ -166,17 +170,25 @@ class ReloadTriggersIT {
     return Integer.parseInt(told.replaceFirst("(?s)^.*?\"generation\":(\\d+).*$", "$1"));
   }
 
+  private String tokenFile() {
+    return folder.resolve("token").toString();
+  }
+
   private String management() {
     return "http://127.0.0.1:" + (port + 2);
   }
 
   private String get(String path) throws InterruptedException {
-    return send(HttpRequest.newBuilder(URI.create(management() + path)).build());
+    return send(
+        HttpRequest.newBuilder(URI.create(management() + path))
+            .header("Authorization", "Bearer test-token")
+            .build());
   }
 
   private String post(String body) throws InterruptedException {
     return send(
         HttpRequest.newBuilder(URI.create(management() + "/api/v1/reload"))
+            .header("Authorization", "Bearer test-token")
             .POST(body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body))
             .build());
   }

@@ -158,7 +158,7 @@ class TlsRotationIT {
 
   private String yaml(SecureKafka kafka, String trustStore) {
     return """
-        management: { port: %d }
+        management: { port: %d, tokenFile: token }
         virtualClusters:
           - name: orders
             targetCluster:
@@ -176,6 +176,7 @@ class TlsRotationIT {
   }
 
   private SluiceProcess serving(Path file) throws IOException {
+    Files.writeString(folder.resolve("token"), "test-token");
     var proxy = SluiceProcess.start("proxy", "-c", file.toString());
     try {
       await("it is ready")
@@ -199,6 +200,7 @@ class TlsRotationIT {
   private String post(String body) throws InterruptedException {
     return send(
         HttpRequest.newBuilder(URI.create(management() + "/api/v1/reload"))
+            .header("Authorization", "Bearer test-token")
             .POST(BodyPublishers.ofString(body))
             .build());
   }

@@ -52,10 +52,11 @@ final class DemoCommand implements Callable<Integer> {
   }
 
   private int run(EmbeddedCluster kafka, Configuration configuration) throws InterruptedException {
-    // There is no file: a configuration can be sent.
-    var files = new ReloadFiles(reader.reader(), Optional.empty());
+    var file = kafka.folder().resolve("sluice.yaml");
+    var files = new ReloadFiles(reader.reader(), Optional.of(file));
     try (var running = RunningProxy.start(configuration, files)) {
-      var stage = new DemoStage(running, configuration, kafka, narrator());
+      var stage = new DemoStage(running, configuration, file, kafka, narrator());
+      stage.writeConfig(configuration);
       stage.tell(stage.management() + " shows all of it live, in a browser.");
       int status = play(stage);
       if (keep) {

@@ -2,7 +2,6 @@ package dev.sluice.app.command;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.configuration.Configuration;
-import dev.sluice.app.run.PlaygroundText;
 import dev.sluice.proxy.DrainSpec;
 import dev.sluice.proxy.LimitsSpec;
 import dev.sluice.proxy.ProxySpec;
@@ -25,8 +24,9 @@ final class DemoReload {
     var before = stage.configuration();
     var next = changed(before);
     tellChange(stage, of(before), of(next));
-    stage.tell("$ curl --data-binary @sluice.yaml " + stage.management() + "/api/v1/reload");
-    var result = stage.reload(PlaygroundText.of(next));
+    stage.writeConfig(next);
+    stage.tell("$ sluice reload");
+    var result = stage.reload();
     ReloadTable.lines(result).forEach(stage::tell);
     var connections = cluster(result).path("connections");
     int present = connections.path("before").asInt();

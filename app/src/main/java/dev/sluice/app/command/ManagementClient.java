@@ -104,11 +104,6 @@ final class ManagementClient implements AutoCloseable {
     return read(response);
   }
 
-  /** With a text that goes along. */
-  JsonNode post(String path, String text) throws InterruptedException {
-    return answer(request(path).POST(BodyPublishers.ofString(text)).build());
-  }
-
   /** Whether anybody answers. */
   boolean isThere() throws InterruptedException {
     try {

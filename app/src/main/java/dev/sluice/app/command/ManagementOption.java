@@ -1,12 +1,10 @@
 package dev.sluice.app.command;
 
-import java.io.IOException;
-import java.net.InetAddress;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Which running proxy a command talks to. */
@@ -22,11 +20,7 @@ final class ManagementOption {
       })
   private URI url = URI.create("http://127.0.0.1:9190");
 
-  @Option(
-      names = "--token-file",
-      paramLabel = "FILE",
-      description = "Its first line is the bearer token that the management API asks for.")
-  private @Nullable Path tokenFile;
+  @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
 
   @Option(
       names = "--ca",
@@ -49,41 +43,11 @@ final class ManagementOption {
 
   /** Warns of a token that others could read. */
   ManagementClient client(Terminal terminal) {
-    if (tokenFile != null && isOverheard(url)) {
-      terminal
-          .err()
-          .println(
-              "warning: expected https:// with --token-file, found "
-                  + url
-                  + "; whoever listens on the way reads the token, and can use it");
-    }
     var trust = Optional.ofNullable(authorities);
     return new ManagementClient(
-        url, token(), CallerTls.of(trust, Optional.ofNullable(key)), trust.isPresent());
-  }
-
-  /** Whether it leaves this machine in plain text. Names are not looked up. */
-  private static boolean isOverheard(URI url) {
-    var host = String.valueOf(url.getHost()).replace("[", "").replace("]", "");
-    if (!"http".equalsIgnoreCase(url.getScheme()) || host.equalsIgnoreCase("localhost")) {
-      return false;
-    }
-    try {
-      return !InetAddress.ofLiteral(host).isLoopbackAddress();
-    } catch (IllegalArgumentException _) {
-      return true;
-    }
-  }
-
-  private Optional<String> token() {
-    if (tokenFile == null) {
-      return Optional.empty();
-    }
-    try (var lines = Files.lines(tokenFile)) {
-      return lines.findFirst().map(String::strip);
-    } catch (IOException e) {
-      throw new CommandFailedException(
-          "Expected a file with a token, found none that can be read at " + tokenFile + ".", e);
-    }
+        url,
+        tokenFile.tokenFor(url, terminal),
+        CallerTls.of(trust, Optional.ofNullable(key)),
+        trust.isPresent());
   }
 }

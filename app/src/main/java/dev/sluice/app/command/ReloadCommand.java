@@ -19,14 +19,15 @@ import picocli.CommandLine.Option;
       "Let a running proxy read its configuration file again, and wait for what comes of it.",
       "With -c the proxy takes that file instead, until it reads its own again: with --dry-run, to"
           + " see what a file would do before it is put in place. The content is sent; paths in it"
-          + " are relative to the directory of the proxy's own file.",
+          + " are relative to the directory of the proxy's own file. This requires --token-file,"
+          + " and the file cannot refer to environment variables.",
       "Exit status 1: errors were found and nothing was touched, or not every virtual cluster came"
           + " to what was asked for."
     },
     footer = {
       "",
       "Examples:",
-      "  sluice reload -c next.yaml --dry-run",
+      "  sluice reload -c next.yaml --dry-run --token-file token",
       "  sluice reload --dry-run",
       "  sluice reload"
     })

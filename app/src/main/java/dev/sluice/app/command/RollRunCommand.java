@@ -56,6 +56,7 @@ final class RollRunCommand implements Callable<Integer> {
 
   private final Terminal terminal;
   @Mixin private final RollOption roll;
+  @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
   @Mixin private final OutputOption output = new OutputOption();
   @Spec private CommandSpec command = CommandSpec.create();
 
@@ -131,7 +132,7 @@ final class RollRunCommand implements Callable<Integer> {
     if (port == null) {
       return Optional.empty();
     }
-    var server = RollServer.start(port, scribe, registry::scrape);
+    var server = RollServer.start(port, tokenFile.validatedFile(), scribe, registry::scrape);
     terminal
         .err()
         .println(

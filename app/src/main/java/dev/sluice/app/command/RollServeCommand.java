@@ -44,14 +44,15 @@ final class RollServeCommand implements Callable<Integer> {
 
   private final Terminal terminal;
   @Mixin private final RollConfigurationOption roll;
+  @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
 
   @Option(
       names = "--host",
       paramLabel = "ADDRESS",
       defaultValue = "127.0.0.1",
       description =
-          "Where to show it at / and answer /livez, /readyz, /metrics and GET /api/v1/rolls/current, to everybody who"
-              + " can reach it; 0.0.0.0 in a pod. Default: ${DEFAULT-VALUE}.")
+          "The address for the dashboard, probes, metrics and API; 0.0.0.0 in a pod. Without"
+              + " --token-file, anyone who can connect may read them. Default: ${DEFAULT-VALUE}.")
   private String host = "";
 
   @Option(
@@ -78,7 +79,8 @@ final class RollServeCommand implements Callable<Integer> {
     var health = new ServeHealth(Clock.systemUTC());
     var scribe = new RollScribe();
     var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    var server = RollServer.start(host, port, scribe, registry::scrape, health);
+    var server =
+        RollServer.start(host, port, tokenFile.validatedFile(), scribe, registry::scrape, health);
     var listeners =
         new RollListeners(
             List.of(health, scribe, new RollMeters(registry), new RollProgress(terminal), server));

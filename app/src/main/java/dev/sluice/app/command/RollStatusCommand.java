@@ -43,6 +43,7 @@ final class RollStatusCommand implements Callable<Integer> {
   private final Terminal terminal;
   private final Function<String, Optional<String>> environment;
   @Mixin private final OutputOption output = new OutputOption();
+  @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
 
   @ArgGroup(multiplicity = "1")
   private From from = new From();
@@ -72,14 +73,15 @@ final class RollStatusCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
+    var token = Optional.ofNullable(from.url).flatMap(url -> tokenFile.tokenFor(url, terminal));
     if (watch) {
       var shown = terminal.interactive() ? new LiveTable(terminal) : new ChangedLines(terminal);
       while (true) {
-        shown.show(lines(look()));
+        shown.show(lines(look(token)));
         Thread.sleep(BETWEEN_LOOKS);
       }
     }
-    var seen = look();
+    var seen = look(token);
     if (output.form() == OutputOption.Form.table) {
       lines(seen).forEach(terminal.out()::println);
     } else {
@@ -88,9 +90,9 @@ final class RollStatusCommand implements Callable<Integer> {
     return ExitStatus.DONE;
   }
 
-  private JsonNode look() throws InterruptedException {
+  private JsonNode look(Optional<String> token) throws InterruptedException {
     if (from.url != null) {
-      try (var client = new ManagementClient(from.url, Optional.empty())) {
+      try (var client = new ManagementClient(from.url, token)) {
         return client.get("/api/v1/rolls/current");
       }
     }

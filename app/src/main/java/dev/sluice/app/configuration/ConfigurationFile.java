@@ -54,7 +54,15 @@ public final class ConfigurationFile {
    * @param directory to which paths in it are relative
    */
   public Outcome read(String text, Path directory) {
-    var document = YamlDocument.read(text, environment);
+    return validate(YamlDocument.read(text, environment), directory);
+  }
+
+  /** Reads a configuration from an API caller, who must not learn this process's environment. */
+  public Outcome readPosted(String text, Path directory) {
+    return validate(YamlDocument.readWithoutEnvironment(text), directory);
+  }
+
+  private Outcome validate(YamlDocument document, Path directory) {
     if (document.root().isMissingNode()) {
       return new Outcome.Rejected(document.findings().inOrder());
     }

@@ -12,8 +12,8 @@ import java.util.Optional;
  * @param bindAddress a local address
  * @param port 0 takes a free one
  * @param tls how callers are spoken with; empty: in plain text
- * @param tokenFile its first line is the bearer token of calls that change something; empty: such
- *     calls are accepted from this machine only
+ * @param tokenFile its first line is the bearer token that callers must send; if empty, changes are
+ *     accepted from this host only
  * @param readiness when the proxy counts as ready
  * @param prometheus whether {@code GET /metrics} answers
  */

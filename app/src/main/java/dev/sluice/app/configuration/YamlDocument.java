@@ -45,6 +45,7 @@ final class YamlDocument {
       Set.of(Tag.STR, Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.NULL, Tag.TIMESTAMP);
 
   private final Function<String, Optional<String>> environment;
+  private final boolean variablesAllowed;
   private final Map<String, Position> positions = new HashMap<>();
   private final Map<String, Position> keys = new HashMap<>();
   private final Map<String, String> written = new HashMap<>();
@@ -56,14 +57,21 @@ final class YamlDocument {
   private final JsonNode root;
   private int values;
 
-  private YamlDocument(String text, Function<String, Optional<String>> environment) {
+  private YamlDocument(
+      String text, Function<String, Optional<String>> environment, boolean variablesAllowed) {
     this.environment = environment;
+    this.variablesAllowed = variablesAllowed;
     this.root = read(text);
   }
 
   /** Never fails: what is wrong is among {@link #findings()}. */
   static YamlDocument read(String text, Function<String, Optional<String>> environment) {
-    return new YamlDocument(text, environment);
+    return new YamlDocument(text, environment, true);
+  }
+
+  /** Reads a document in which any reference to an environment variable is an error. */
+  static YamlDocument readWithoutEnvironment(String text) {
+    return new YamlDocument(text, _ -> Optional.empty(), false);
   }
 
   JsonNode root() {
@@ -161,6 +169,12 @@ final class YamlDocument {
       findings.error(path, "expected a value without a tag, found " + scalar.getTag().getValue());
     }
     var substitution = Substitution.of(scalar.getValue(), environment);
+    if (substitution.replaced() && !variablesAllowed) {
+      findings.error(
+          path,
+          "a posted configuration cannot refer to environment variables; use a literal value or reload the proxy's own file");
+      return NODES.textNode(scalar.getValue());
+    }
     substitution.found().forEach(findings::conceal);
     for (var name : substitution.missing()) {
       findings.error(

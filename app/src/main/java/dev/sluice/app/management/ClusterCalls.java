@@ -22,11 +22,9 @@ final class ClusterCalls {
   private static final QueryFlag CLOSE_CONNECTIONS = new QueryFlag("closeConnections");
 
   private final Proxy proxy;
-  private final Permission permission;
 
-  ClusterCalls(Proxy proxy, Permission permission) {
+  ClusterCalls(Proxy proxy) {
     this.proxy = proxy;
-    this.permission = permission;
   }
 
   /** Something that can be asked; empty where there is no cluster of that name. */
@@ -50,7 +48,6 @@ final class ClusterCalls {
   }
 
   private void ask(Context call, Wish wish, String expected) {
-    permission.check(call);
     var name = call.pathParam("name");
     var step = await(wish.of(name).orElseThrow(() -> unknown(name)));
     switch (step) {

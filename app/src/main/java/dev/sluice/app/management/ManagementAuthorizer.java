@@ -2,95 +2,110 @@ package dev.sluice.app.management;
 
 import io.javalin.http.Context;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Who may make calls that change something: who shows the bearer token, or who calls from this
- * machine and is not a web page of somebody else (a browser says so in {@code Origin}, and a name
- * that was made to point here is not a loopback name in {@code Host}).
+ * Authorizes every request to the HTTP endpoints of the proxy and the roller.
+ *
+ * <p>A configured token is required for everything except the probes and the dashboard's static
+ * files. Without one, anyone who can connect may read, and only local callers may make changes.
  */
-final class Permission {
+final class ManagementAuthorizer {
 
+  private static final Logger LOG = LoggerFactory.getLogger(ManagementAuthorizer.class);
   private static final String BEARER = "bearer ";
+  private static final Set<String> READ_METHODS = Set.of("GET", "HEAD");
+  private static final Set<String> PROBES = Set.of("/livez", "/readyz");
 
   private final Optional<Path> tokenFile;
 
-  Permission(Optional<Path> tokenFile) {
+  ManagementAuthorizer(Optional<Path> tokenFile) {
     this.tokenFile = tokenFile;
   }
 
-  /** Refuses with 401 or 403. */
-  void check(Context call) {
-    var shown = call.header("Authorization");
-    if (shown != null) {
-      checkToken(shown);
+  /** Rejects the request with 401 or 403 unless it is allowed. Must run before every route. */
+  void authorize(Context call) {
+    boolean read = READ_METHODS.contains(call.method().name());
+    if (tokenFile.isEmpty()) {
+      checkAnonymous(call, read);
+    }
+    if (read && (PROBES.contains(call.path()) || Dashboard.serves(call.path()))) {
       return;
     }
-    if (!isLoopback(call.ip())) {
+    checkOrigin(call);
+    if (!mayReadStatus(call)) {
+      call.header("WWW-Authenticate", "Bearer");
       throw new ProblemException(
           401,
           "Unauthorized",
-          "Expected a call from this machine or with a bearer token, found neither; send the token of"
-              + " management.tokenFile, with the commands by --token-file.");
+          "The bearer token is missing or invalid. Send the first line of the server's token file; on the command line, use --token-file.");
     }
-    if (!isLoopbackName(host(call.host()))) {
-      throw forbidden("a call to a loopback address", "Host", call.host());
+    if (!read) {
+      LOG.atInfo()
+          .addKeyValue("method", call.method().name())
+          .addKeyValue("path", call.path())
+          .addKeyValue("remoteAddress", call.ip())
+          .log("Authorized management request");
     }
-    if (!isOwnOrigin(call.header("Origin"))) {
+  }
+
+  /** Returns whether the caller sent the token or none is configured. */
+  boolean mayReadStatus(Context call) {
+    return tokenFile.isEmpty() || hasValidToken(call);
+  }
+
+  /** A posted configuration can use the proxy's keys, so being a local caller is not enough. */
+  void authorizePostedConfig(Context call) {
+    if (!hasValidToken(call)) {
       throw forbidden(
-          "a call that is not from another site's page", "Origin", call.header("Origin"));
+          "Posting a configuration requires a token. Start the proxy with management.tokenFile, or edit its configuration file and reload without a body.");
     }
   }
 
-  /**
-   * Refuses with 403 what a page of somebody else may read whose name was made to point here. Such
-   * a page has a name; probes and scrapers that come through a proxy on this machine use an
-   * address.
-   */
-  void checkHost(Context call) {
-    var host = host(call.host());
-    if (!isLoopback(call.ip()) || isLoopbackName(host) || isAddress(host)) {
+  private static void checkAnonymous(Context call, boolean read) {
+    if (!isLoopback(call.ip())) {
+      if (!read) {
+        throw forbidden("Changes from another host require a token. Set management.tokenFile.");
+      }
       return;
     }
-    var shown = call.header("Authorization");
-    if (shown == null) {
-      throw forbidden("a call to an address or a loopback name", "Host", call.host());
+    // DNS rebinding needs a host name. Probes and scrapers behind a sidecar use an IP address.
+    var host = host(call.host());
+    if (!isLoopbackName(host) && !(read && isAddress(host))) {
+      throw forbidden(
+          "Host '" + call.host() + "' is not allowed. Use 127.0.0.1 or configure a token.");
     }
-    checkToken(shown);
   }
 
-  private static ProblemException forbidden(
-      String expected, String header, @Nullable String found) {
-    return new ProblemException(
-        403,
-        "Forbidden",
-        "Expected "
-            + expected
-            + ", found "
-            + header
-            + " '"
-            + found
-            + "'; call 127.0.0.1, or send the token of management.tokenFile.");
+  private static void checkOrigin(Context call) {
+    var origin = call.header("Origin");
+    if (origin != null && !origin.equalsIgnoreCase(call.scheme() + "://" + call.host())) {
+      throw forbidden("Cross-origin requests from '" + origin + "' are not allowed.");
+    }
   }
 
-  private void checkToken(String shown) {
-    var isBearer = shown.toLowerCase(Locale.ROOT).startsWith(BEARER);
-    var token = isBearer ? shown.substring(BEARER.length()).strip() : "";
-    if (token.isEmpty() || !expected().map(right -> same(right, token)).orElse(false)) {
-      throw new ProblemException(
-          401,
-          "Unauthorized",
-          "Expected the bearer token of management.tokenFile, found another; send the first line of"
-              + " that file.");
+  private static ProblemException forbidden(String detail) {
+    return new ProblemException(403, "Forbidden", detail);
+  }
+
+  private boolean hasValidToken(Context call) {
+    var header = call.header("Authorization");
+    if (header == null || !header.toLowerCase(Locale.ROOT).startsWith(BEARER)) {
+      return false;
     }
+    var token = header.substring(BEARER.length()).strip();
+    return expected().filter(expected -> same(expected, token)).isPresent();
   }
 
   /** In a time that says nothing about where they differ. */
@@ -101,26 +116,14 @@ final class Permission {
 
   /** Read at every call, so that a token can be replaced while the proxy runs. */
   private Optional<String> expected() {
-    return tokenFile.flatMap(Permission::firstLine).filter(token -> !token.isEmpty());
+    return tokenFile.flatMap(ManagementAuthorizer::firstLine).filter(token -> !token.isEmpty());
   }
 
   private static Optional<String> firstLine(Path file) {
     try (var lines = Files.lines(file)) {
       return lines.findFirst().map(String::strip);
-    } catch (IOException _) {
+    } catch (IOException | UncheckedIOException _) {
       return Optional.empty();
-    }
-  }
-
-  private static boolean isOwnOrigin(@Nullable String origin) {
-    if (origin == null) {
-      return true;
-    }
-    try {
-      var host = URI.create(origin).getHost();
-      return host != null && isLoopbackName(host);
-    } catch (IllegalArgumentException _) {
-      return false;
     }
   }
 

@@ -31,7 +31,7 @@ final class ManagementRoutes {
   private final Proxy proxy;
   private final Readiness.Policy policy;
   private final Duration shutdownTimeout;
-  private final Permission permission;
+  private final ManagementAuthorizer authorizer;
   private final EventStreams events;
   private final Reloader reloader;
   private final Clock clock;
@@ -45,24 +45,24 @@ final class ManagementRoutes {
     this.proxy = proxy;
     this.policy = spec.readiness();
     this.shutdownTimeout = shutdownTimeout;
-    this.permission = new Permission(spec.tokenFile());
+    this.authorizer = new ManagementAuthorizer(spec.tokenFile());
     this.events = events;
     this.reloader = reloader;
     this.clock = Clock.systemUTC();
   }
 
   void addTo(RoutesConfig routes) {
-    routes.before(permission::checkHost);
+    routes.before(authorizer::authorize);
     routes.before(ManagementRoutes::checkBody);
     routes.get("/livez", call -> answer(call, Json.object().put("alive", true)));
     routes.get("/readyz", this::readyz);
     routes.get(CLUSTERS, call -> answer(call, snapshot()));
-    var calls = new ClusterCalls(proxy, permission);
+    var calls = new ClusterCalls(proxy);
     routes.get(
         CLUSTER, call -> answer(call, Json.withHistory(calls.cluster(call.pathParam("name")))));
     calls.addTo(routes, CLUSTER);
     routes.post("/api/v1/stop", this::stop);
-    new ReloadRoutes(reloader, permission).addTo(routes);
+    new ReloadRoutes(reloader, authorizer).addTo(routes);
     routes.get("/api/v1/events", call -> events.serve(call, this::snapshot));
     routes.get("/openapi.json", call -> call.contentType(JSON).result(openApi()));
   }
@@ -110,7 +110,9 @@ final class ManagementRoutes {
   private void readyz(Context call) {
     var readiness = readiness();
     var node = Json.object().put("ready", readiness.ready());
-    node.set("reasons", Json.array(readiness.reasons()));
+    if (authorizer.mayReadStatus(call)) {
+      node.set("reasons", Json.array(readiness.reasons()));
+    }
     call.status(readiness.ready() ? 200 : 503);
     answer(call, node);
   }
@@ -132,7 +134,6 @@ final class ManagementRoutes {
   }
 
   private void stop(Context call) {
-    permission.check(call);
     proxy.stop("asked through the management API");
     call.status(202);
     answer(call, Json.object().put("within", shutdownTimeout.toString()));

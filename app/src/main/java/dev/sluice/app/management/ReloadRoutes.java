@@ -50,11 +50,11 @@ final class ReloadRoutes {
           "application/x-www-form-urlencoded");
 
   private final Reloader reloader;
-  private final Permission permission;
+  private final ManagementAuthorizer authorizer;
 
-  ReloadRoutes(Reloader reloader, Permission permission) {
+  ReloadRoutes(Reloader reloader, ManagementAuthorizer authorizer) {
     this.reloader = reloader;
-    this.permission = permission;
+    this.authorizer = authorizer;
   }
 
   void addTo(RoutesConfig routes) {
@@ -64,7 +64,6 @@ final class ReloadRoutes {
   }
 
   private void reload(Context call) {
-    permission.check(call);
     var asked = asked(call);
     var result = await(asked.result());
     if (result.isEmpty()) {
@@ -86,6 +85,7 @@ final class ReloadRoutes {
     if (call.contentLength() <= 0) {
       return onlyPlan ? reloader.planFile(ASKED_BY) : reloader.reloadFile(ASKED_BY);
     }
+    authorizer.authorizePostedConfig(call);
     checkType(call);
     var text = text(call);
     return onlyPlan ? reloader.planText(ASKED_BY, text) : reloader.reloadText(ASKED_BY, text);

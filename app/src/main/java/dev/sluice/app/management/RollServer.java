@@ -11,7 +11,9 @@ import dev.sluice.roller.RollScribe;
 import io.javalin.Javalin;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -41,13 +43,16 @@ public final class RollServer implements RollListener, AutoCloseable {
    * Listens.
    *
    * @param port 0 takes a free one
+   * @param tokenFile holds the bearer token that callers must send
    * @param scrape the metrics in Prometheus' text format
    * @throws io.javalin.util.JavalinBindException if the port is in use
    */
-  public static RollServer start(int port, RollScribe scribe, Supplier<String> scrape) {
+  public static RollServer start(
+      int port, Optional<Path> tokenFile, RollScribe scribe, Supplier<String> scrape) {
     return start(
         LOOPBACK,
         port,
+        new ManagementAuthorizer(tokenFile),
         scribe,
         scrape,
         routes -> routes.get("/livez", call -> call.contentType(JSON).result("{\"alive\":true}")));
@@ -57,23 +62,33 @@ public final class RollServer implements RollListener, AutoCloseable {
    * Listens, and answers how a roller is that serves: {@code /livez} fails when its thread hangs,
    * {@code /readyz} when its last look or wait failed.
    *
-   * @param host address of this machine; whoever can reach it can see everything, and change
-   *     nothing
+   * @param host the address to bind
+   * @param tokenFile holds the bearer token that callers must send
    */
   public static RollServer start(
-      String host, int port, RollScribe scribe, Supplier<String> scrape, ServeHealth health) {
+      String host,
+      int port,
+      Optional<Path> tokenFile,
+      RollScribe scribe,
+      Supplier<String> scrape,
+      ServeHealth health) {
+    var authorizer = new ManagementAuthorizer(tokenFile);
     return start(
         host,
         port,
+        authorizer,
         scribe,
         scrape,
         routes -> {
-          routes.get("/livez", call -> told(call, health, health.alive()));
-          routes.get("/readyz", call -> told(call, health, health.alive() && health.said().well()));
+          routes.get("/livez", call -> told(call, authorizer, health, health.alive()));
+          routes.get(
+              "/readyz",
+              call -> told(call, authorizer, health, health.alive() && health.said().well()));
         });
   }
 
-  private static void told(Context call, ServeHealth health, boolean well) {
+  private static void told(
+      Context call, ManagementAuthorizer authorizer, ServeHealth health, boolean well) {
     var said = health.said();
     var node =
         JsonNodeFactory.instance
@@ -83,12 +98,16 @@ public final class RollServer implements RollListener, AutoCloseable {
             .put("well", said.well())
             .put("at", said.at().toString())
             .put("what", said.what());
+    if (!authorizer.mayReadStatus(call)) {
+      node.retain("alive", "well");
+    }
     call.status(well ? OK : UNAVAILABLE).contentType(JSON).result(Json.text(node));
   }
 
   private static RollServer start(
       String host,
       int port,
+      ManagementAuthorizer authorizer,
       RollScribe scribe,
       Supplier<String> scrape,
       Consumer<RoutesConfig> more) {
@@ -98,6 +117,7 @@ public final class RollServer implements RollListener, AutoCloseable {
             config -> {
               ManagementServer.bound(config);
               ManagementServer.problems(config.routes);
+              config.routes.before(authorizer::authorize);
               Dashboard.addTo(config.routes);
               more.accept(config.routes);
               config.routes.get("/api/v1/rolls/current", call -> current(call, scribe));

@@ -27,8 +27,7 @@ public record ReloadFiles(
           "",
           1,
           1,
-          "expected a configuration file, found that this proxy began without one; send a"
-              + " configuration in the body of the request");
+          "this proxy has no configuration file to reload; start it with 'sluice proxy -c FILE'");
 
   public ReloadFiles {
     seen = Collections.unmodifiableSortedMap(new TreeMap<>(seen));
@@ -51,7 +50,7 @@ public record ReloadFiles(
 
   /** Reads a text without a file of its own: paths in it are relative to where the file lies. */
   ConfigurationFile.Outcome read(String text) {
-    return reader.read(
+    return reader.readPosted(
         text,
         path.map(Path::toAbsolutePath)
             .flatMap(file -> Optional.ofNullable(file.getParent()))

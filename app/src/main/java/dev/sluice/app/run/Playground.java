@@ -99,7 +99,7 @@ public record Playground(int basePort, int managementPort) {
             true),
         new ProxySpec(NetworkSpec.DEFAULT, policy, clusters),
         Optional.empty(),
-        ReloadSpec.DEFAULT);
+        new ReloadSpec(false, ReloadSpec.DEFAULT.policy()));
   }
 
   private VirtualClusterSpec virtualCluster(int cluster, List<Endpoint> servers) {

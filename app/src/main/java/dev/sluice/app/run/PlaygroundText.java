@@ -16,6 +16,7 @@ public final class PlaygroundText {
   public static String of(Configuration configuration) {
     return """
         management: { port: %d }
+        reload: { watch: false }
         proxy: { onVirtualClusterFailure: { serve: remaining } }
         virtualClusters:
         %s"""

@@ -1,7 +1,7 @@
 // What happens, as it happens: server-sent events tell of steps; counts are asked for, often only
 // while something is on its way.
 
-import { getIfAny } from "./api.js";
+import { getIfAny, openEventStream } from "./api.js";
 
 const CALM_MILLIS = 3000;
 const BUSY_MILLIS = 500;
@@ -48,12 +48,12 @@ export function follow({ heard, reloaded, live }) {
     if (events) {
       return;
     }
-    events = new EventSource("api/v1/events");
+    events = openEventStream("api/v1/events");
     events.addEventListener("open", () => {
       over = false;
       live(true);
     });
-    events.addEventListener("error", () => live(false, over)); // The browser connects again by itself.
+    events.addEventListener("error", () => live(false, over));
     events.addEventListener("snapshot", (event) => {
       const told = JSON.parse(event.data);
       heard(told.virtualClusters ? told : undefined);

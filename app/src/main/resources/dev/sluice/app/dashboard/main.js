@@ -1,6 +1,6 @@
 import { clusterPath, get, post } from "./api.js";
 import { card, consequence, details } from "./cluster.js";
-import { askForToken, confirm, openOver, show } from "./dialog.js";
+import { confirm, openOver, show } from "./dialog.js";
 import { follow } from "./live.js";
 import { announce, element, renew, say } from "./page.js";
 import { reload, showReloads } from "./reload.js";
@@ -198,7 +198,7 @@ async function ask(action, cluster) {
     return;
   }
   try {
-    await post(`${clusterPath(cluster.name)}/${action}`, askForToken);
+    await post(`${clusterPath(cluster.name)}/${action}`);
     say(`${cluster.name}: ${action} asked.`);
   } catch (refused) {
     say(refused.message);
@@ -208,7 +208,7 @@ async function ask(action, cluster) {
 
 byId("reload-plan").addEventListener("click", async () => {
   try {
-    const came = await reload(confirm, show, askForToken);
+    const came = await reload(confirm, show);
     if (came) {
       say(came);
     }

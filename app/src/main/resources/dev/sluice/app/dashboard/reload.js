@@ -49,10 +49,10 @@ const folded = (reload) =>
  * @param show tells the person, who can only take notice
  * @returns a sentence of what came of it; undefined where the person did not want it
  */
-export async function reload(confirm, show, askForToken) {
+export async function reload(confirm, show) {
   let plan;
   try {
-    plan = await post("api/v1/reload?dryRun=true", askForToken);
+    plan = await post("api/v1/reload?dryRun=true");
   } catch (refused) {
     if (!refused.told?.outcome) {
       throw refused;
@@ -68,7 +68,7 @@ export async function reload(confirm, show, askForToken) {
   if (!(await confirm("Reload the configuration?", "Reload", intent, ...happened(plan)))) {
     return undefined;
   }
-  const result = await post("api/v1/reload", askForToken);
+  const result = await post("api/v1/reload");
   return `The reload is ${result.outcome}.`;
 }
 

@@ -410,6 +410,7 @@ class ManagementTlsTest {
   private int sluice(String... arguments) {
     var all = new ArrayList<>(Arrays.asList(arguments));
     all.addAll(List.of("--management", "https://127.0.0.1:" + running().managementPort()));
+    all.addAll(List.of("--token-file", folder.resolve("token").toString()));
     return execute(all.toArray(String[]::new));
   }
 
@@ -425,7 +426,8 @@ class ManagementTlsTest {
 
   private HttpRequest.Builder request(String path) {
     return HttpRequest.newBuilder(
-        URI.create("https://127.0.0.1:" + running().managementPort() + path));
+            URI.create("https://127.0.0.1:" + running().managementPort() + path))
+        .header("Authorization", "Bearer " + TOKEN);
   }
 
   private Object shownTo(HttpClient http) throws Exception {
@@ -444,7 +446,7 @@ class ManagementTlsTest {
     try (var http = client()) {
       return http.send(
           request("/api/v1/stop")
-              .header("Authorization", authorization)
+              .setHeader("Authorization", authorization)
               .POST(BodyPublishers.noBody())
               .build(),
           BodyHandlers.ofString());

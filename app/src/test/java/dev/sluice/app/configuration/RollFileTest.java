@@ -47,6 +47,24 @@ class RollFileTest {
   }
 
   @Test
+  void shouldUseBrokerPropertiesForControllersUnlessOverridden() throws Exception {
+    var file = new RollFile(ConfigurationSchema.loadRoll(), _ -> Optional.empty());
+    var yaml =
+        """
+        platform: { process: { folder: kafka } }
+        kafka: { bootstrapServers: "kafka:9092", properties: { security.protocol: SSL }%s }
+        """;
+    var inherited = (RollFile.Outcome.Accepted) file.read(yaml.formatted(""), Path.of(""));
+    var separate =
+        (RollFile.Outcome.Accepted)
+            file.read(yaml.formatted(", controllerProperties: {}"), Path.of(""));
+
+    assertThat(inherited.configuration().kafka().controllerProperties())
+        .containsOnlyKeys("security.protocol");
+    assertThat(separate.configuration().kafka().controllerProperties()).isEmpty();
+  }
+
+  @Test
   void the_least_that_can_be_said_has_the_planners_own_policy() {
     var configuration = accepted(LOCAL);
 

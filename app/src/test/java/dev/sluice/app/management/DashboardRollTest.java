@@ -57,7 +57,7 @@ class DashboardRollTest {
   @Test
   void batches_are_shown_done_under_way_and_to_come_with_what_keeps_them_small() throws Exception {
     try (var browser = Browser.startFor(DashboardRollTest.class, directory);
-        var server = RollServer.start(0, scribe, () -> "")) {
+        var server = RollServer.start(0, Optional.empty(), scribe, () -> "")) {
       browser.open("http://127.0.0.1:" + server.port() + "/");
       browser.awaitText("#roll-body", "It has not looked at the servers yet.");
       browser.awaitText("#live[data-live=yes]", "live");

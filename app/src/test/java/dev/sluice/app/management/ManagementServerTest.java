@@ -32,8 +32,6 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Iterator;
@@ -45,7 +43,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** One cluster that serves, and one whose bootstrap port is busy. */
 class ManagementServerTest {
@@ -57,7 +54,6 @@ class ManagementServerTest {
   private final ObjectMapper mapper = new ObjectMapper();
   private final HttpClient http = HttpClient.newHttpClient();
 
-  @TempDir private Path directory;
   private ServerSocket busy;
   private Proxy proxy;
   private ManagementServer server;
@@ -66,7 +62,6 @@ class ManagementServerTest {
   void start() throws IOException {
     var first = Ports.consecutive(4);
     busy = Ports.occupy(first + 2);
-    var token = Files.writeString(directory.resolve("token"), "open sesame\n");
     var meters = new LifecycleMeters(registry);
     proxy =
         Proxy.start(
@@ -85,7 +80,7 @@ class ManagementServerTest {
                     "127.0.0.1",
                     0,
                     Optional.empty(),
-                    Optional.of(token),
+                    Optional.empty(),
                     Readiness.Policy.ALL,
                     true)),
             Duration.ofSeconds(15),
@@ -250,19 +245,15 @@ class ManagementServerTest {
   void a_page_whose_name_was_made_to_point_here_reads_nothing() throws Exception {
     var read = "GET /api/v1/virtual-clusters HTTP/1.1";
     assertThat(raw(read, "Host: evil.example"))
-        .contains(" 403 ", "application/problem+json", "found Host 'evil.example'");
-    assertThat(raw(read, "Host: evil.example", "Authorization: Bearer guess")).contains(" 401 ");
+        .contains(" 403 ", "application/problem+json", "Host 'evil.example'");
+    assertThat(raw(read, "Host: evil.example", "Authorization: Bearer guess")).contains(" 403 ");
     assertThat(raw(read, "Host: 10.1.2.3:9190")).contains(" 200 ");
     assertThat(raw(read, "Host: localhost")).contains(" 200 ");
   }
 
   @Test
-  void a_wrong_token_is_refused_and_the_right_one_opens() throws Exception {
-    assertThat(post("/api/v1/stop", "Authorization", "Bearer open").statusCode()).isEqualTo(401);
-    assertThat(proxy.isStopping()).isFalse();
-
-    assertThat(post("/api/v1/stop", "Authorization", "Bearer open sesame").statusCode())
-        .isEqualTo(202);
+  void shouldAcceptLocalStopWhenNoTokenIsConfigured() throws Exception {
+    assertThat(post("/api/v1/stop").statusCode()).isEqualTo(202);
     await("it stops").atMost(LIMIT).until(proxy::isStopping);
   }
 
@@ -343,8 +334,7 @@ class ManagementServerTest {
     assertProblem(400, raw("POST /api/v1/reload?dryRun=perhaps HTTP/1.1", host));
     assertProblem(411, refused(BodyPublishers.ofInputStream(InputStream::nullInputStream)));
     assertProblem(413, refused(BodyPublishers.ofString("x".repeat(100_000))));
-    assertProblem(415, raw(post, host, "Content-Type: image/png", "Content-Length: 1"));
-    assertProblem(415, raw(post, host, "Content-Encoding: gzip", "Content-Length: 1"));
+    assertProblem(403, raw(post, host, "Content-Length: 1"));
   }
 
   private String refused(BodyPublisher body) throws Exception {

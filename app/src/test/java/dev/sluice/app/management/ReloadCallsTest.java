@@ -26,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -52,6 +53,7 @@ class ReloadCallsTest {
   @BeforeEach
   void start() throws IOException {
     ports = Ports.consecutive(6);
+    Files.writeString(directory.resolve("token"), "test-token");
     file = write(cluster("orders", ports, "10s") + cluster("payments", ports + 2, "10s"));
     var reader = new ConfigurationFile(ConfigurationSchema.load(), _ -> Optional.empty());
     var began = ((Accepted) reader.read(file)).configuration();
@@ -169,8 +171,7 @@ class ReloadCallsTest {
   @Test
   void what_cannot_change_is_refused_by_name() throws Exception {
     Files.writeString(
-        file,
-        Files.readString(file).replace("management: { port: 0 }", "management: { port: 9999 }"));
+        file, Files.readString(file).replace("management: { port: 0", "management: { port: 9999"));
     var answer = post("");
 
     assertThat(answer.statusCode()).isEqualTo(422);
@@ -245,12 +246,27 @@ class ReloadCallsTest {
   @Test
   void a_web_page_of_somebody_else_reloads_nothing() throws Exception {
     var request =
-        HttpRequest.newBuilder(uri("/api/v1/reload"))
+        request("/api/v1/reload")
             .header("Origin", "https://evil.example")
             .POST(BodyPublishers.noBody())
             .build();
 
     assertThat(http.send(request, BodyHandlers.ofString()).statusCode()).isEqualTo(403);
+  }
+
+  @Test
+  void shouldRejectUnsupportedBodyFormats() throws Exception {
+    for (var header : Map.of("Content-Type", "image/png", "Content-Encoding", "gzip").entrySet()) {
+      var request =
+          request("/api/v1/reload")
+              .header(header.getKey(), header.getValue())
+              .POST(BodyPublishers.ofString("x"))
+              .build();
+      try (var client = HttpClient.newHttpClient()) {
+        assertThat(json(client.send(request, BodyHandlers.ofString())).at("/status").asInt())
+            .isEqualTo(415);
+      }
+    }
   }
 
   @Test
@@ -283,7 +299,7 @@ class ReloadCallsTest {
   }
 
   private static String yaml(String clusters) {
-    return "management: { port: 0 }\nvirtualClusters:\n" + clusters;
+    return "management: { port: 0, tokenFile: token }\nvirtualClusters:\n" + clusters;
   }
 
   private static String cluster(String name, int port, String drainTimeout) {
@@ -302,7 +318,7 @@ class ReloadCallsTest {
   }
 
   private HttpResponse<String> get(String path) throws Exception {
-    return http.send(HttpRequest.newBuilder(uri(path)).build(), BodyHandlers.ofString());
+    return http.send(request(path).build(), BodyHandlers.ofString());
   }
 
   private HttpResponse<String> post(String query) throws Exception {
@@ -311,14 +327,15 @@ class ReloadCallsTest {
 
   private HttpResponse<String> post(String query, String body) throws Exception {
     var request =
-        HttpRequest.newBuilder(uri("/api/v1/reload" + query))
+        request("/api/v1/reload" + query)
             .POST(body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body))
             .build();
     return http.send(request, BodyHandlers.ofString());
   }
 
-  private URI uri(String path) {
-    return URI.create("http://127.0.0.1:" + server.port() + path);
+  private HttpRequest.Builder request(String path) {
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port() + path))
+        .header("Authorization", "Bearer test-token");
   }
 
   private JsonNode json(HttpResponse<String> answer) throws IOException {

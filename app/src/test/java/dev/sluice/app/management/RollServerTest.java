@@ -2,6 +2,8 @@ package dev.sluice.app.management;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.app.command.CommandLines;
+import dev.sluice.app.command.Terminal;
 import dev.sluice.planner.ClusterState;
 import dev.sluice.planner.Condition;
 import dev.sluice.planner.Memory;
@@ -26,6 +28,8 @@ import dev.sluice.roller.Outcome;
 import dev.sluice.roller.RollScribe;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.PrintWriter;
+import java.io.Writer;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -33,6 +37,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -90,7 +95,7 @@ class RollServerTest {
 
   @Test
   void before_the_first_look_there_is_nothing_to_tell() throws Exception {
-    try (var server = RollServer.start(0, scribe, registry::scrape)) {
+    try (var server = RollServer.start(0, Optional.empty(), scribe, registry::scrape)) {
       var answer = get(server, "/api/v1/rolls/current");
 
       assertThat(answer.statusCode()).isEqualTo(404);
@@ -99,9 +104,38 @@ class RollServerTest {
   }
 
   @Test
+  void shouldRequireConfiguredTokenExceptForProbes(@TempDir Path directory) throws Exception {
+    act();
+    var token = Files.writeString(directory.resolve("token"), "test-token");
+    var health = new ServeHealth(Clock.systemUTC());
+    health.acts("waiting for payments-0");
+    try (var server =
+        RollServer.start("127.0.0.1", 0, Optional.of(token), scribe, registry::scrape, health)) {
+      for (var path : List.of("/api/v1/rolls/current", "/metrics", "/api/v1/events")) {
+        assertThat(get(server, path).statusCode()).as(path).isEqualTo(401);
+      }
+      for (var path : List.of("/livez", "/readyz")) {
+        assertThat(get(server, path).statusCode()).isEqualTo(200);
+        assertThat(get(server, path).body()).doesNotContain("payments");
+      }
+      var output = new PrintWriter(Writer.nullWriter());
+      int status =
+          CommandLines.of(new Terminal(output, output, false))
+              .execute(
+                  "roll",
+                  "status",
+                  "--management",
+                  "http://127.0.0.1:" + server.port(),
+                  "--token-file",
+                  token.toString());
+      assertThat(status).isZero();
+    }
+  }
+
+  @Test
   void a_roll_tells_what_it_thinks_and_what_it_did() throws Exception {
     act();
-    try (var server = RollServer.start(0, scribe, registry::scrape)) {
+    try (var server = RollServer.start(0, Optional.empty(), scribe, registry::scrape)) {
       assertThat(get(server, "/api/v1/rolls/current").body())
           .contains("\"state\":\"Rolling\"")
           .contains("\"condition\":\"Steady\"")
@@ -113,7 +147,7 @@ class RollServerTest {
   @Test
   void a_roll_is_measured() throws Exception {
     act();
-    try (var server = RollServer.start(0, scribe, registry::scrape)) {
+    try (var server = RollServer.start(0, Optional.empty(), scribe, registry::scrape)) {
       assertThat(get(server, "/metrics").body())
           .contains("sluice_roll_server_state{server=\"3\",state=\"Steady\"} 1.0")
           .contains("sluice_roll_server_state{server=\"3\",state=\"Unknown\"} 0.0")

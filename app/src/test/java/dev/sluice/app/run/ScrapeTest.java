@@ -24,6 +24,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -34,6 +35,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** What a running proxy tells Prometheus is what is defined, after it has lived through a lot. */
 class ScrapeTest {
@@ -61,12 +63,14 @@ class ScrapeTest {
 
   private final HttpClient http = HttpClient.newHttpClient();
   private final HttpServer hook;
+  private final Path tokenFile;
   private final ServerSocket broker = loopback();
   private final ServerSocket busy;
   private final int first = Ports.consecutive(4);
   private final RunningProxy proxy;
 
-  ScrapeTest() throws IOException {
+  ScrapeTest(@TempDir Path directory) throws IOException {
+    tokenFile = Files.writeString(directory.resolve("token"), "test-token");
     hook = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     hook.createContext(
         "/",
@@ -84,7 +88,7 @@ class ScrapeTest {
 
   private String configuration(String drainTimeout) {
     return """
-        management: { port: 0 }
+        management: { port: 0, tokenFile: '%s' }
         proxy:
           onVirtualClusterFailure:
             serve: remaining
@@ -99,7 +103,12 @@ class ScrapeTest {
             gateways: [ { name: local, portIdentifiesNode: { bootstrapAddress: "localhost:%d", bindAddress: 127.0.0.1, nodeIdRanges: [ { name: all, start: 0, end: 0 } ] } } ]
         """
         .formatted(
-            hook.getAddress().getPort(), drainTimeout, broker.getLocalPort(), first, first + 2);
+            tokenFile,
+            hook.getAddress().getPort(),
+            drainTimeout,
+            broker.getLocalPort(),
+            first,
+            first + 2);
   }
 
   @AfterEach
@@ -197,7 +206,11 @@ class ScrapeTest {
   }
 
   private String scrape() throws Exception {
-    return http.send(HttpRequest.newBuilder(uri("/metrics")).build(), BodyHandlers.ofString())
+    return http.send(
+            HttpRequest.newBuilder(uri("/metrics"))
+                .header("Authorization", "Bearer test-token")
+                .build(),
+            BodyHandlers.ofString())
         .body();
   }
 
@@ -208,6 +221,7 @@ class ScrapeTest {
   private void post(String path, String body, int status) throws Exception {
     var request =
         HttpRequest.newBuilder(uri(path))
+            .header("Authorization", "Bearer test-token")
             .header("Content-Type", "application/yaml")
             .POST(BodyPublishers.ofString(body))
             .build();
