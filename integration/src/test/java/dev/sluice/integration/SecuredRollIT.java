@@ -128,7 +128,6 @@ class SecuredRollIT {
     try (var watch = new IsrWatch(cluster.kafka());
         var roll = roller.start("run", "--reason", "test")) {
       assertThat(roll.exitStatus(ROLL_TIMEOUT)).as(roll.said()).isZero();
-      System.out.println(roll.said());
       assertThat(watch.looks()).isPositive();
       assertThat(watch.below()).isEmpty();
     }
