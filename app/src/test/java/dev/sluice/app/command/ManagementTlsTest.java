@@ -447,6 +447,7 @@ class ManagementTlsTest {
       return http.send(
           request("/api/v1/stop")
               .setHeader("Authorization", authorization)
+              .header("Origin", "https://127.0.0.1:" + running().managementPort())
               .POST(BodyPublishers.noBody())
               .build(),
           BodyHandlers.ofString());
