@@ -15,6 +15,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
  */
 public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
 
+  private static final int MAX_ELEMENTS = 250_000;
+
   /**
    * Reads a request of a known API and version.
    *
@@ -29,7 +31,11 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
     var body = ApiMessageType.fromApiKey(key).newRequest();
     int left;
     try {
-      left = Messages.read(content, header, Apis.requestHeaderVersion(key, version), body, version);
+      var in = new BoundedRequestReader(content.nioBuffer(), key, version, MAX_ELEMENTS);
+      left = Messages.read(in, header, Apis.requestHeaderVersion(key, version), body, version);
+    } catch (BoundedRequestReader.LimitExceededException e) {
+      throw MalformedFrameException.request(
+          key, version, "too many array elements or colliding keys", e);
     } catch (RuntimeException e) {
       throw MalformedFrameException.request(
           key, version, content.readableBytes() + " bytes that do not parse", e);

@@ -24,7 +24,7 @@ final class Messages {
     var header = new ResponseHeaderData();
     int left;
     try {
-      left = read(frame, header, headerVersion, body, version);
+      left = read(new ByteBufferAccessor(frame.nioBuffer()), header, headerVersion, body, version);
     } catch (RuntimeException e) {
       throw new MalformedFrameException(
           key, version, frame.readableBytes() + " bytes that do not parse", e);
@@ -40,11 +40,10 @@ final class Messages {
    * comes up: buffer underflow, index bounds, their own.
    */
   static int read(
-      ByteBuf frame, Message header, short headerVersion, ApiMessage body, short version) {
-    var in = new ByteBufferAccessor(frame.nioBuffer());
+      ByteBufferAccessor in, Message header, short headerVersion, ApiMessage body, short version) {
     header.read(in, headerVersion);
     body.read(in, version);
-    return in.remaining();
+    return in.buffer().remaining();
   }
 
   /** A frame without its length. */

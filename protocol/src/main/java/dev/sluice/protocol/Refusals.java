@@ -31,6 +31,9 @@ public final class Refusals {
   private static final Refusal UNKNOWN =
       new ForwardElseClose("not known here: only a broker can say what it takes");
 
+  /** Lower than the limit for filters, because these requests are decoded on an event loop. */
+  private static final int MAX_ELEMENTS = 20_000;
+
   private Refusals() {}
 
   /** What becomes of a request. Every API and version has an answer, also those unknown. */
@@ -57,9 +60,9 @@ public final class Refusals {
    */
   public static @Nullable ByteBuf answer(
       ByteBuf request, int throttleMillis, ByteBufAllocator allocator) {
-    var in = new ByteBufferAccessor(request.nioBuffer());
-    if (in.remaining() < FrameCheck.LENGTH_BYTES + FrameCheck.SHORTEST_REQUEST
-        || in.readInt() != in.remaining()) {
+    var buffer = request.nioBuffer();
+    if (buffer.remaining() < FrameCheck.LENGTH_BYTES + FrameCheck.SHORTEST_REQUEST
+        || buffer.getInt() != buffer.remaining()) {
       return null;
     }
     var key = request.getShort(request.readerIndex() + FrameCheck.LENGTH_BYTES);
@@ -68,9 +71,12 @@ public final class Refusals {
       return null;
     }
     try {
-      var header = new RequestHeaderData(in, Apis.requestHeaderVersion(key, version));
+      var header =
+          new RequestHeaderData(
+              new ByteBufferAccessor(buffer), Apis.requestHeaderVersion(key, version));
+      var in = new BoundedRequestReader(buffer, key, version, MAX_ELEMENTS);
       var asked = AbstractRequest.parseRequest(ApiKeys.forId(key), version, in).request;
-      return in.remaining() > 0
+      return buffer.hasRemaining()
           ? null
           : answer(asked, header.correlationId(), throttleMillis, allocator);
     } catch (RuntimeException _) {
