@@ -108,15 +108,15 @@ class ShippedFiltersIT {
           .failsWithin(Clients.PATIENCE)
           .withThrowableThat()
           .withCauseInstanceOf(InvalidRecordException.class)
-          .withMessageContaining("expected a record with a key, found one without");
+          .withMessageContaining("Record has no key");
       assertThat(producer.send(new ProducerRecord<>(topic, "k", "v")))
           .failsWithin(Clients.PATIENCE)
           .withThrowableThat()
-          .withMessageContaining("expected a record with the header 'trace'");
+          .withMessageContaining("Record lacks the required header 'trace'");
       assertThat(producer.send(record(topic, "k", "v".repeat(300))))
           .failsWithin(Clients.PATIENCE)
           .withThrowableThat()
-          .withMessageContaining("expected a record of at most 200 bytes");
+          .withMessageContaining("exceeds maxRecordSize of 200 bytes");
       assertThat(producer.send(record(topic, "k", "sound"))).succeedsWithin(Clients.PATIENCE);
       consumer.subscribe(List.of(topic));
       assertThat(consume(consumer, 1)).containsExactly("sound");

@@ -41,9 +41,9 @@ final class ProduceValidation implements Filter {
   public CompletionStage<RequestVerdict> onRequest(Exchange exchange, ApiMessage request) {
     var body = (ProduceRequestData) request;
     var refused = new ArrayList<TopicProduceResponse>();
-    for (var each = body.topicData().iterator(); each.hasNext(); ) {
-      var topic = each.next();
-      var partitions = takeOut(topic);
+    var validator = new RecordValidator(rules);
+    for (var topic : body.topicData()) {
+      var partitions = takeOut(topic, validator);
       if (!partitions.isEmpty()) {
         refused.add(
             new TopicProduceResponse()
@@ -51,28 +51,31 @@ final class ProduceValidation implements Filter {
                 .setTopicId(topic.topicId())
                 .setPartitionResponses(partitions));
       }
-      if (topic.partitionData().isEmpty()) {
-        each.remove();
-      }
     }
     if (refused.isEmpty()) {
       return RequestVerdict.forward(body);
     }
-    if (body.topicData().isEmpty()) {
-      var answer = new ProduceResponseData();
-      answer.responses().addAll(refused);
-      return RequestVerdict.answer(answer);
+    // Kafka's hashed collections take cubic time to shrink or grow if names collide, so this class
+    // only fills new ones that have room to spare.
+    var accepted = new ProduceRequestData.TopicProduceDataCollection(body.topicData().size() + 1);
+    body.topicData().stream()
+        .filter(topic -> !topic.partitionData().isEmpty())
+        .forEach(topic -> accepted.add(topic.duplicate()));
+    body.setTopicData(accepted);
+    if (accepted.isEmpty()) {
+      return RequestVerdict.answer(merge(new ProduceResponseData(), refused));
     }
     exchange.keep(new Refused(refused));
     return RequestVerdict.forward(body);
   }
 
   /** Takes out the partitions of a topic that break a rule, and returns their answers. */
-  private List<PartitionProduceResponse> takeOut(TopicProduceData topic) {
+  private static List<PartitionProduceResponse> takeOut(
+      TopicProduceData topic, RecordValidator validator) {
     var refused = new ArrayList<PartitionProduceResponse>();
     var sound = new ArrayList<ProduceRequestData.PartitionProduceData>();
     for (var partition : topic.partitionData()) {
-      var broken = rules.broken(partition.records());
+      var broken = validator.validate(partition.records());
       if (broken.isEmpty()) {
         sound.add(partition);
       } else {
@@ -99,20 +102,25 @@ final class ProduceValidation implements Filter {
   public CompletionStage<ResponseVerdict> onResponse(Exchange exchange, ApiMessage response) {
     var refused = exchange.kept(Refused.class);
     if (refused != null) {
-      refused.topics().forEach(topic -> add((ProduceResponseData) response, topic));
+      merge((ProduceResponseData) response, refused.topics());
     }
     return ResponseVerdict.forward(response);
   }
 
-  private static void add(ProduceResponseData body, TopicProduceResponse refused) {
-    for (var topic : body.responses()) {
-      if (topic.name().equals(refused.name()) && topic.topicId().equals(refused.topicId())) {
-        var all = new ArrayList<>(topic.partitionResponses());
-        all.addAll(refused.partitionResponses());
-        topic.setPartitionResponses(all);
-        return;
+  private static ProduceResponseData merge(
+      ProduceResponseData body, List<TopicProduceResponse> rejected) {
+    var topics =
+        new ProduceResponseData.TopicProduceResponseCollection(
+            body.responses().size() + rejected.size() + 1);
+    body.responses().forEach(topic -> topics.add(topic.duplicate()));
+    for (var topic : rejected) {
+      var existing = topics.find(topic);
+      if (existing == null) {
+        topics.add(topic);
+      } else {
+        existing.partitionResponses().addAll(topic.partitionResponses());
       }
     }
-    body.responses().add(refused);
+    return body.setResponses(topics);
   }
 }

@@ -30,6 +30,13 @@ public final class ProduceValidationFactory implements FilterFactory {
               names -> names.size() <= 20 && names.stream().noneMatch(String::isBlank),
               "at most 20 names of headers");
 
+  /** The decompression budget of one request. */
+  public static final Setting<Long> MAX_DECOMPRESSED_SIZE =
+      Setting.size(
+              "maxDecompressedSize", "The maximum number of bytes to decompress for one request.")
+          .orElse(64L << 20)
+          .checked(bytes -> bytes > 0, "more than 0 bytes");
+
   /** For the service loader. */
   public ProduceValidationFactory() {}
 
@@ -40,7 +47,7 @@ public final class ProduceValidationFactory implements FilterFactory {
 
   @Override
   public List<Setting<?>> settings() {
-    return List.of(MAX_RECORD_SIZE, KEY_REQUIRED, REQUIRED_HEADERS);
+    return List.of(MAX_RECORD_SIZE, KEY_REQUIRED, REQUIRED_HEADERS, MAX_DECOMPRESSED_SIZE);
   }
 
   @Override
@@ -49,6 +56,7 @@ public final class ProduceValidationFactory implements FilterFactory {
         new RecordRules(
             settings.get(MAX_RECORD_SIZE),
             settings.get(KEY_REQUIRED),
-            settings.get(REQUIRED_HEADERS)));
+            settings.get(REQUIRED_HEADERS),
+            settings.get(MAX_DECOMPRESSED_SIZE)));
   }
 }

@@ -11,10 +11,13 @@ import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestHeader;
 import dev.sluice.filter.RequestVerdict;
 import dev.sluice.filter.Settings;
+import java.io.DataOutputStream;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.compress.Compression;
@@ -28,10 +31,18 @@ import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceRespo
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
+import org.apache.kafka.common.utils.internals.ByteUtils;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class ProduceValidationTest {
 
@@ -53,9 +64,9 @@ class ProduceValidationTest {
 
   @Test
   void each_rule_refuses_with_its_reason_and_the_place_of_the_record() {
-    assertThat(refused(records(null, 10, TRACE))).contains("a key");
+    assertThat(refused(records(null, 10, TRACE))).contains("no key");
     assertThat(refused(records("k", 10))).contains("header 'trace'");
-    assertThat(refused(records("k", 2_000, TRACE))).contains("at most 1024 bytes");
+    assertThat(refused(records("k", 2_000, TRACE))).contains("maxRecordSize of 1024 bytes");
   }
 
   @Test
@@ -87,14 +98,148 @@ class ProduceValidationTest {
     var many = new SimpleRecord[25];
     Arrays.fill(many, new SimpleRecord(new byte[1]));
     var records = MemoryRecords.withRecords(Compression.gzip().build(), many);
-    assertThat(new RecordRules(1_024, true, List.of()).broken(records))
-        .hasSize(RecordRules.MAX_TOLD);
+    assertThat(rejections(records).getFirst().recordErrors()).hasSize(10);
+  }
+
+  @ParameterizedTest
+  @EnumSource(CompressionType.class)
+  void shouldAcceptValidRecords(CompressionType codec) {
+    var record =
+        new SimpleRecord(
+            0,
+            new byte[1],
+            new byte[100_000],
+            new Header[] {new RecordHeader("other", null), TRACE});
+    var request = request(MemoryRecords.withRecords(Compression.of(codec).build(), record, record));
+    assertThat(judged(Map.of("requiredHeaders", List.of("trace")), request, exchange()))
+        .isInstanceOf(Forward.class);
+  }
+
+  @ParameterizedTest
+  @EnumSource(CompressionType.class)
+  void shouldRejectMalformedRecords(CompressionType codec) throws IOException {
+    // A record is: length, attributes, timestamp, offset, key length, value length, header count.
+    assertThat(rejections(batch(codec, 1, 6, 0, 0, 0, 0, 0, 0))).isEmpty();
+    Map.of(
+            "keyless record, then a length one too large",
+                batch(codec, 2, 6, 0, 0, 0, -1, 0, 0, 7, 0, 0, 1, 0, 0, 0),
+            "length too small", batch(codec, 1, 5, 0, 0, 0, 0, 0, 0),
+            "negative length", batch(codec, 1, -6, 0, 0, 0, 0, 0, 0),
+            "huge length", batch(codec, 1, Integer.MAX_VALUE, 0, 0, 0, 0, 0, 0),
+            "huge header count", batch(codec, 1, 10, 0, 0, 0, 0, 0, Integer.MAX_VALUE),
+            "huge record count", batch(codec, Integer.MAX_VALUE, 6, 0, 0, 0, 0, 0, 0),
+            "zero record count", batch(codec, 0, 6, 0, 0, 0, -1, 0, 0),
+            "uncounted record", batch(codec, 1, 6, 0, 0, 0, 0, 0, 0, 6, 0, 0, 1, -1, 0, 0))
+        .forEach((name, records) -> assertThat(rejections(records)).as(name).hasSize(1));
   }
 
   @Test
-  void what_cannot_be_read_is_left_to_the_broker() {
-    var cut = MemoryRecords.readableRecords(ByteBuffer.wrap(new byte[40]));
-    assertThat(new RecordRules(1, true, List.of()).broken(cut)).isEmpty();
+  void shouldRejectAnythingButOneCompleteBatch() {
+    int size = SOUND.sizeInBytes();
+    var two = ByteBuffer.allocate(2 * size).put(SOUND.buffer()).put(SOUND.buffer());
+    for (int length : List.of(0, size - 1, size + 1, 2 * size)) {
+      assertThat(rejections(MemoryRecords.readableRecords(two.slice(0, length)))).hasSize(1);
+    }
+    assertThat(rejections(MemoryRecords.readableRecords(ByteBuffer.allocate(40)))).hasSize(1);
+    assertThat(
+            rejections(
+                MemoryRecords.withRecords(
+                    RecordBatch.MAGIC_VALUE_V1,
+                    Compression.gzip().build(),
+                    new SimpleRecord(new byte[1], new byte[1]))))
+        .hasSize(1);
+  }
+
+  @ParameterizedTest
+  @EnumSource(value = CompressionType.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+  void shouldLimitDecompressionAcrossPartitions(CompressionType codec) {
+    var partitions = new MemoryRecords[100];
+    Arrays.fill(
+        partitions,
+        MemoryRecords.withRecords(
+            Compression.of(codec).build(), new SimpleRecord(new byte[1], new byte[10 << 20])));
+    assertThat(rejections(partitions))
+        .hasSize(94)
+        .allMatch(partition -> partition.errorMessage().contains("maxDecompressedSize"));
+  }
+
+  @Test
+  void shouldRejectSnappySizesBeforeAllocating() {
+    var header = "82534e41505059000000000100000001";
+    for (var payload :
+        List.of("ffffffff0700", header + "00000006ffffffff0700", header + "1fffffff00")) {
+      assertThat(
+              rejections(
+                  batch(
+                      CompressionType.SNAPPY,
+                      1,
+                      ByteBuffer.wrap(HexFormat.of().parseHex(payload)))))
+          .singleElement()
+          .asString()
+          .contains("Snappy block");
+    }
+  }
+
+  private static List<PartitionProduceResponse> rejections(MemoryRecords... partitions) {
+    var filter = filter(Map.of("keyRequired", true));
+    var exchange = exchange();
+    var request = request(partitions);
+    var response = new ProduceResponseData();
+    if (filter.onRequest(exchange, request).toCompletableFuture().join() instanceof Answer answer) {
+      response = (ProduceResponseData) answer.response();
+    } else {
+      var _ = filter.onResponse(exchange, response);
+    }
+    var rejected =
+        response.responses().stream()
+            .flatMap(topic -> topic.partitionResponses().stream())
+            .toList();
+    assertThat(rejected)
+        .allMatch(partition -> partition.errorCode() == Errors.INVALID_RECORD.code());
+    assertThat(request.topicData().stream().mapToInt(topic -> topic.partitionData().size()).sum())
+        .isEqualTo(partitions.length - rejected.size());
+    return rejected;
+  }
+
+  private static MemoryRecords batch(CompressionType codec, int count, int... varints)
+      throws IOException {
+    var payload = new ByteBufferOutputStream(256);
+    try (var out =
+        new DataOutputStream(
+            Compression.of(codec).build().wrapForOutput(payload, RecordBatch.MAGIC_VALUE_V2))) {
+      for (int value : varints) {
+        ByteUtils.writeVarint(value, out);
+      }
+    }
+    return batch(codec, count, payload.buffer().flip());
+  }
+
+  private static MemoryRecords batch(CompressionType codec, int count, ByteBuffer payload) {
+    int size = DefaultRecordBatch.RECORD_BATCH_OVERHEAD + payload.remaining();
+    var buffer =
+        ByteBuffer.allocate(size)
+            .position(DefaultRecordBatch.RECORD_BATCH_OVERHEAD)
+            .put(payload)
+            .rewind();
+    DefaultRecordBatch.writeHeader(
+        buffer,
+        0,
+        count - 1,
+        size,
+        RecordBatch.MAGIC_VALUE_V2,
+        codec,
+        TimestampType.CREATE_TIME,
+        0,
+        0,
+        -1,
+        (short) -1,
+        -1,
+        false,
+        false,
+        false,
+        0,
+        count);
+    return MemoryRecords.readableRecords(buffer.rewind());
   }
 
   private static String refused(MemoryRecords records) {

@@ -1,0 +1,252 @@
+package dev.sluice.filters.produce;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Objects;
+import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
+import org.apache.kafka.common.record.internal.BaseRecords;
+import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.utils.internals.BufferSupplier;
+import org.apache.kafka.common.utils.internals.ByteUtils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates the records of one Produce request, whose partitions share a decompression budget.
+ *
+ * <p>Records are scanned as a stream, because Kafka's iterators allocate the sizes and counts that
+ * a client declares. Not thread-safe.
+ */
+final class RecordValidator {
+  private static final int MAX_ERRORS_PER_PARTITION = 10;
+
+  /** After this many errors in a request, each partition reports only its first. */
+  private static final int MAX_DETAILED_ERRORS = 1000;
+
+  /** Charged for creating a decompressor. */
+  private static final int BATCH_COST_BYTES = 1024;
+
+  /** Charged for an abandoned batch, of which the codec may have decompressed a whole LZ4 block. */
+  private static final int READ_AHEAD_BYTES = 4 << 20;
+
+  private static final long SNAPPY_MAGIC = 0x82534e4150505900L;
+  private static final int SNAPPY_HEADER_BYTES = 16;
+
+  /** Snappy's densest element encodes 64 bytes in 3. */
+  private static final long SNAPPY_MAX_RATIO = 22;
+
+  private final RecordRules rules;
+  private final List<byte[]> requiredHeaders;
+  private final BitSet foundHeaders = new BitSet();
+  private final BufferSupplier buffers = BufferSupplier.create();
+  private final byte[] scratch;
+  private long budgetBytes;
+  private int errorCount;
+
+  RecordValidator(RecordRules rules) {
+    this.rules = rules;
+    this.budgetBytes = rules.maxDecompressedBytes();
+    this.requiredHeaders =
+        rules.requiredHeaders().stream()
+            .map(name -> name.getBytes(StandardCharsets.UTF_8))
+            .toList();
+    this.scratch =
+        new byte[requiredHeaders.stream().mapToInt(name -> name.length).reduce(4096, Math::max)];
+  }
+
+  /** Returns a partition's errors. The list is empty only if every record was read and is valid. */
+  List<BatchIndexAndErrorMessage> validate(@Nullable BaseRecords records) {
+    var errors = new ArrayList<BatchIndexAndErrorMessage>();
+    boolean compressed = false;
+    try {
+      // Brokers require the same of every Produce version since 3.
+      if (!(records instanceof MemoryRecords memory)
+          || !(memory.firstBatch() instanceof DefaultRecordBatch batch)
+          || batch.sizeInBytes() != memory.sizeInBytes()) {
+        return List.of(
+            error(0, "A partition must contain exactly one complete record batch with magic 2"));
+      }
+      compressed = batch.isCompressed();
+      if (compressed) {
+        charge(BATCH_COST_BYTES);
+      }
+      boolean snappy = batch.compressionType() == CompressionType.SNAPPY;
+      if (snappy) {
+        chargeSnappyBlocks(
+            memory.buffer().slice().position(DefaultRecordBatch.RECORD_BATCH_OVERHEAD));
+      }
+      scanBatch(batch, compressed && !snappy, errors);
+    } catch (IOException | RuntimeException e) {
+      if (compressed) {
+        budgetBytes -= READ_AHEAD_BYTES;
+      }
+      if (errors.isEmpty()) {
+        errors.add(
+            error(
+                0,
+                "Cannot validate the record batch: "
+                    + Objects.requireNonNullElse(e.getMessage(), "it is malformed")));
+      }
+    }
+    return errors;
+  }
+
+  private void scanBatch(
+      DefaultRecordBatch batch, boolean chargeRecords, List<BatchIndexAndErrorMessage> errors)
+      throws IOException {
+    int count = batch.countOrNull();
+    require(count > 0, "the record count is not positive");
+    try (var stream = batch.recordInputStream(buffers)) {
+      var in = new RecordInput(stream);
+      for (int index = 0; index < count; index++) {
+        long size = in.nextRecord();
+        if (chargeRecords) {
+          charge(size);
+        }
+        boolean hasKey = scanRecord(in);
+        if (errors.size() < (errorCount < MAX_DETAILED_ERRORS ? MAX_ERRORS_PER_PARTITION : 1)) {
+          var violation = violation(size, hasKey);
+          if (violation != null) {
+            errors.add(error(index, violation));
+            errorCount++;
+          }
+        }
+      }
+      require(stream.read() < 0, "bytes follow the last record");
+    }
+  }
+
+  /** Reads one record, fills {@link #foundHeaders}, and returns whether the record has a key. */
+  private boolean scanRecord(RecordInput in) throws IOException {
+    var _ = in.read(); // attributes
+    var _ = ByteUtils.readVarlong(in); // timestamp delta
+    var _ = ByteUtils.readVarint(in); // offset delta
+    boolean hasKey = in.readField() >= 0;
+    in.readField(); // value
+    int headerCount = ByteUtils.readVarint(in);
+    require(headerCount >= 0, "a header count is negative");
+    foundHeaders.clear();
+    for (int header = 0; header < headerCount; header++) {
+      int length = in.readField();
+      require(length >= 0, "a header has no name");
+      for (int i = 0; i < requiredHeaders.size(); i++) {
+        var name = requiredHeaders.get(i);
+        if (name.length == length && Arrays.equals(name, 0, length, scratch, 0, length)) {
+          foundHeaders.set(i);
+        }
+      }
+      in.readField(); // header value
+    }
+    require(in.remaining == 0, "a record is shorter than its declared length");
+    return hasKey;
+  }
+
+  private @Nullable String violation(long size, boolean hasKey) {
+    if (size > rules.maxRecordBytes()) {
+      return "Record of "
+          + size
+          + " bytes exceeds maxRecordSize of "
+          + rules.maxRecordBytes()
+          + " bytes";
+    }
+    if (rules.keyRequired() && !hasKey) {
+      return "Record has no key";
+    }
+    int missing = foundHeaders.nextClearBit(0);
+    return missing < requiredHeaders.size()
+        ? "Record lacks the required header '" + rules.requiredHeaders().get(missing) + "'"
+        : null;
+  }
+
+  /** The Snappy library allocates the declared sizes of a block before it reads the block. */
+  private void chargeSnappyBlocks(ByteBuffer payload) {
+    boolean framed =
+        payload.remaining() >= SNAPPY_HEADER_BYTES
+            && payload.getLong(payload.position()) == SNAPPY_MAGIC;
+    if (framed) {
+      payload.position(payload.position() + SNAPPY_HEADER_BYTES);
+    }
+    do {
+      int length = framed ? payload.getInt() : payload.remaining();
+      require(length > 0 && length <= payload.remaining(), "a Snappy block is truncated");
+      int size = ByteUtils.readUnsignedVarint(payload.slice(payload.position(), length));
+      require(
+          size >= 0 && size <= length * SNAPPY_MAX_RATIO,
+          "a Snappy block declares an impossible size");
+      charge(size);
+      payload.position(payload.position() + length);
+    } while (payload.hasRemaining());
+  }
+
+  private void charge(long bytes) {
+    if (bytes > budgetBytes) {
+      throw new InvalidRecordException(
+          "the request exceeds maxDecompressedSize of " + rules.maxDecompressedBytes() + " bytes");
+    }
+    budgetBytes -= bytes;
+  }
+
+  private static void require(boolean condition, String problem) {
+    if (!condition) {
+      throw new InvalidRecordException(problem);
+    }
+  }
+
+  private static BatchIndexAndErrorMessage error(int index, String message) {
+    return new BatchIndexAndErrorMessage().setBatchIndex(index).setBatchIndexErrorMessage(message);
+  }
+
+  /** Throws instead of reading past the end of the current record or of the batch. */
+  @SuppressWarnings("InputStreamSlowMultibyteRead") // Only varints are read through InputStream.
+  private final class RecordInput extends InputStream {
+    private final InputStream in;
+    private int remaining;
+
+    RecordInput(InputStream in) {
+      this.in = in;
+    }
+
+    /** Starts a record and returns its declared size, including the length field. */
+    long nextRecord() throws IOException {
+      remaining = Integer.MAX_VALUE;
+      int length = ByteUtils.readVarint(this);
+      require(length > 0, "a record length is not positive");
+      remaining = length;
+      return (long) length + ByteUtils.sizeOfVarint(length);
+    }
+
+    @Override
+    public int read() throws IOException {
+      consume(1);
+      int value = in.read();
+      require(value >= 0, "a record is truncated");
+      return value;
+    }
+
+    /**
+     * Reads a field through the scratch buffer and returns its length, which is negative for null.
+     */
+    int readField() throws IOException {
+      int length = ByteUtils.readVarint(this);
+      consume(Math.max(0, length));
+      for (int left = length; left > 0; left -= scratch.length) {
+        int bytes = Math.min(left, scratch.length);
+        require(in.readNBytes(scratch, 0, bytes) == bytes, "a record is truncated");
+      }
+      return length;
+    }
+
+    private void consume(int bytes) {
+      require(bytes <= remaining, "a record is longer than its declared length");
+      remaining -= bytes;
+    }
+  }
+}
