@@ -2,6 +2,8 @@ package dev.sluice.filters.prefix;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
+import java.util.ArrayDeque;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +18,15 @@ final class PrefixedPattern {
   /** Bound on a pattern, in characters: brackets nest as deep as a stack allows. */
   static final int MAX_LENGTH = 4_096;
 
+  /** Limits the estimated number of RE2/J instructions for all patterns of one request. */
+  private static final int MAX_COST = 20_000;
+
+  private static final int MAX_DEPTH = 100;
+  private static final int PATTERN_COST = 20;
+  private static final int UNICODE_CLASS_COST = 200;
+  private static final java.util.regex.Pattern REPETITION =
+      java.util.regex.Pattern.compile("\\{(\\d{1,9})(?:,(\\d{1,9})?)?}");
+
   private static final String OPEN = "\\E(?:";
   private static final String EMPTY = "(?:)";
 
@@ -29,17 +40,77 @@ final class PrefixedPattern {
   /**
    * For the broker.
    *
-   * @throws PatternSyntaxException if it is no regular expression
+   * @throws PatternSyntaxException if the pattern is invalid or too expensive to compile
    */
   static String out(Prefix prefix, String pattern) {
-    if (pattern.length() > MAX_LENGTH) {
-      throw new PatternSyntaxException(
-          "expected at most " + MAX_LENGTH + " characters, found " + pattern.length());
-    }
+    checkCost(List.of(pattern));
     Pattern.compile(pattern);
     var out = "\\Q" + prefix.text() + OPEN + new PrefixedPattern(pattern).unanchored() + ")";
     Pattern.compile(out);
     return out;
+  }
+
+  /**
+   * Rejects patterns that together are too expensive to compile. RE2/J has no such limit, and
+   * expands nested repetitions exponentially.
+   */
+  static void checkCost(List<String> patterns) {
+    long total = 0;
+    for (var pattern : patterns) {
+      if (pattern.length() > MAX_LENGTH) {
+        throw new PatternSyntaxException(
+            "a pattern may have at most " + MAX_LENGTH + " characters");
+      }
+      total = new PrefixedPattern(pattern).addCost(total + PATTERN_COST);
+    }
+  }
+
+  private long addCost(long initial) {
+    var groupStarts = new ArrayDeque<Long>();
+    var repetition = REPETITION.matcher(pattern);
+    long unicodeClasses = pattern.split("\\\\[pP]", -1).length - 1L;
+    long total = initial + pattern.length() + unicodeClasses * UNICODE_CLASS_COST;
+    long operand = 0; // The cost of what a repetition at this position would repeat.
+    int at = 0;
+    while (at < pattern.length() && total <= MAX_COST && groupStarts.size() <= MAX_DEPTH) {
+      char c = pattern.charAt(at);
+      int end = c == '(' ? groupOpened(at) : elementEnd(at);
+      if (c == '(') {
+        checkFlags(pattern.substring(at, end));
+        if (pattern.charAt(end - 1) != ')') {
+          groupStarts.push(total);
+        }
+      } else if (c == ')' && !groupStarts.isEmpty()) {
+        total += 2;
+        operand = total - groupStarts.pop();
+      } else if (c == '{' && repetition.region(at, pattern.length()).lookingAt()) {
+        long count = Long.parseLong(repetition.group(repetition.group(2) == null ? 1 : 2));
+        long expanded = (operand + 1) * Math.max(1, count);
+        total += expanded - operand;
+        operand = expanded;
+        end = repetition.end();
+      } else if (c == '*' || c == '+' || c == '?') {
+        total++;
+        operand++;
+      } else if (!pattern.startsWith("\\Q\\E", at)) {
+        total += c == '[' ? 1 : end - at;
+        operand = 1;
+      }
+      at = end;
+    }
+    if (total > MAX_COST || groupStarts.size() > MAX_DEPTH) {
+      throw new PatternSyntaxException("too complex; use fewer repetitions or groups", pattern);
+    }
+    return total;
+  }
+
+  /** RE2/J loops forever when it folds the case of some characters, such as U+1C80. */
+  private void checkFlags(String groupOpening) {
+    if (groupOpening.contains("i")
+        && !groupOpening.endsWith(">")
+        && (pattern.contains("\\x{") || pattern.chars().anyMatch(c -> c > 0x7f))) {
+      throw new PatternSyntaxException("a case-insensitive pattern must be ASCII", pattern);
+    }
   }
 
   /** For the tenant; what is not of the tenant is not told. */
@@ -130,10 +201,15 @@ final class PrefixedPattern {
     if (pattern.startsWith("^", end)) {
       end++;
     }
+    int first = end;
     if (pattern.startsWith("]", end)) {
       end++;
     }
     while (end < pattern.length() && pattern.charAt(end) != ']') {
+      if (end > first && pattern.startsWith("-[:", end)) {
+        // RE2/J may read the bracket as the end of a range, and then ends the class elsewhere.
+        throw new PatternSyntaxException("ambiguous character class; escape the '-'", pattern);
+      }
       end = classElementEnd(end);
     }
     return Math.min(end + 1, pattern.length());

@@ -44,6 +44,10 @@ final class StreamsRequests {
       return null;
     }
     try {
+      PrefixedPattern.checkCost(
+          body.topology().subtopologies().stream()
+              .flatMap(part -> part.sourceTopicRegex().stream())
+              .toList());
       body.topology().subtopologies().forEach(this::rename);
       return null;
     } catch (PatternSyntaxException e) {

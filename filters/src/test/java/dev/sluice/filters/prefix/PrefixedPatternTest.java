@@ -102,7 +102,7 @@ class PrefixedPatternTest {
     try {
       assertThat(PrefixedPattern.out(PREFIX, nested)).contains(nested);
     } catch (PatternSyntaxException e) {
-      assertThat(e.getMessage()).as("refused by RE2/J itself").isNotBlank();
+      assertThat(e.getMessage()).as("rejection").contains("too complex");
     }
   }
 
