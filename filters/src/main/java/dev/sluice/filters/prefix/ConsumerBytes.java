@@ -1,115 +1,191 @@
 package dev.sluice.filters.prefix;
 
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import org.apache.kafka.common.message.ConsumerProtocolAssignment;
-import org.apache.kafka.common.message.ConsumerProtocolSubscription;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
-import org.apache.kafka.common.protocol.Message;
-import org.apache.kafka.common.protocol.MessageSizeAccumulator;
-import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.function.Consumer;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What members of a classic group of consumers tell each other through the broker: what they
- * subscribe to, and who gets what. Opaque to the protocol, and yet full of topics' names; brokers
- * read the subscriptions.
+ * Rewrites the topic names in the subscriptions and assignments of classic consumer groups, which
+ * brokers parse although the protocol declares them as bytes.
  *
- * <p>Bytes that are not of the consumers' protocol stay as they are. SyncGroup below version 5 does
- * not say of which protocol they are, but they have to parse to the last byte, which those of
- * others do not. A later version of the protocol may only add fields at the end; these stay.
+ * <p>The bytes are copied in one pass, because Kafka's generated classes take quadratic time on
+ * colliding topic names. Use one instance per request or response.
  */
 final class ConsumerBytes {
 
-  /** How members of a classic group say that they are consumers. */
   static final String PROTOCOL_TYPE = "consumer";
 
-  private static final short NEWEST = ConsumerProtocolSubscription.HIGHEST_SUPPORTED_VERSION;
+  /** The latest version whose fields are known. Later versions may only append fields. */
+  static final short LATEST_VERSION = 3;
 
-  /** What comes behind the fields that are known. */
-  private record Tail(short version, ByteBuffer bytes) {}
+  /** Limits how much the prefixes can enlarge one request. */
+  private static final int MAX_ADDED_BYTES = 16 << 20;
 
-  private ConsumerBytes() {}
+  private final byte[] prefix;
+  private final boolean toBroker;
+  private int addedBytes;
 
-  /** Whether it may be consumers that talk; older requests do not say. */
-  static boolean mayBe(@Nullable String protocolType) {
-    return protocolType == null || protocolType.equals(PROTOCOL_TYPE);
+  private ConsumerBytes(Prefix prefix, boolean toBroker) {
+    this.prefix = prefix.text().getBytes(StandardCharsets.UTF_8);
+    this.toBroker = toBroker;
   }
 
-  static byte[] subscriptionOut(byte[] bytes, Prefix prefix) {
-    var body = new ConsumerProtocolSubscription();
-    var tail = read(bytes, body);
-    if (tail == null) {
+  /** Adds the prefix, and throws {@link InvalidRequestException} on malformed input. */
+  static ConsumerBytes forRequest(Prefix prefix) {
+    return new ConsumerBytes(prefix, true);
+  }
+
+  /** Removes the prefix and other tenants' topics, and replaces malformed input with no bytes. */
+  static ConsumerBytes forResponse(Prefix prefix) {
+    return new ConsumerBytes(prefix, false);
+  }
+
+  byte[] subscription(byte[] bytes, @Nullable String protocolType) {
+    return rewrite(bytes, protocolType, Copier::subscription);
+  }
+
+  byte[] assignment(byte[] bytes, @Nullable String protocolType) {
+    return rewrite(bytes, protocolType, Copier::assignment);
+  }
+
+  /**
+   * SyncGroup does not name the protocol before version 5. In that case, everything that a broker
+   * could read as the consumer protocol is rewritten, and a broker ignores trailing bytes.
+   */
+  private byte[] rewrite(byte[] bytes, @Nullable String protocolType, Consumer<Copier> fields) {
+    if (bytes.length == 0 || (protocolType != null && !protocolType.equals(PROTOCOL_TYPE))) {
       return bytes;
     }
-    body.setTopics(prefix.out(body.topics()));
-    Prefix.rename(body.ownedPartitions(), each -> each.setTopic(prefix.out(each.topic())));
-    return written(body, tail);
-  }
-
-  static byte[] subscriptionIn(byte[] bytes, Prefix prefix) {
-    var body = new ConsumerProtocolSubscription();
-    var tail = read(bytes, body);
-    if (tail == null) {
-      return bytes;
-    }
-    body.setTopics(prefix.in(body.topics()));
-    body.ownedPartitions().removeIf(each -> !prefix.owns(each.topic()));
-    Prefix.rename(body.ownedPartitions(), each -> each.setTopic(prefix.in(each.topic())));
-    return written(body, tail);
-  }
-
-  static byte[] assignmentOut(byte[] bytes, Prefix prefix) {
-    var body = new ConsumerProtocolAssignment();
-    var tail = read(bytes, body);
-    if (tail == null) {
-      return bytes;
-    }
-    Prefix.rename(body.assignedPartitions(), each -> each.setTopic(prefix.out(each.topic())));
-    return written(body, tail);
-  }
-
-  static byte[] assignmentIn(byte[] bytes, Prefix prefix) {
-    var body = new ConsumerProtocolAssignment();
-    var tail = read(bytes, body);
-    if (tail == null) {
-      return bytes;
-    }
-    body.assignedPartitions().removeIf(each -> !prefix.owns(each.topic()));
-    Prefix.rename(body.assignedPartitions(), each -> each.setTopic(prefix.in(each.topic())));
-    return written(body, tail);
-  }
-
-  /** Returns null if the bytes are something else. */
-  private static @Nullable Tail read(byte[] bytes, Message body) {
-    if (bytes.length < Short.BYTES) {
-      return null;
-    }
-    var in = ByteBuffer.wrap(bytes);
-    short version = in.getShort();
-    if (version < 0) {
-      return null;
-    }
+    boolean strict = toBroker && protocolType != null;
     try {
-      body.read(new ByteBufferAccessor(in), known(version));
-    } catch (RuntimeException _) {
-      // The message classes throw whatever comes up.
-      return null;
+      var copier = new Copier(bytes);
+      fields.accept(copier);
+      return copier.finish(strict);
+    } catch (BufferUnderflowException e) {
+      if (strict) {
+        throw new InvalidRequestException("Malformed consumer protocol data", e);
+      }
+      return protocolType == null ? bytes : new byte[0];
     }
-    return in.hasRemaining() && version <= NEWEST ? null : new Tail(version, in.slice());
   }
 
-  private static short known(short version) {
-    return version < NEWEST ? version : NEWEST;
-  }
+  /** Throws {@link BufferUnderflowException} on input that Kafka cannot parse either. */
+  private final class Copier {
+    private final ByteBuffer in;
+    private final short version;
+    private ByteBuffer out;
 
-  private static byte[] written(Message body, Tail tail) {
-    short version = known(tail.version());
-    var cache = new ObjectSerializationCache();
-    var size = new MessageSizeAccumulator();
-    body.addSize(size, cache, version);
-    var bytes = ByteBuffer.allocate(Short.BYTES + size.totalSize() + tail.bytes().remaining());
-    bytes.putShort(tail.version());
-    body.write(new ByteBufferAccessor(bytes), cache, version);
-    return bytes.put(tail.bytes()).array();
+    Copier(byte[] bytes) {
+      in = ByteBuffer.wrap(bytes);
+      version = in.getShort();
+      require(version >= 0);
+      out = ByteBuffer.allocate(bytes.length).putShort(version);
+    }
+
+    /** Some clients omit the last fields of the version that they declare, which brokers accept. */
+    void subscription() {
+      topics(false);
+      userData();
+      if (version >= 1 && in.hasRemaining()) {
+        topics(true); // owned partitions
+      }
+      if (version >= 2 && in.hasRemaining()) {
+        write(read(Integer.BYTES)); // generation ID
+      }
+      if (version >= 3 && in.hasRemaining()) {
+        write(read(Short.BYTES + Math.max(0L, in.duplicate().getShort()))); // rack ID
+      }
+    }
+
+    void assignment() {
+      topics(true);
+      userData();
+    }
+
+    byte[] finish(boolean strict) {
+      if (strict && in.hasRemaining() && version <= LATEST_VERSION) {
+        throw new InvalidRequestException("Consumer protocol data has trailing bytes");
+      }
+      write(in);
+      return Arrays.copyOf(out.array(), out.position());
+    }
+
+    private void userData() {
+      write(read(Integer.BYTES + Math.max(0L, in.duplicate().getInt())));
+    }
+
+    private void topics(boolean withPartitions) {
+      int count = peekCount();
+      int countIndex = out.position();
+      write(read(Integer.BYTES));
+      int written = 0;
+      for (int i = 0; i < count; i++) {
+        var name = read(in.getShort());
+        var partitions = read(withPartitions ? Integer.BYTES * (1L + peekCount()) : 0);
+        if (writeName(name)) {
+          write(partitions);
+          written++;
+        }
+      }
+      out.putInt(countIndex, written);
+    }
+
+    private boolean writeName(ByteBuffer name) {
+      if (toBroker) {
+        int length = prefix.length + name.remaining();
+        addedBytes += prefix.length;
+        if (length > Short.MAX_VALUE || addedBytes > MAX_ADDED_BYTES) {
+          throw new InvalidRequestException("Consumer protocol data is too large");
+        }
+        reserve(Short.BYTES + length).putShort((short) length).put(prefix).put(name);
+        return true;
+      }
+      int length = name.remaining() - prefix.length;
+      if (length < 0 || !name.slice(0, prefix.length).equals(ByteBuffer.wrap(prefix))) {
+        return false;
+      }
+      reserve(Short.BYTES + length).putShort((short) length).put(name.position(prefix.length));
+      return true;
+    }
+
+    private int peekCount() {
+      int count = in.duplicate().getInt();
+      require(count >= 0);
+      return count;
+    }
+
+    private ByteBuffer read(long length) {
+      require(length >= 0 && length <= in.remaining());
+      var slice = in.slice(in.position(), (int) length);
+      in.position(in.position() + (int) length);
+      return slice;
+    }
+
+    private void write(ByteBuffer bytes) {
+      reserve(bytes.remaining()).put(bytes);
+    }
+
+    private ByteBuffer reserve(int length) {
+      if (out.remaining() < length) {
+        out =
+            ByteBuffer.allocate(
+                    out.position()
+                        + length
+                        + in.remaining()
+                        + Math.min(out.capacity(), MAX_ADDED_BYTES))
+                .put(out.flip());
+      }
+      return out;
+    }
+
+    private static void require(boolean wellFormed) {
+      if (!wellFormed) {
+        throw new BufferUnderflowException();
+      }
+    }
   }
 }

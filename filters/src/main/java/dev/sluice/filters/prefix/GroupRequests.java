@@ -2,6 +2,7 @@ package dev.sluice.filters.prefix;
 
 import com.google.re2j.PatternSyntaxException;
 import dev.sluice.filter.Exchange;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
@@ -13,6 +14,7 @@ import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
@@ -22,6 +24,7 @@ import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -71,8 +74,8 @@ final class GroupRequests {
   }
 
   private void addClassicTo(Rows rows) {
-    rows.add(ApiKeys.JOIN_GROUP, JoinGroupRequestData.class, this::join)
-        .add(ApiKeys.SYNC_GROUP, SyncGroupRequestData.class, this::sync)
+    rows.judge(ApiKeys.JOIN_GROUP, JoinGroupRequestData.class, this::join)
+        .judge(ApiKeys.SYNC_GROUP, SyncGroupRequestData.class, this::sync)
         .add(
             ApiKeys.HEARTBEAT,
             HeartbeatRequestData.class,
@@ -157,21 +160,30 @@ final class GroupRequests {
    * The broker reads subscriptions: it keeps the offsets of what is subscribed, and can turn the
    * group into one of the new protocol.
    */
-  private void join(JoinGroupRequestData body, Exchange exchange) {
+  private @Nullable ApiMessage join(JoinGroupRequestData body, Exchange exchange) {
     body.setGroupId(prefix.out(body.groupId()));
-    if (ConsumerBytes.PROTOCOL_TYPE.equals(body.protocolType())) {
+    exchange.keep(body.protocolType()); // Responses do not include it before version 7.
+    var rewriter = ConsumerBytes.forRequest(prefix);
+    try {
       for (var protocol : body.protocols()) {
-        protocol.setMetadata(ConsumerBytes.subscriptionOut(protocol.metadata(), prefix));
+        protocol.setMetadata(rewriter.subscription(protocol.metadata(), body.protocolType()));
       }
+      return null;
+    } catch (InvalidRequestException _) {
+      return new JoinGroupResponseData().setErrorCode(Errors.INVALID_REQUEST.code());
     }
   }
 
-  private void sync(SyncGroupRequestData body, Exchange exchange) {
+  private @Nullable ApiMessage sync(SyncGroupRequestData body, Exchange exchange) {
     body.setGroupId(prefix.out(body.groupId()));
-    if (ConsumerBytes.mayBe(body.protocolType())) {
+    var rewriter = ConsumerBytes.forRequest(prefix);
+    try {
       for (var member : body.assignments()) {
-        member.setAssignment(ConsumerBytes.assignmentOut(member.assignment(), prefix));
+        member.setAssignment(rewriter.assignment(member.assignment(), body.protocolType()));
       }
+      return null;
+    } catch (InvalidRequestException _) {
+      return new SyncGroupResponseData().setErrorCode(Errors.INVALID_REQUEST.code());
     }
   }
 
@@ -190,8 +202,8 @@ final class GroupRequests {
       return new ConsumerGroupHeartbeatResponseData()
           .setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code())
           .setErrorMessage(
-              "SubscribedTopicRegex `%s` is not a valid regular expression: %s."
-                  .formatted(regex, e.getDescription()));
+              "SubscribedTopicRegex is not a valid regular expression: %s."
+                  .formatted(e.getDescription()));
     }
   }
 

@@ -110,28 +110,26 @@ final class GroupResponses {
 
   /** Only who leads a group is told of its members. */
   private void join(JoinGroupResponseData body, Exchange exchange) {
-    if (ConsumerBytes.mayBe(body.protocolType())) {
-      for (var member : body.members()) {
-        member.setMetadata(ConsumerBytes.subscriptionIn(member.metadata(), prefix));
-      }
+    var rewriter = ConsumerBytes.forResponse(prefix);
+    for (var member : body.members()) {
+      member.setMetadata(rewriter.subscription(member.metadata(), exchange.kept(String.class)));
     }
   }
 
   private void sync(SyncGroupResponseData body, Exchange exchange) {
-    if (ConsumerBytes.mayBe(body.protocolType())) {
-      body.setAssignment(ConsumerBytes.assignmentIn(body.assignment(), prefix));
-    }
+    body.setAssignment(
+        ConsumerBytes.forResponse(prefix).assignment(body.assignment(), body.protocolType()));
   }
 
   private void describeClassic(DescribeGroupsResponseData body, Exchange exchange) {
+    var rewriter = ConsumerBytes.forResponse(prefix);
     for (var group : body.groups()) {
       group.setGroupId(prefix.in(group.groupId()));
-      if (ConsumerBytes.PROTOCOL_TYPE.equals(group.protocolType())) {
-        for (var member : group.members()) {
-          member
-              .setMemberMetadata(ConsumerBytes.subscriptionIn(member.memberMetadata(), prefix))
-              .setMemberAssignment(ConsumerBytes.assignmentIn(member.memberAssignment(), prefix));
-        }
+      for (var member : group.members()) {
+        member
+            .setMemberMetadata(rewriter.subscription(member.memberMetadata(), group.protocolType()))
+            .setMemberAssignment(
+                rewriter.assignment(member.memberAssignment(), group.protocolType()));
       }
     }
   }
