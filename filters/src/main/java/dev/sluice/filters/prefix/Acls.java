@@ -19,7 +19,9 @@ record Acls(Prefix prefix) {
   static boolean isNamed(byte type) {
     return switch (ResourceType.fromCode(type)) {
       case TOPIC, GROUP, TRANSACTIONAL_ID -> true;
-      default -> false;
+      // A newer broker may know the type, so it is confined to the prefix.
+      case UNKNOWN -> true;
+      case ANY, CLUSTER, DELEGATION_TOKEN, USER -> false;
     };
   }
 

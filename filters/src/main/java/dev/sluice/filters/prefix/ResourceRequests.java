@@ -51,7 +51,9 @@ final class ResourceRequests {
   static boolean isNamed(byte type) {
     return switch (ConfigResource.Type.forId(type)) {
       case TOPIC, GROUP -> true;
-      default -> false;
+      // A newer broker may know the type, so it is confined to the prefix.
+      case UNKNOWN -> true;
+      case BROKER, BROKER_LOGGER, CLIENT_METRICS -> false;
     };
   }
 
