@@ -12,6 +12,7 @@ public final class Exchange {
 
   private final RequestHeader header;
   private final InetSocketAddress client;
+  private final Inquirer upstream;
 
   private @Nullable Object kept;
 
@@ -20,6 +21,12 @@ public final class Exchange {
    * @param client from where it came
    */
   public Exchange(RequestHeader header, InetSocketAddress client) {
+    this(header, client, Inquirer.NOBODY);
+  }
+
+  /** Creates an exchange whose filter can send requests to the given broker. */
+  public Exchange(RequestHeader header, InetSocketAddress client, Inquirer upstream) {
+    this.upstream = upstream;
     this.header = header;
     this.client = client;
   }
@@ -37,6 +44,19 @@ public final class Exchange {
   /** From where the request came. */
   public InetSocketAddress client() {
     return client;
+  }
+
+  /**
+   * Returns a client that sends requests on this exchange's broker connection, and therefore as the
+   * principal that the Kafka client authenticated as. Use it only until the filter's stage
+   * completes.
+   *
+   * <p>A request passes the later filters of the chain and queues behind the client's earlier
+   * requests. The wait is limited by {@code idleTimeout} and does not count toward {@code
+   * timeLimit}. Responses contain the brokers' real addresses and never reach the client.
+   */
+  public Inquirer upstream() {
+    return upstream;
   }
 
   /** Keeps what the filter will want to know when the response comes. */

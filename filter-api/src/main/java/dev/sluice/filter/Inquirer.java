@@ -6,12 +6,12 @@ import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * Asks the Kafka cluster behind a virtual cluster something on a filter's own account, over a
- * connection of the filter's own: no client's connection, order or count has anything to do with
- * it. Safe from every thread.
+ * Sends a filter's own requests to Kafka. Thread-safe. {@link Exchange#upstream()} uses the
+ * client's connection; the rest of this description applies to {@link FilterScope#inquirer()},
+ * which has a separate connection.
  *
- * <p>Questions go to one of the bootstrap servers, unauthenticated, and pass no filter; answers
- * come as the broker gave them, with the brokers' own addresses and all names. What only some other
+ * <p>Requests go to one of the bootstrap servers, unauthenticated, and pass no filter; answers come
+ * as the broker gave them, with the brokers' own addresses and all names. What only some other
  * broker can answer (a partition's leader, a coordinator) is refused by Kafka's error codes.
  *
  * <p>At most {@link #MAX_OPEN} questions of a filter are open at a time; each may take as long as

@@ -22,11 +22,11 @@
  * failed {@code initialize}, when the last connection that uses the filter has ended, or is just
  * being cut: what it throws at one of those harms nobody.
  *
- * <p><b>Threads.</b> A filter serves all connections of its cluster, on several event loops at a
- * time: it must be safe for that, and it must never block in {@code onRequest} and {@code
- * onResponse}. What takes long is answered later, from any thread, by completing the stage; each
- * has a time limit. The order of requests and of responses on one connection is kept whatever the
- * order in which stages complete.
+ * <p><b>Threads.</b> A filter serves all connections of its cluster, on several threads at a time:
+ * it must be safe for that, and it must never block in {@code onRequest} and {@code onResponse}.
+ * What takes long is answered later, from any thread, by completing the stage; each has a time
+ * limit. The order of requests and of responses on one connection is kept whatever the order in
+ * which stages complete.
  *
  * <p><b>Questions.</b> What only the Kafka cluster knows, a filter asks it by the {@link
  * dev.sluice.filter.Inquirer} of its scope; no client's connection has to do with that.

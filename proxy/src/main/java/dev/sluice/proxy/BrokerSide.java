@@ -296,6 +296,7 @@ final class BrokerSide {
 
   void flush() {
     if (upstream != null) {
+      upstream.filterRequests().maybeWrite();
       upstream.channel().flush();
     }
   }
@@ -319,10 +320,11 @@ final class BrokerSide {
     if (upstream != null) {
       boolean heldUp = connection.filtering().isAnswering() && !connection.isEnding();
       var config = upstream.channel().config();
-      if (reads && !heldUp && !config.isAutoRead()) {
+      boolean autoRead = (reads && !heldUp) || upstream.filterRequests().needsReadAhead();
+      if (autoRead && !config.isAutoRead()) {
         connection.answering().isReadAgain(System.nanoTime());
       }
-      config.setAutoRead(reads && !heldUp);
+      config.setAutoRead(autoRead);
     }
   }
 

@@ -64,9 +64,6 @@ final class DueResponse {
   /** Whether filters want it. */
   private boolean filtered;
 
-  /** Whether filters are just being given it: they may be done with it at once. */
-  private boolean atOnce;
-
   /** How many responses ended since bytes were last given to the client. */
   private int answers;
 
@@ -253,9 +250,7 @@ final class DueResponse {
       give(frame); // In another version than was asked for.
       return;
     }
-    atOnce = true;
     connection.filtering().response(position, frame, this::giveFiltered);
-    atOnce = false;
   }
 
   private ByteBuf asClientsSee() throws MalformedFrameException {
@@ -280,12 +275,10 @@ final class DueResponse {
   private void giveFiltered(ByteBuf bytes) {
     ended();
     give(bytes);
-    if (!atOnce) {
-      if (connection.clientSide().hasOwnSay()) {
-        letFollow();
-      }
-      connection.brokerSide().readOn();
+    if (connection.clientSide().hasOwnSay()) {
+      letFollow();
     }
+    connection.brokerSide().readOn();
   }
 
   /** What goes to the client in place of what was held back; null if nothing was. */

@@ -3,6 +3,9 @@ package dev.sluice.proxy;
 import dev.sluice.filter.Filter;
 import dev.sluice.filter.Wanted;
 import java.util.List;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,7 +25,24 @@ final class FilterChain {
   private final Wanted wanted;
   private final AtomicBoolean closed = new AtomicBoolean();
 
+  private final ThreadPoolExecutor executor;
+
   FilterChain(List<Link> links) {
+    this(links, "", 1);
+  }
+
+  FilterChain(List<Link> links, String virtualCluster, int threads) {
+    // maxConnections bounds the queue: a connection filters one request and one response at a time.
+    // Threads start on demand and exit when idle, so the pool needs no shutdown.
+    this.executor =
+        new ThreadPoolExecutor(
+            threads,
+            threads,
+            5,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().daemon().name("filter-" + virtualCluster + "-", 0).factory());
+    executor.allowCoreThreadTimeOut(true);
     this.links = List.copyOf(links);
     this.wanted = links.stream().map(Link::wanted).reduce(Wanted.NOTHING, Wanted::or);
   }
@@ -30,6 +50,11 @@ final class FilterChain {
   /** A chain without filters. */
   static FilterChain empty() {
     return new FilterChain(List.of());
+  }
+
+  /** Returns the threads that decode, filter and encode, which no other virtual cluster shares. */
+  ThreadPoolExecutor executor() {
+    return executor;
   }
 
   int size() {
@@ -42,10 +67,6 @@ final class FilterChain {
 
   boolean wantsRequest(short key, short version) {
     return wanted.request(key, version);
-  }
-
-  boolean wantsTransactionalProduce(short version) {
-    return wanted.transactionalProduce(version);
   }
 
   boolean wantsResponse(short key, short version) {

@@ -57,7 +57,8 @@ final class FilterSetUp {
         return;
       }
     }
-    var chain = new FilterChain(links);
+    var chain =
+        new FilterChain(links, generation.name(), generation.engine().network().workerThreads());
     if (!done.trySuccess(chain)) {
       chain.close();
     }

@@ -1,16 +1,26 @@
 package dev.sluice.proxy;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.sluice.filter.RequestHeader;
 import dev.sluice.protocol.DecodedRequest;
 import dev.sluice.protocol.DecodedResponse;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.RequestPeek;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.EventLoop;
+import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
-import org.apache.kafka.common.message.RequestHeaderData;
-import org.apache.kafka.common.protocol.ApiMessage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The filters on the way of one connection. What they want comes here whole, is decoded, and goes
@@ -18,10 +28,12 @@ import org.apache.kafka.common.protocol.ApiMessage;
  * and while one has a response nothing that comes after it is given.
  *
  * <p>Messages are decoded from memory that the garbage collector owns: a filter that answers late,
- * or never, can at worst look at what nobody needs any more. Belongs to the connection's event
- * loop.
+ * or never, can at worst look at what nobody needs any more.
+ *
+ * <p>Decoding, filters and encoding run on the chain's executor. All state is confined to the
+ * connection's event loop.
  */
-final class Filtering {
+final class Filtering implements Passage.Connection {
 
   /** What becomes of a request that has passed the filters. */
   enum Fate {
@@ -42,6 +54,10 @@ final class Filtering {
 
   /** A request that filters have, or will have when it is whole; {@link #NONE} if there is none. */
   private long undecided = NONE;
+
+  // Removed from the executor on close, so that closed connections cannot accumulate in its queue.
+  private @Nullable Runnable requestTask;
+  private @Nullable Runnable responseTask;
 
   private boolean asking;
   private boolean answering;
@@ -73,8 +89,7 @@ final class Filtering {
 
   /** Whether some filter wants the request that was just peeked. */
   boolean wantsRequest(RequestPeek peek) {
-    return chain().wantsRequest(peek.apiKey(), peek.apiVersion())
-        || (peek.transactional() && chain().wantsTransactionalProduce(peek.apiVersion()));
+    return chain().wantsRequest(peek.apiKey(), peek.apiVersion());
   }
 
   boolean wantsResponse(short key, short version) {
@@ -93,109 +108,75 @@ final class Filtering {
    * @param frame whole, its length first; released
    */
   void request(ByteBuf frame, Fate fate) {
+    var bytes = toUnpooled(frame);
+    var chain = chain();
+    long position = inFlight.nextPosition() - 1;
     asking = true;
-    try {
-      var request = DecodedRequest.of(frame);
-      var header = request.header();
-      var passage =
-          passage(
-              new RequestHeader(
-                  header.requestApiKey(),
-                  header.requestApiVersion(),
-                  header.correlationId(),
-                  header.clientId()));
-      passage.request(request.body(), new Request(request, passage, fate));
-    } catch (MalformedFrameException e) {
-      connection.end(DisconnectCause.BAD_REQUEST, e.getMessage());
-    } finally {
-      frame.release();
-    }
-    if (asking) {
-      connection.pause(ClientConnection.Pause.FILTERING);
-    }
+    connection.pause(ClientConnection.Pause.FILTERING);
+    requestTask =
+        submit(
+            DisconnectCause.BAD_REQUEST,
+            () -> filterRequest(chain, DecodedRequest.of(bytes), position, fate));
   }
 
-  private Passage passage(RequestHeader header) {
-    var client = connection.client();
-    return new Passage(chain(), header, connection.from(), client.eventLoop());
+  private CompletionStage<?> filterRequest(
+      FilterChain chain, DecodedRequest request, long position, Fate fate) {
+    var header = request.header();
+    short key = header.requestApiKey();
+    short version = header.requestApiVersion();
+    var passage =
+        new Passage(
+            chain,
+            new RequestHeader(key, version, header.correlationId(), header.clientId()),
+            this);
+    var allocator = connection.client().alloc();
+    return passage
+        .request(request.body())
+        .thenAccept(
+            result -> {
+              if (result.shortCircuit()) {
+                deliver(
+                    () ->
+                        fate == Fate.ONE_WAY
+                            ? Unpooled.EMPTY_BUFFER
+                            : DecodedResponse.to(key, header.correlationId(), result.body())
+                                .framed(key, version, allocator),
+                    frame -> respond(frame, position, fate));
+              } else {
+                deliver(
+                    () -> request.with(result.body()).framed(allocator),
+                    frame -> {
+                      if (fate != Fate.ONE_WAY && wantsResponse(key, version)) {
+                        passages.put(position, passage);
+                      }
+                      forward(frame, fate);
+                    });
+              }
+            });
   }
 
-  /** Where a request's way ends. */
-  private final class Request implements Passage.Ends {
-    private final DecodedRequest request;
-    private final Passage passage;
-    private final Fate fate;
-    private final long position;
-
-    Request(DecodedRequest request, Passage passage, Fate fate) {
-      this.request = request;
-      this.passage = passage;
-      this.fate = fate;
-      this.position = inFlight.nextPosition() - 1;
+  private void forward(ByteBuf request, Fate fate) {
+    switch (fate) {
+      case FORWARDED -> connection.brokerSide().forward(request, 0);
+      case ONE_WAY -> connection.brokerSide().forward(request, 1);
+      case HELD -> connection.clientSide().held(request);
     }
+    asked();
+  }
 
-    private RequestHeaderData header() {
-      return request.header();
+  private void respond(ByteBuf response, long position, Fate fate) {
+    switch (fate) {
+      case FORWARDED -> connection.clientSide().answerInstead(position, response);
+      case ONE_WAY -> connection.brokerSide().oneWayEnded();
+      case HELD -> connection.clientSide().heldAnswer(position, response);
     }
-
-    @Override
-    public void reached(ApiMessage body) {
-      if (connection.isEnding()) {
-        return;
-      }
-      try {
-        var bytes = request.with(body).framed(connection.client().alloc());
-        if (fate != Fate.ONE_WAY
-            && wantsResponse(header().requestApiKey(), header().requestApiVersion())) {
-          passages.put(position, passage);
-        }
-        switch (fate) {
-          case FORWARDED -> connection.brokerSide().forward(bytes, 0);
-          case ONE_WAY -> connection.brokerSide().forward(bytes, 1);
-          case HELD -> connection.clientSide().held(bytes);
-        }
-        asked();
-      } catch (MalformedFrameException e) {
-        connection.end(DisconnectCause.FILTERED, e.getMessage());
-      } catch (OutOfMemoryError e) {
-        connection.parting().clientFailed(e);
-      }
-    }
-
-    @Override
-    public void answered(ApiMessage response) {
-      if (connection.isEnding()) {
-        return;
-      }
-      try {
-        switch (fate) {
-          case FORWARDED -> connection.clientSide().answerInstead(position, framed(response));
-          case ONE_WAY -> connection.brokerSide().oneWayEnded();
-          case HELD -> connection.clientSide().heldAnswer(position, framed(response));
-        }
-        asked();
-      } catch (MalformedFrameException e) {
-        connection.end(DisconnectCause.FILTERED, e.getMessage());
-      } catch (OutOfMemoryError e) {
-        connection.parting().clientFailed(e);
-      }
-    }
-
-    private ByteBuf framed(ApiMessage response) throws MalformedFrameException {
-      short key = header().requestApiKey();
-      return DecodedResponse.to(key, header().correlationId(), response)
-          .framed(key, header().requestApiVersion(), connection.client().alloc());
-    }
-
-    @Override
-    public void closed(String why) {
-      connection.end(DisconnectCause.FILTERED, why);
-    }
+    asked();
   }
 
   /** The filters are done with the request; the client is read on. */
   private void asked() {
     asking = false;
+    requestTask = null;
     undecided = NONE;
     connection.clientSide().answerDue();
     connection.resume(ClientConnection.Pause.FILTERING);
@@ -213,70 +194,158 @@ final class Filtering {
   void response(long position, ByteBuf frame, Consumer<ByteBuf> then) {
     short key = inFlight.apiKey(position);
     short version = inFlight.version(position);
-    var passage = passages.remove(position);
-    if (passage == null) {
-      passage =
-          passage(
-              new RequestHeader(
-                  key,
-                  version,
-                  inFlight.correlationId(position),
-                  connection.introduction().clientId()));
-    }
+    var bytes = toUnpooled(frame);
+    var started = passages.remove(position);
+    var passage =
+        started != null
+            ? started
+            : new Passage(
+                chain(),
+                new RequestHeader(
+                    key,
+                    version,
+                    inFlight.correlationId(position),
+                    connection.introduction().clientId()),
+                this);
+    var allocator = connection.client().alloc();
+    Consumer<ByteBuf> onFiltered =
+        filtered -> {
+          answering = false;
+          responseTask = null;
+          then.accept(filtered);
+        };
     answering = true;
+    responseTask =
+        submit(
+            DisconnectCause.BAD_RESPONSE,
+            () -> {
+              var response = DecodedResponse.of(key, version, bytes);
+              return passage
+                  .response(response.body())
+                  .thenAccept(
+                      body ->
+                          deliver(
+                              () -> response.with(body).framed(key, version, allocator),
+                              onFiltered));
+            });
+  }
+
+  // ---- between the event loop and the executor -----------------------------------------------
+
+  @FunctionalInterface
+  private interface CodecTask<T> {
+    T run() throws MalformedFrameException;
+  }
+
+  /** Releases a frame and returns its bytes in memory that the garbage collector owns. */
+  private static ByteBuf toUnpooled(ByteBuf frame) {
     try {
-      var response = DecodedResponse.of(key, version, frame);
-      passage.response(response.body(), new Response(response, key, version, then));
-    } catch (MalformedFrameException e) {
-      connection.end(DisconnectCause.BAD_RESPONSE, e.getMessage());
+      return frame.hasArray() && frame.alloc() instanceof UnpooledByteBufAllocator
+          ? Unpooled.wrappedBuffer(
+              frame.array(), frame.arrayOffset() + frame.readerIndex(), frame.readableBytes())
+          : Unpooled.wrappedBuffer(ByteBufUtil.getBytes(frame));
     } finally {
       frame.release();
     }
   }
 
-  /** Where a response's way ends. */
-  private final class Response implements Passage.Ends {
-    private final DecodedResponse response;
-    private final short key;
-    private final short version;
-    private final Consumer<ByteBuf> then;
+  private Runnable submit(
+      DisconnectCause ifMalformed, CodecTask<CompletionStage<?>> decodeAndFilter) {
+    Runnable task =
+        () -> {
+          try {
+            decodeAndFilter
+                .run()
+                .whenComplete(
+                    (_, failure) -> {
+                      if (failure != null) {
+                        fail(failure);
+                      }
+                    });
+          } catch (MalformedFrameException e) {
+            runOnEventLoop(() -> connection.end(ifMalformed, e.getMessage()), () -> {});
+          } catch (Throwable t) {
+            fail(t);
+          }
+        };
+    chain().executor().execute(task);
+    return task;
+  }
 
-    Response(DecodedResponse response, short key, short version, Consumer<ByteBuf> then) {
-      this.response = response;
-      this.key = key;
-      this.version = version;
-      this.then = then;
+  /** Encodes a frame on the calling thread and hands it to the event loop. */
+  private void deliver(CodecTask<ByteBuf> encoder, Consumer<ByteBuf> consumer) {
+    try {
+      var frame = encoder.run();
+      runOnEventLoop(() -> consumer.accept(frame), frame::release);
+    } catch (MalformedFrameException e) {
+      fail(e);
     }
+  }
 
-    @Override
-    public void reached(ApiMessage body) {
-      if (connection.isEnding()) {
-        return;
-      }
-      try {
-        var bytes = response.with(body).framed(key, version, connection.client().alloc());
-        answering = false;
-        then.accept(bytes);
-      } catch (MalformedFrameException e) {
-        connection.end(DisconnectCause.FILTERED, e.getMessage());
-      } catch (OutOfMemoryError e) {
-        connection.parting().clientFailed(e);
-      }
+  private void runOnEventLoop(Runnable action, Runnable ifClosed) {
+    try {
+      eventLoop()
+          .execute(
+              () -> {
+                try {
+                  (connection.isEnding() ? ifClosed : action).run();
+                } catch (Throwable t) {
+                  connection.parting().clientFailed(t);
+                }
+              });
+    } catch (RejectedExecutionException _) {
+      ifClosed.run();
     }
+  }
 
-    @Override
-    public void answered(ApiMessage body) {
-      throw new IllegalStateException("expected no answer to a response, found " + body);
-    }
+  @Override
+  public InetSocketAddress clientAddress() {
+    return connection.from();
+  }
 
-    @Override
-    public void closed(String why) {
-      connection.end(DisconnectCause.FILTERED, why);
-    }
+  @Override
+  public EventLoop eventLoop() {
+    return connection.client().eventLoop();
+  }
+
+  @Override
+  public CompletionStage<ByteBuf> send(ByteBuf frame) {
+    var response = new CompletableFuture<ByteBuf>();
+    runOnEventLoop(
+        () ->
+            requireNonNull(connection.brokerSide().upstream())
+                .filterRequests()
+                .send(frame, response),
+        () -> response.completeExceptionally(new IOException("The client connection is closed")));
+    return response;
+  }
+
+  @Override
+  public void fail(Throwable failure) {
+    var cause = FilterException.unwrap(failure);
+    runOnEventLoop(
+        () -> {
+          if (cause instanceof FilterException || cause instanceof MalformedFrameException) {
+            connection
+                .parting()
+                .end(DisconnectCause.FILTERED, cause.getMessage(), cause.getCause());
+          } else {
+            connection.parting().clientFailed(cause);
+          }
+        },
+        () -> {});
   }
 
   /** The connection ends. */
   void release() {
+    if (requestTask != null) {
+      chain().executor().remove(requestTask);
+      requestTask = null;
+    }
+    if (responseTask != null) {
+      chain().executor().remove(responseTask);
+      responseTask = null;
+    }
     passages.clear();
     asking = false;
     answering = false;

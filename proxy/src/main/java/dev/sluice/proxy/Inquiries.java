@@ -48,7 +48,7 @@ final class Inquiries implements Inquirer {
   private static final ByteBufAllocator HEAP = new UnpooledByteBufAllocator(false);
 
   /** Behind the length, the API's key and its version. */
-  private static final int CORRELATION_ID_AT = FrameCheck.LENGTH_BYTES + 2 * Short.BYTES;
+  static final int CORRELATION_ID_AT = FrameCheck.LENGTH_BYTES + 2 * Short.BYTES;
 
   private final FilterSpec filter;
   private final Upstream upstream;
@@ -90,7 +90,7 @@ final class Inquiries implements Inquirer {
       return answer.minimalCompletionStage();
     }
     try {
-      var frame = frame(request, version);
+      var frame = frame(clientId(filter), request, version);
       var question = new Question(request.apiKey(), version, frame, answer);
       loop.execute(() -> take(question));
     } catch (IllegalArgumentException e) {
@@ -101,8 +101,12 @@ final class Inquiries implements Inquirer {
     return answer.minimalCompletionStage();
   }
 
+  static String clientId(FilterSpec filter) {
+    return "sluice-filter-" + filter.name();
+  }
+
   /** Written in memory that nobody has to release; the correlation id comes later. */
-  private ByteBuf frame(ApiMessage request, short version) {
+  static ByteBuf frame(String clientId, ApiMessage request, short version) {
     if (request instanceof ProduceRequestData produce && produce.acks() == 0) {
       throw new IllegalArgumentException("expected a request with an answer, found acks=0");
     }
@@ -115,7 +119,7 @@ final class Inquiries implements Inquirer {
         new RequestHeaderData()
             .setRequestApiKey(request.apiKey())
             .setRequestApiVersion(version)
-            .setClientId("sluice-filter-" + filter.name());
+            .setClientId(clientId);
     var none = ApiMessageType.fromApiKey(request.apiKey()).newRequest();
     try {
       var frame = new DecodedRequest(header, none).with(request);

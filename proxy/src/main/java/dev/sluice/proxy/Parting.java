@@ -168,7 +168,8 @@ final class Parting {
           DisconnectCause.NO_MEMORY,
           "no memory was left for its bytes: "
               + failure.getMessage()
-              + "; raise -XX:MaxDirectMemorySize, or -Xmx, or lower limits.maxConnections");
+              + "; raise -XX:MaxDirectMemorySize, or -Xmx, or lower limits.maxConnections",
+          null);
     } catch (OutOfMemoryError _) {
       // It is cut, and counted with its cause.
     }
@@ -204,6 +205,11 @@ final class Parting {
    * @param why a sentence for the log; null where there is nothing remarkable
    */
   void end(DisconnectCause because, @Nullable String why) {
+    end(because, why, null);
+  }
+
+  /** Closes the connection and logs the reason with the stack trace of the failure, if any. */
+  void end(DisconnectCause because, @Nullable String why, @Nullable Throwable failure) {
     note(because);
     if (ending) {
       return;
@@ -211,7 +217,7 @@ final class Parting {
     ending = true;
     try {
       if (why != null) {
-        tell(because, why);
+        tell(because, why, failure);
       }
     } finally {
       endBothSides(); // Also where no memory was left for the line.
@@ -230,16 +236,21 @@ final class Parting {
     farewell.close();
   }
 
-  private void tell(DisconnectCause because, String why) {
-    connection.generation().log().turn(because).ifPresent(leftOut -> say(because, why, leftOut));
+  private void tell(DisconnectCause because, String why, @Nullable Throwable failure) {
+    connection
+        .generation()
+        .log()
+        .turn(because)
+        .ifPresent(leftOut -> say(because, why, failure, leftOut));
   }
 
-  private void say(DisconnectCause because, String why, long leftOut) {
+  private void say(DisconnectCause because, String why, @Nullable Throwable failure, long leftOut) {
     SparseLog.after(leftOut, LOG.atWarn())
         .addKeyValue("virtualCluster", connection.generation().name())
         .addKeyValue("client", connection.from())
         .addKeyValue("cause", because.label())
-        .log("Closed a connection: {}", why);
+        .setCause(failure)
+        .log("Closed a connection:  {}", why);
   }
 
   /** Ends at once, whatever is left. */

@@ -1,194 +1,247 @@
 package dev.sluice.proxy;
 
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import dev.sluice.filter.Answer;
 import dev.sluice.filter.Close;
 import dev.sluice.filter.Exchange;
 import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestHeader;
-import dev.sluice.filter.Wanted;
+import dev.sluice.filter.RequestVerdict;
+import dev.sluice.filter.ResponseVerdict;
+import dev.sluice.protocol.DecodedResponse;
+import dev.sluice.protocol.MalformedFrameException;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
-import io.netty.util.concurrent.ScheduledFuture;
+import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
-import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request's way out through the filters, and its response's way back through those that the
- * request has passed. On one event loop, whatever threads the filters use.
+ * Passes one request through the filter chain, and its response back in reverse order.
+ *
+ * <p>Must be called on the chain's executor. Timeouts fire on the event loop, so they also cover a
+ * filter that has not returned yet.
  */
 final class Passage {
 
-  /** Where a way ends: exactly one of these, once. */
-  interface Ends {
+  /** The client connection that the request arrived on. Thread-safe. */
+  interface Connection {
+    InetSocketAddress clientAddress();
 
-    /** All filters were passed. */
-    void reached(ApiMessage body);
+    EventLoop eventLoop();
 
-    /** A filter answers the request; what it says has passed those before it. */
-    void answered(ApiMessage response);
+    /** Sends a filter's request to this connection's broker and returns the response frame. */
+    CompletionStage<ByteBuf> send(ByteBuf frame);
 
-    /** A filter ends the connection, or has failed. */
-    void closed(String why);
+    /** Closes the connection. */
+    void fail(Throwable failure);
   }
 
   private final FilterChain chain;
-  private final EventLoop loop;
-  private final short key;
-  private final short version;
+  private final RequestHeader header;
+  private final Connection connection;
+  private final int firstFilter;
   private final List<Exchange> exchanges;
 
-  /** How many filters the request has passed, or would have. */
-  private int passed;
+  // A filter's request can queue behind the client's long poll, so the wait is not the filter's
+  // time.
+  private final AtomicInteger upstreamRequests = new AtomicInteger();
+  private final AtomicLong upstreamWaitNanos = new AtomicLong();
 
-  Passage(FilterChain chain, RequestHeader header, InetSocketAddress client, EventLoop loop) {
+  Passage(FilterChain chain, RequestHeader header, Connection connection) {
+    this(chain, header, connection, 0);
+  }
+
+  private Passage(FilterChain chain, RequestHeader header, Connection connection, int firstFilter) {
     this.chain = chain;
-    this.loop = loop;
-    this.key = header.apiKey();
-    this.version = header.apiVersion();
-    this.passed = chain.size();
+    this.header = header;
+    this.connection = connection;
+    this.firstFilter = firstFilter;
     this.exchanges = new ArrayList<>(chain.size());
-    for (int at = 0; at < chain.size(); at++) {
-      exchanges.add(new Exchange(header, client));
+    for (int i = 0; i < chain.size(); i++) {
+      int sender = i;
+      exchanges.add(
+          new Exchange(
+              header,
+              connection.clientAddress(),
+              (request, version) -> sendUpstream(sender, request, version)));
     }
   }
 
-  /** Sends the request through. */
-  void request(ApiMessage body, Ends ends) {
-    requestFrom(0, body, ends);
+  /**
+   * The result of filtering a request.
+   *
+   * @param body the request to forward, or a filter's response if {@code shortCircuit} is set
+   */
+  record Result(ApiMessage body, boolean shortCircuit) {}
+
+  CompletionStage<Result> request(ApiMessage body) {
+    return requestFrom(firstFilter, body);
   }
 
-  private void requestFrom(int first, ApiMessage body, Ends ends) {
-    int at = first;
-    while (at < chain.size() && !wants(chain.link(at).wanted(), body)) {
-      at++;
+  CompletionStage<ApiMessage> response(ApiMessage body) {
+    return responseFrom(chain.size() - 1, body);
+  }
+
+  private CompletionStage<Result> requestFrom(int index, ApiMessage body) {
+    if (index == chain.size()) {
+      return completedFuture(new Result(body, false));
     }
-    passed = at;
-    if (at == chain.size()) {
-      ends.reached(body);
-      return;
+    var link = chain.link(index);
+    if (!link.wanted().request(header.apiKey(), header.apiVersion())) {
+      return requestFrom(index + 1, body);
     }
-    int here = at;
-    var link = chain.link(here);
-    new Step(link.spec(), ends)
-        .take(
-            () -> link.filter().onRequest(exchanges.get(here), body),
-            verdict -> {
-              switch (verdict) {
-                case Forward(var changed) -> requestFrom(here + 1, changed, ends);
-                case Answer(var response) -> responseFrom(here - 1, response, ends, ends::answered);
-                case Close(var why) -> ends.closed(closes(link.spec(), why));
-              }
-            });
-  }
-
-  private boolean wants(Wanted wanted, ApiMessage body) {
-    return wanted.request(key, version)
-        || (body instanceof ProduceRequestData produce
-            && produce.transactionalId() != null
-            && wanted.transactionalProduce(version));
-  }
-
-  /** Sends the response back. */
-  void response(ApiMessage body, Ends ends) {
-    responseFrom(passed - 1, body, ends, ends::reached);
-  }
-
-  private void responseFrom(int first, ApiMessage body, Ends ends, Consumer<ApiMessage> reached) {
-    int at = first;
-    while (at >= 0 && !chain.link(at).wanted().response(key, version)) {
-      at--;
-    }
-    if (at < 0) {
-      reached.accept(body);
-      return;
-    }
-    int here = at;
-    var link = chain.link(here);
-    new Step(link.spec(), ends)
-        .take(
-            () -> link.filter().onResponse(exchanges.get(here), body),
-            verdict -> {
-              switch (verdict) {
-                case Forward(var changed) -> responseFrom(here - 1, changed, ends, reached);
-                case Close(var why) -> ends.closed(closes(link.spec(), why));
-              }
-            });
-  }
-
-  private static String closes(FilterSpec spec, String why) {
-    return "filter '" + spec.name() + "' closes it: " + why;
-  }
-
-  /** What one filter makes of one message: its verdict, its failure, or that it takes too long. */
-  private final class Step {
-    private final FilterSpec spec;
-    private final Ends ends;
-    private boolean settled;
-
-    /** Whether the filter is just being asked: what it says at once is taken at once. */
-    private boolean asking = true;
-
-    private @Nullable ScheduledFuture<?> timer;
-
-    Step(FilterSpec spec, Ends ends) {
-      this.spec = spec;
-      this.ends = ends;
-    }
-
-    <V> void take(Supplier<CompletionStage<V>> filter, Consumer<V> then) {
-      try {
-        filter
-            .get()
-            .whenComplete(
-                (verdict, failure) -> {
-                  if (asking && loop.inEventLoop()) {
-                    settle(verdict, failure, then);
-                  } else {
-                    loop.execute(() -> settle(verdict, failure, then));
-                  }
+    return new Invocation<RequestVerdict>(link.spec())
+        .run(() -> link.filter().onRequest(exchanges.get(index), body))
+        .thenCompose(
+            verdict ->
+                switch (verdict) {
+                  case Forward(var request) -> requestFrom(index + 1, request);
+                  case Answer(var response) ->
+                      responseFrom(index - 1, response)
+                          .thenApply(filtered -> new Result(filtered, true));
+                  case Close(var reason) -> throw closedBy(link.spec(), reason);
                 });
-      } catch (RuntimeException | Error e) {
-        settle(null, e, then);
-      }
-      asking = false;
-      if (!settled) {
-        timer = loop.schedule(this::tooLong, spec.timeLimit().toMillis(), TimeUnit.MILLISECONDS);
-      }
+  }
+
+  private CompletionStage<ApiMessage> responseFrom(int index, ApiMessage body) {
+    if (index < firstFilter) {
+      return completedFuture(body);
+    }
+    var link = chain.link(index);
+    if (!link.wanted().response(header.apiKey(), header.apiVersion())) {
+      return responseFrom(index - 1, body);
+    }
+    return new Invocation<ResponseVerdict>(link.spec())
+        .run(() -> link.filter().onResponse(exchanges.get(index), body))
+        .thenCompose(
+            verdict ->
+                switch (verdict) {
+                  case Forward(var response) -> responseFrom(index - 1, response);
+                  case Close(var reason) -> throw closedBy(link.spec(), reason);
+                });
+  }
+
+  private static FilterException closedBy(FilterSpec filter, String reason) {
+    return new FilterException(filter, "closes it: " + reason, null);
+  }
+
+  /**
+   * The request passes the later filters, so that the sender sees the same names as in client
+   * traffic.
+   */
+  private CompletionStage<ApiMessage> sendUpstream(int sender, ApiMessage request, short version) {
+    var copy = (ApiMessage) request.duplicate();
+    var clientId = Inquiries.clientId(chain.link(sender).spec());
+    var nested =
+        new Passage(
+            chain,
+            new RequestHeader(request.apiKey(), version, -1, clientId),
+            connection,
+            sender + 1);
+    long startNanos = System.nanoTime();
+    upstreamRequests.incrementAndGet();
+    return completedFuture(copy)
+        .thenComposeAsync(nested::request, chain.executor())
+        .thenCompose(
+            result ->
+                result.shortCircuit()
+                    ? completedFuture(result.body())
+                    : connection
+                        .send(Inquiries.frame(clientId, result.body(), version))
+                        .thenComposeAsync(nested::onUpstreamResponse, chain.executor()))
+        .whenComplete(
+            (_, _) -> {
+              upstreamWaitNanos.addAndGet(System.nanoTime() - startNanos);
+              upstreamRequests.decrementAndGet();
+            });
+  }
+
+  private CompletionStage<ApiMessage> onUpstreamResponse(ByteBuf frame) {
+    try {
+      return response(DecodedResponse.of(header.apiKey(), header.apiVersion(), frame).body());
+    } catch (MalformedFrameException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /** One call of one filter, with its time limit. */
+  private final class Invocation<V> {
+    private final FilterSpec filter;
+    private final CompletableFuture<V> result = new CompletableFuture<>();
+    private final long startNanos = filterClockNanos();
+    private volatile @Nullable Future<?> timer;
+
+    Invocation(FilterSpec filter) {
+      this.filter = filter;
     }
 
-    /** The first word counts. */
-    private <V> void settle(@Nullable V verdict, @Nullable Throwable failure, Consumer<V> then) {
-      if (settled) {
-        return;
-      }
-      settled = true;
-      if (timer != null) {
-        timer.cancel(false);
-      }
-      if (verdict == null) {
-        ends.closed("filter '" + spec.name() + "' failed: " + failure);
-        return;
-      }
+    CompletionStage<V> run(Supplier<CompletionStage<V>> call) {
+      scheduleTimeout(filter.timeLimit().toNanos());
       try {
-        then.accept(verdict);
-      } catch (RuntimeException | Error e) { // Nobody hears of what a listener throws.
-        ends.closed("filter '" + spec.name() + "' said what cannot be done: " + e);
+        call.get().whenComplete(this::complete);
+      } catch (Throwable t) {
+        complete(null, t);
+      }
+      // The next filter must not run on whichever thread completes this filter's stage.
+      return result.isDone() ? result : result.thenApplyAsync(verdict -> verdict, chain.executor());
+    }
+
+    private void complete(@Nullable V verdict, @Nullable Throwable failure) {
+      requireNonNull(timer).cancel(false);
+      if (failure != null) {
+        var cause = FilterException.unwrap(failure);
+        fail("failed: " + cause, cause);
+      } else if (verdict == null) {
+        fail("returned null", null);
+      } else if (remainingNanos() <= 0) {
+        timeOut();
+      } else {
+        result.complete(verdict);
       }
     }
 
-    private void tooLong() {
-      if (!settled) {
-        settled = true;
-        ends.closed(
-            "filter '%s' took longer than its timeLimit of %d ms"
-                .formatted(spec.name(), spec.timeLimit().toMillis()));
+    private long filterClockNanos() {
+      return System.nanoTime() - upstreamWaitNanos.get();
+    }
+
+    private long remainingNanos() {
+      long limit = filter.timeLimit().toNanos();
+      return upstreamRequests.get() > 0 ? limit : limit - (filterClockNanos() - startNanos);
+    }
+
+    private void scheduleTimeout(long delayNanos) {
+      timer = connection.eventLoop().schedule(this::maybeTimeOut, delayNanos, TimeUnit.NANOSECONDS);
+    }
+
+    private void maybeTimeOut() {
+      long remaining = remainingNanos();
+      if (remaining <= 0) {
+        timeOut();
+      } else if (!result.isDone()) {
+        scheduleTimeout(remaining);
+      }
+    }
+
+    private void timeOut() {
+      fail("took longer than its timeLimit of " + filter.timeLimit().toMillis() + " ms", null);
+    }
+
+    private void fail(String problem, @Nullable Throwable cause) {
+      var failure = new FilterException(filter, problem, cause);
+      if (result.completeExceptionally(failure)) {
+        connection.fail(failure); // Nothing observes the result until the filter has returned.
       }
     }
   }

@@ -110,6 +110,11 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     return request.left() > 0;
   }
 
+  /** Returns whether the bytes written to the broker so far may end in the middle of a request. */
+  boolean isStreamingFrame() {
+    return consuming || (isWithinFrame() && request.isForwarded());
+  }
+
   /** Goes on with what is parked, as far as it can be forwarded. */
   void consumeParked() {
     if (consuming) {

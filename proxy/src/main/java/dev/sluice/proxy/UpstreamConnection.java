@@ -7,16 +7,22 @@ import io.netty.util.ReferenceCountUtil;
 
 /** One connection to a broker, who reads it, and how it ends. */
 record UpstreamConnection(
-    SocketChannel channel, BrokerRoute route, ResponseHandler responses, Farewell farewell) {
+    SocketChannel channel,
+    BrokerRoute route,
+    FilterRequestHandler filterRequests,
+    ResponseHandler responses,
+    Farewell farewell) {
 
   /** Puts a connected channel behind a client's connection. */
   static UpstreamConnection serving(ClientConnection connection, SocketChannel channel) {
     var generation = connection.generation();
     var responses = new ResponseHandler(connection, generation);
-    channel.pipeline().addLast(responses);
+    var filterRequests = new FilterRequestHandler(connection, channel);
+    channel.pipeline().addLast(filterRequests, responses);
     return new UpstreamConnection(
         channel,
         BrokerRoute.of(channel),
+        filterRequests,
         responses,
         new Farewell(channel, generation.idleTimeout(), connection.parting()::leaveIfOver));
   }

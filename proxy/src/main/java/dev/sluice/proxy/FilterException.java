@@ -1,0 +1,19 @@
+package dev.sluice.proxy;
+
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/** Indicates that a filter failed, timed out or asked to close the connection. */
+final class FilterException extends RuntimeException {
+  private static final long serialVersionUID = 1L;
+
+  FilterException(FilterSpec filter, String problem, @Nullable Throwable cause) {
+    super("filter '" + filter.name() + "' " + problem, cause, false, false);
+  }
+
+  /** Removes the wrapper that dependent stages put around a failure. */
+  static Throwable unwrap(Throwable failure) {
+    var cause = failure.getCause();
+    return failure instanceof CompletionException && cause != null ? cause : failure;
+  }
+}

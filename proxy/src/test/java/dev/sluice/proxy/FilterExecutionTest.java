@@ -1,0 +1,107 @@
+package dev.sluice.proxy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.filter.RequestVerdict;
+import dev.sluice.filter.Wanted;
+import dev.sluice.lifecycle.ClusterState;
+import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.protocol.Endpoint;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class FilterExecutionTest {
+  private static final Wanted HEARTBEATS = Wanted.NOTHING.andRequests(ApiKeys.HEARTBEAT);
+
+  private final CompletableFuture<Boolean> entered = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> released = new CompletableFuture<>();
+  private final ScriptedFilter busy =
+      new ScriptedFilter(HEARTBEATS)
+          .onRequest(
+              (_, body) -> {
+                entered.complete(true);
+                released.completeOnTimeout(true, 10, TimeUnit.SECONDS).join();
+                return RequestVerdict.forward(body);
+              });
+
+  @AfterEach
+  void release() {
+    released.complete(true);
+  }
+
+  @Test
+  void shouldTimeOutFilterThatHasNotReturned() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = ProxyUnderTest.inFrontOf(broker, busy.timeLimit(Duration.ofMillis(50)));
+        var client = proxy.connect()) {
+      assertThat(client.write(Frames.heartbeat(1)).tryFrame()).isEmpty();
+      assertThat(released).isNotDone();
+      assertThat(proxy.log().aboutConnections())
+          .singleElement()
+          .asString()
+          .contains("timeLimit of 50 ms");
+    }
+  }
+
+  @Test
+  void shouldServeOtherVirtualClusterWhileFiltersAreBusy() throws Exception {
+    int port = FreePorts.inARow(20);
+    try (var broker = StubBroker.echo();
+        var proxy =
+            ProxyUnderTest.start(
+                NetworkSpec.DEFAULT,
+                FailurePolicy.DEFAULT,
+                List.of(
+                    ScriptedFilter.on(
+                        ProxyUnderTest.cluster("busy", broker.endpoint(), port),
+                        busy.timeLimit(Duration.ofMinutes(1))),
+                    ScriptedFilter.on(
+                        ProxyUnderTest.cluster("other", broker.endpoint(), port + 10),
+                        new ScriptedFilter(HEARTBEATS))))) {
+      proxy.awaitState("busy", ClusterState.Serving.class);
+      proxy.awaitState("other", ClusterState.Serving.class);
+      try (var first = Peer.connect(new Endpoint("127.0.0.1", port));
+          var second = Peer.connect(new Endpoint("127.0.0.1", port))) {
+        for (int id = 0; id < 50; id++) {
+          first.write(Frames.heartbeat(id));
+          second.write(Frames.heartbeat(id));
+        }
+        await().until(entered::isDone);
+        for (int i = 0; i < 2 * NetworkSpec.DEFAULT_WORKER_THREADS; i++) {
+          ProxyUnderTest.assertEchoedAt(new Endpoint("127.0.0.1", port + 10));
+        }
+        assertThat(released.complete(true)).as("the filter was still busy").isTrue();
+        for (int id = 0; id < 50; id++) {
+          assertThat(Frames.correlationIdOfResponse(first.frame())).isEqualTo(id);
+          assertThat(Frames.correlationIdOfResponse(second.frame())).isEqualTo(id);
+        }
+      }
+    }
+  }
+
+  @Test
+  void shouldLogStackTraceOfFilterFailure() throws Exception {
+    var filter =
+        new ScriptedFilter(HEARTBEATS)
+            .onRequest(
+                (_, _) -> {
+                  throw new IllegalStateException("outer", new IOException("root cause"));
+                });
+    try (var broker = StubBroker.echo();
+        var proxy = ProxyUnderTest.inFrontOf(broker, filter);
+        var client = proxy.connect()) {
+      assertThat(client.write(Frames.heartbeat(1)).tryFrame()).isEmpty();
+      assertThat(proxy.log().aboutConnections())
+          .singleElement()
+          .asString()
+          .contains("at dev.sluice.proxy.FilterExecutionTest", "root cause");
+    }
+  }
+}
