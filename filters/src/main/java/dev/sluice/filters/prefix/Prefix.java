@@ -5,6 +5,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import org.apache.kafka.common.utils.internals.ImplicitLinkedHashCollection;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,12 +82,36 @@ record Prefix(String text) {
     if (all == null) {
       return;
     }
-    var taken = new ArrayList<E>(all.size());
-    for (var each = all.iterator(); each.hasNext(); ) {
-      taken.add(each.next());
-      each.remove();
+    if (all instanceof List) {
+      all.forEach(renaming);
+      return;
     }
-    taken.forEach(renaming);
-    all.addAll(taken);
+    var elements = removeAll(all);
+    elements.forEach(renaming);
+    all.addAll(elements);
+  }
+
+  /** Keeps only the matching elements and returns whether any was removed. */
+  static <E> boolean retain(Collection<E> all, Predicate<E> keep) {
+    if (all.stream().allMatch(keep)) {
+      return false;
+    }
+    all.addAll(removeAll(all).stream().filter(keep).toList());
+    return true;
+  }
+
+  /**
+   * Removing elements one by one from Kafka's hashed collections takes cubic time if keys collide.
+   */
+  private static <E> List<E> removeAll(Collection<E> all) {
+    var elements = new ArrayList<>(all);
+    all.clear();
+    for (var element : elements) {
+      if (element instanceof ImplicitLinkedHashCollection.Element linked) {
+        linked.setPrev(ImplicitLinkedHashCollection.INVALID_INDEX);
+        linked.setNext(ImplicitLinkedHashCollection.INVALID_INDEX);
+      }
+    }
+    return elements;
   }
 }

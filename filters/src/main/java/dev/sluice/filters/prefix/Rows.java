@@ -30,7 +30,10 @@ final class Rows {
   private record Row<M extends ApiMessage>(Range range, Class<M> type, Judgement<M> judgement) {
 
     @Nullable ApiMessage answer(ApiMessage body, Exchange exchange) {
-      return judgement.answer(type.cast(body), exchange);
+      short version = exchange.apiVersion();
+      return version < range.oldest() || version > range.newest()
+          ? null
+          : judgement.answer(type.cast(body), exchange);
     }
   }
 

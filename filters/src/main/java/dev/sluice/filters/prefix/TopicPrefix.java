@@ -2,25 +2,23 @@ package dev.sluice.filters.prefix;
 
 import dev.sluice.filter.Exchange;
 import dev.sluice.filter.Filter;
+import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestVerdict;
 import dev.sluice.filter.ResponseVerdict;
 import dev.sluice.filter.Wanted;
 import java.util.concurrent.CompletionStage;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/**
- * One tenant's view of a cluster. Has no state of its own; any thread may call.
- *
- * <p>Topic ids pass as they are. They are random and 122 bits long, and a tenant is never told
- * another's: an id is as good as a name that cannot be guessed.
- */
+/** Restricts a virtual cluster to one tenant's names and topic IDs. Thread-safe. */
 final class TopicPrefix implements Filter {
 
   private final Rows requests = new Rows();
   private final Rows responses = new Rows();
 
+  private final TopicIdGuard topicIds;
+
   TopicPrefix(Prefix prefix) {
+    topicIds = new TopicIdGuard(prefix);
     new TopicRequests(prefix).addTo(requests);
     new TransactionRequests(prefix).addTo(requests);
     new GroupRequests(prefix).addTo(requests);
@@ -35,9 +33,7 @@ final class TopicPrefix implements Filter {
 
   @Override
   public Wanted wanted() {
-    var wanted =
-        Wanted.NOTHING.andTransactionalProduce(
-            TopicRequests.LAST_BY_NAME + 1, ApiKeys.PRODUCE.latestVersion());
+    var wanted = TopicIdField.MESSAGES_WITHOUT_NAMES;
     for (var range : requests.ranges()) {
       wanted = wanted.andRequests(range.key(), range.oldest(), range.newest());
     }
@@ -50,12 +46,17 @@ final class TopicPrefix implements Filter {
   @Override
   public CompletionStage<RequestVerdict> onRequest(Exchange exchange, ApiMessage request) {
     var answer = requests.apply(request, exchange);
-    return answer == null ? RequestVerdict.forward(request) : RequestVerdict.answer(answer);
+    return answer == null ? topicIds.onRequest(exchange, request) : RequestVerdict.answer(answer);
   }
 
   @Override
   public CompletionStage<ResponseVerdict> onResponse(Exchange exchange, ApiMessage response) {
-    responses.apply(response, exchange);
-    return ResponseVerdict.forward(response);
+    return topicIds
+        .onResponse(exchange, response)
+        .thenApply(
+            checked -> {
+              responses.apply(checked, exchange);
+              return new Forward(checked);
+            });
   }
 }

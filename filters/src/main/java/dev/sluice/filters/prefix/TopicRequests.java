@@ -1,7 +1,6 @@
 package dev.sluice.filters.prefix;
 
 import dev.sluice.filter.Exchange;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
@@ -30,9 +29,6 @@ final class TopicRequests {
   /** DeleteTopics may tell ids from here on. */
   static final int FIRST_DELETE_BY_ID = 6;
 
-  /** It is kept of a Metadata request that asked for topics by their ids. */
-  record AskedByIds() {}
-
   private final Prefix prefix;
 
   TopicRequests(Prefix prefix) {
@@ -40,7 +36,7 @@ final class TopicRequests {
   }
 
   void addTo(Rows rows) {
-    rows.add(ApiKeys.PRODUCE, ProduceRequestData.class, 3, LAST_BY_NAME, this::produce)
+    rows.add(ApiKeys.PRODUCE, ProduceRequestData.class, this::produce)
         .add(ApiKeys.FETCH, FetchRequestData.class, 4, LAST_BY_NAME, this::fetch)
         .add(ApiKeys.LIST_OFFSETS, ListOffsetsRequestData.class, this::listOffsets)
         .add(ApiKeys.METADATA, MetadataRequestData.class, this::metadata)
@@ -100,9 +96,6 @@ final class TopicRequests {
     }
     for (var topic : body.topics()) {
       topic.setName(prefix.topicOut(topic.name()));
-      if (!topic.topicId().equals(Uuid.ZERO_UUID)) {
-        exchange.keep(new AskedByIds());
-      }
     }
   }
 

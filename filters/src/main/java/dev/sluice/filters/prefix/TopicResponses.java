@@ -1,7 +1,6 @@
 package dev.sluice.filters.prefix;
 
 import dev.sluice.filter.Exchange;
-import java.util.List;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData;
 import org.apache.kafka.common.message.AlterReplicaLogDirsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
@@ -19,16 +18,12 @@ import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData.OngoingTopicReassignment;
 import org.apache.kafka.common.message.MetadataResponseData;
-import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.Errors;
 
 /** Responses about topics: names lose the prefix; other tenants' topics are left out. */
 final class TopicResponses {
-
-  private static final int NO_OPERATIONS = Integer.MIN_VALUE;
 
   private final Prefix prefix;
 
@@ -89,22 +84,10 @@ final class TopicResponses {
   }
 
   private void metadata(MetadataResponseData body, Exchange exchange) {
-    boolean byIds = exchange.kept(TopicRequests.AskedByIds.class) != null;
-    body.topics().removeIf(topic -> !byIds && !prefix.owns(topic.name()));
-    Prefix.rename(body.topics(), this::rename);
-  }
-
-  /** Whoever asks for another's topic by its id learns what he would learn of one that is not. */
-  private void rename(MetadataResponseTopic topic) {
-    var name = topic.name();
-    topic.setName(prefix.inOrNull(name));
-    if (name != null && !prefix.owns(name)) {
-      topic
-          .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code())
-          .setIsInternal(false)
-          .setPartitions(List.of())
-          .setTopicAuthorizedOperations(NO_OPERATIONS);
-    }
+    // A topic that was requested by an unknown ID has no name.
+    Prefix.rename(
+        body.topics(),
+        topic -> topic.setName(topic.name() == null ? null : prefix.in(topic.name())));
   }
 
   private void deleteRecords(DeleteRecordsResponseData body, Exchange exchange) {
@@ -138,7 +121,7 @@ final class TopicResponses {
   /** Another's topic as the next one says that there is none of the tenant's left. */
   private void describeTopicPartitions(
       DescribeTopicPartitionsResponseData body, Exchange exchange) {
-    body.topics().removeIf(topic -> topic.name() != null && !isNamed(topic.name()));
+    Prefix.retain(body.topics(), topic -> topic.name() == null || isNamed(topic.name()));
     Prefix.rename(body.topics(), topic -> topic.setName(prefix.inOrNull(topic.name())));
     var next = body.nextCursor();
     if (next != null) {

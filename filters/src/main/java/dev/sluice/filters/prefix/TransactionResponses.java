@@ -53,7 +53,7 @@ final class TransactionResponses {
   private void describe(DescribeTransactionsResponseData body, Exchange exchange) {
     for (var transaction : body.transactionStates()) {
       transaction.setTransactionalId(prefix.in(transaction.transactionalId()));
-      transaction.topics().removeIf(topic -> !prefix.owns(topic.topic()));
+      Prefix.retain(transaction.topics(), topic -> prefix.owns(topic.topic()));
       Prefix.rename(transaction.topics(), topic -> topic.setTopic(prefix.in(topic.topic())));
     }
   }

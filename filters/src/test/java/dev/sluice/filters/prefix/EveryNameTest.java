@@ -136,16 +136,6 @@ class EveryNameTest {
     assertThat(known).containsAll(LEFT_ALONE).containsAll(NAMES_AS_WELL.keySet());
   }
 
-  @Test
-  void produce_and_fetch_by_id_are_not_looked_at() {
-    var wanted = filter.wanted();
-    assertThat(wanted.request(ApiKeys.FETCH.id, (short) 13)).isFalse();
-    assertThat(wanted.request(ApiKeys.PRODUCE.id, (short) 13)).isFalse();
-    assertThat(wanted.response(ApiKeys.FETCH.id, (short) 13)).isFalse();
-    assertThat(wanted.response(ApiKeys.PRODUCE.id, (short) 13)).isFalse();
-    assertThat(wanted.response(ApiKeys.SHARE_FETCH.id, (short) 1)).isFalse();
-  }
-
   private static Iterable<Short> versions(ApiKeys key) {
     return key.allVersions();
   }
@@ -188,8 +178,7 @@ class EveryNameTest {
 
   private ApiMessage asked(ApiMessage request, ApiKeys key, short version) {
     var wanted = filter.wanted();
-    boolean transactional = key == ApiKeys.PRODUCE && wanted.transactionalProduce(version);
-    if (!transactional && !wanted.request(key.id, version)) {
+    if (!wanted.request(key.id, version)) {
       return request;
     }
     var verdict = filter.onRequest(exchange(key, version), request).toCompletableFuture().join();

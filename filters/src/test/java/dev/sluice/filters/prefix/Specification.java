@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
@@ -27,7 +28,16 @@ final class Specification {
   private final String name;
   private final JsonNode root;
 
+  private final Function<String, Uuid> uuids;
+
+  private Specification(Specification source, Function<String, Uuid> uuids) {
+    this.name = source.name;
+    this.root = source.root;
+    this.uuids = uuids;
+  }
+
   private Specification(String name) {
+    this.uuids = _ -> Uuid.ZERO_UUID;
     this.name = name;
     try (var in = ApiKeys.class.getResourceAsStream("/common/message/" + name + ".json")) {
       this.root = JSON.readTree(Objects.requireNonNull(in, name));
@@ -42,6 +52,11 @@ final class Specification {
 
   static Specification response(ApiKeys key) {
     return new Specification(key.messageType.name + "Response");
+  }
+
+  /** Returns a copy that fills each UUID field according to its path. */
+  Specification withUuids(Function<String, Uuid> byPath) {
+    return new Specification(this, byPath);
   }
 
   String name() {
@@ -97,7 +112,7 @@ final class Specification {
       case "int8" -> json.numberNode(path.contains("PatternType") ? 3 : 2);
       case "int16", "uint16", "int32", "uint32", "int64" -> json.numberNode(2);
       case "float64" -> json.numberNode(2.0);
-      case "uuid" -> json.textNode("AAAAAAAAAAAAAAAAAAAAAA");
+      case "uuid" -> json.textNode(uuids.apply(path).toString());
       case "bytes", "records" -> json.textNode("");
       default -> object(fieldsOf(field, type), path + ".", version, text);
     };

@@ -38,7 +38,6 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterC
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
-import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -84,18 +83,6 @@ class TopicPrefixTest {
     var body = (MetadataResponseData) answered(exchange, metadata("team-a.x", "team-b.y", "__z"));
     assertThat(body.topics()).extracting(MetadataResponseTopic::name).containsExactly("x");
     assertThat(body.topics().find("x")).as("hashed by its new name").isNotNull();
-  }
-
-  @Test
-  void anothers_topic_asked_by_its_id_is_one_that_is_not_there() {
-    var exchange = exchange(ApiKeys.METADATA, 12);
-    var asked = new MetadataRequestTopic().setName(null).setTopicId(ID);
-    forwarded(exchange, new MetadataRequestData().setTopics(List.of(asked)));
-    var body = (MetadataResponseData) answered(exchange, metadata("team-b.y"));
-    var topic = body.topics().iterator().next();
-    assertThat(topic.name()).isNull();
-    assertThat(topic.topicId()).isEqualTo(ID);
-    assertThat(topic.errorCode()).isEqualTo(Errors.UNKNOWN_TOPIC_ID.code());
   }
 
   @Test

@@ -1,0 +1,113 @@
+package dev.sluice.filters.prefix;
+
+import dev.sluice.filter.Exchange;
+import dev.sluice.filter.Forward;
+import dev.sluice.filter.RequestVerdict;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Keeps other tenants' topic IDs out of requests and responses. Works on broker-side topic names.
+ *
+ * <p>In a request, an ID that the tenant does not own is replaced with a random one, and the
+ * response gets the original back. The broker therefore responds as it does for any topic that does
+ * not exist, in every API. Thread-safe.
+ */
+final class TopicIdGuard {
+
+  /** Maps each ID that was sent to the broker to the ID in the client's request. */
+  private record RequestedIds(Map<Uuid, Uuid> originals) {}
+
+  private final Prefix prefix;
+  private final TopicOwnership ownership;
+
+  TopicIdGuard(Prefix prefix) {
+    this.prefix = prefix;
+    this.ownership = new TopicOwnership(prefix);
+  }
+
+  CompletionStage<RequestVerdict> onRequest(Exchange exchange, ApiMessage request) {
+    var fields = TopicIdField.of(request);
+    var ids = new HashSet<Uuid>();
+    fields.forEach(field -> field.forEach((id, _) -> ids.add(id)));
+    ids.remove(Uuid.ZERO_UUID);
+    if (ids.isEmpty()) {
+      return RequestVerdict.forward(request);
+    }
+    return ownership
+        .owned(ids, exchange.upstream())
+        .thenApply(
+            owned -> {
+              var replacements = new HashMap<Uuid, Uuid>();
+              var originals = new HashMap<Uuid, Uuid>();
+              for (var id : ids) {
+                var sent = owned.contains(id) ? id : Uuid.randomUuid();
+                replacements.put(id, sent);
+                originals.put(sent, id);
+              }
+              fields.forEach(field -> field.replace(replacements));
+              exchange.keep(new RequestedIds(originals));
+              return new Forward(request);
+            });
+  }
+
+  CompletionStage<ApiMessage> onResponse(Exchange exchange, ApiMessage response) {
+    if (response instanceof MetadataResponseData metadata) {
+      ownership.update(metadata);
+    }
+    var requested = exchange.kept(RequestedIds.class);
+    Map<Uuid, Uuid> originals = requested == null ? Map.of() : requested.originals();
+    var fields = TopicIdField.of(response);
+    var unverified = new HashSet<Uuid>();
+    for (var field : fields) {
+      field.forEach(
+          (id, name) -> {
+            if (name.isEmpty() && !id.equals(Uuid.ZERO_UUID) && !originals.containsKey(id)) {
+              unverified.add(id);
+            }
+          });
+    }
+    return ownership
+        .owned(unverified, exchange.upstream())
+        .thenApply(
+            owned -> {
+              boolean removed = false;
+              for (var field : fields) {
+                removed |=
+                    field.retain(
+                        (id, name) ->
+                            name.isEmpty()
+                                ? !unverified.contains(id) || owned.contains(id)
+                                : prefix.owns(name));
+                field.replace(originals);
+              }
+              return removed ? maybeResetSession(response) : response;
+            });
+  }
+
+  /**
+   * A session that contains a foreign topic belongs to another tenant, or still contains a
+   * replacement ID from an earlier request. Clients recover by starting a new session.
+   */
+  private static ApiMessage maybeResetSession(ApiMessage response) {
+    return switch (response) {
+      case FetchResponseData fetch ->
+          new FetchResponseData()
+              .setThrottleTimeMs(fetch.throttleTimeMs())
+              .setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code());
+      case ShareFetchResponseData fetch ->
+          new ShareFetchResponseData()
+              .setThrottleTimeMs(fetch.throttleTimeMs())
+              .setErrorCode(Errors.SHARE_SESSION_NOT_FOUND.code());
+      default -> response;
+    };
+  }
+}

@@ -1,0 +1,208 @@
+package dev.sluice.filters.prefix;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.filter.Exchange;
+import dev.sluice.filter.Forward;
+import dev.sluice.filter.Inquirer;
+import dev.sluice.filter.RequestHeader;
+import dev.sluice.filter.RequestVerdict;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.MessageUtil;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+
+/**
+ * Checks every UUID field in Kafka's message specifications, tagged or not, in every version. A new
+ * field fails this test until the filter checks it or it is listed as not being a topic ID.
+ */
+class TopicIdCoverageTest {
+  private static final Set<String> NOT_TOPIC_IDS =
+      Set.of("ClientInstanceId", "ReplicaDirectoryId", "VoterDirectoryId");
+  private static final Uuid OWN = new Uuid(1, 1);
+  private static final Uuid FOREIGN = new Uuid(2, 2);
+  private static final Uuid MISSING = new Uuid(3, 3);
+  private static final Map<Uuid, String> TOPICS = Map.of(OWN, "a.t", FOREIGN, "b.t");
+
+  private final TopicPrefix filter = newFilter();
+
+  private record IdField(ApiKeys api, Specification spec, short version, String path) {
+    /** Returns a message with the ID in this field, and the name in the fields next to it. */
+    ApiMessage message(Uuid id, String name) {
+      return spec.read(
+          spec.withUuids(field -> field.equals(path) ? id : OWN)
+              .filled(version, text -> parent(text.path()).equals(parent(path)) ? name : "a.t"),
+          version);
+    }
+
+    String json(ApiMessage message) {
+      var _ = MessageUtil.toByteBufferAccessor(message, version);
+      return spec.written(message, version).toString();
+    }
+  }
+
+  @TestFactory
+  Stream<DynamicTest> shouldForwardOnlyOwnedIds() {
+    return forEachField(
+        Specification::request,
+        field -> {
+          assertThat(newFilter().wanted().request(field.api().id, field.version())).isTrue();
+          for (var id : List.of(OWN, FOREIGN, MISSING)) {
+            var sent =
+                field.json(
+                    forwarded(
+                        newFilter()
+                            .onRequest(
+                                exchange(field.api(), field.version(), TopicIdCoverageTest::lookUp),
+                                field.message(id, "t"))));
+            assertThat(sent.contains(id.toString())).as(sent).isEqualTo(id.equals(OWN));
+          }
+        });
+  }
+
+  @TestFactory
+  Stream<DynamicTest> shouldReturnOnlyOwnedIds() {
+    return forEachField(
+        Specification::response,
+        field -> {
+          assertThat(newFilter().wanted().response(field.api().id, field.version())).isTrue();
+          TOPICS.forEach(
+              (id, name) -> {
+                var returned =
+                    field.json(
+                        forwarded(
+                            newFilter()
+                                .onResponse(
+                                    exchange(
+                                        field.api(), field.version(), TopicIdCoverageTest::lookUp),
+                                    field.message(id, name))));
+                assertThat(returned.contains(id.toString())).as(returned).isEqualTo(id.equals(OWN));
+              });
+        });
+  }
+
+  @Test
+  void shouldReportForeignIdAsUnknown() {
+    var exchange = exchange(ApiKeys.METADATA, 12, TopicIdCoverageTest::lookUp);
+    var sent = forwarded(filter.onRequest(exchange, byId(FOREIGN)));
+    assertThat(
+            ((MetadataResponseData) forwarded(filter.onResponse(exchange, metadata(sent))))
+                .topics())
+        .containsExactly(
+            new MetadataResponseTopic()
+                .setName(null)
+                .setTopicId(FOREIGN)
+                .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code()));
+  }
+
+  @Test
+  void shouldCacheOnlyOwnedIdsAndFailWhenLookupFails() {
+    for (var id : List.of(OWN, MISSING)) {
+      forwarded(
+          filter.onRequest(exchange(ApiKeys.METADATA, 12, TopicIdCoverageTest::lookUp), byId(id)));
+    }
+    assertThat(forwarded(sendWithoutBroker(OWN))).isEqualTo(byId(OWN));
+    assertThat(sendWithoutBroker(MISSING)).isCompletedExceptionally();
+  }
+
+  @Test
+  void shouldNotLearnOwnershipFromErrorResponse() {
+    var echo = new MetadataResponseData();
+    echo.topics()
+        .add(
+            new MetadataResponseTopic()
+                .setName("a.t")
+                .setTopicId(FOREIGN)
+                .setErrorCode(Errors.INVALID_REQUEST.code()));
+    forwarded(filter.onResponse(exchange(ApiKeys.METADATA, 11, Inquirer.NOBODY), echo));
+    assertThat(sendWithoutBroker(FOREIGN)).isCompletedExceptionally();
+  }
+
+  private CompletionStage<RequestVerdict> sendWithoutBroker(Uuid id) {
+    return filter.onRequest(exchange(ApiKeys.METADATA, 12, Inquirer.NOBODY), byId(id));
+  }
+
+  private static Stream<DynamicTest> forEachField(
+      Function<ApiKeys, Specification> direction, Consumer<IdField> check) {
+    var fields = new ArrayList<IdField>();
+    for (var api : EveryNameTest.offered().toList()) {
+      var spec = direction.apply(api);
+      for (short version : api.allVersions()) {
+        spec.withUuids(
+                path -> {
+                  if (!NOT_TOPIC_IDS.contains(path.substring(parent(path).length()))) {
+                    fields.add(new IdField(api, spec, version, path));
+                  }
+                  return OWN;
+                })
+            .filled(version, _ -> "");
+      }
+    }
+    assertThat(fields).isNotEmpty();
+    return DynamicTest.stream(
+        fields.stream(),
+        field -> field.spec().name() + " v" + field.version() + " " + field.path(),
+        check::accept);
+  }
+
+  private static String parent(String path) {
+    return path.substring(0, path.lastIndexOf('.') + 1);
+  }
+
+  private static MetadataRequestData byId(Uuid id) {
+    return new MetadataRequestData().setTopics(List.of(new MetadataRequestTopic().setTopicId(id)));
+  }
+
+  private static CompletionStage<ApiMessage> lookUp(ApiMessage request, short version) {
+    assertThat(version).isEqualTo((short) 12);
+    return CompletableFuture.completedFuture(metadata(request));
+  }
+
+  private static MetadataResponseData metadata(ApiMessage request) {
+    var response = new MetadataResponseData();
+    for (var topic : ((MetadataRequestData) request).topics()) {
+      var name = TOPICS.get(topic.topicId());
+      response
+          .topics()
+          .add(
+              new MetadataResponseTopic()
+                  .setTopicId(topic.topicId())
+                  .setName(name)
+                  .setErrorCode((name == null ? Errors.UNKNOWN_TOPIC_ID : Errors.NONE).code()));
+    }
+    return response;
+  }
+
+  private static TopicPrefix newFilter() {
+    return new TopicPrefix(new Prefix("a."));
+  }
+
+  private static <V> ApiMessage forwarded(CompletionStage<V> result) {
+    return ((Forward) result.toCompletableFuture().join()).body();
+  }
+
+  private static Exchange exchange(ApiKeys api, int version, Inquirer broker) {
+    return new Exchange(
+        new RequestHeader(api.id, (short) version, 1, "client"),
+        InetSocketAddress.createUnresolved("client", 1),
+        broker);
+  }
+}
