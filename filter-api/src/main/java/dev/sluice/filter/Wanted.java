@@ -14,20 +14,16 @@ import org.apache.kafka.common.protocol.ApiKeys;
 public final class Wanted {
 
   /** Nothing: to start from. */
-  public static final Wanted NOTHING = new Wanted(new long[0], new long[0], 0);
+  public static final Wanted NOTHING = new Wanted(new long[0], new long[0]);
 
   private static final int VERSIONS = Long.SIZE;
 
   private final long[] requests;
   private final long[] responses;
 
-  /** Of Produce requests that belong to a transaction: the versions. */
-  private final long transactional;
-
-  private Wanted(long[] requests, long[] responses, long transactional) {
+  private Wanted(long[] requests, long[] responses) {
     this.requests = requests;
     this.responses = responses;
-    this.transactional = transactional;
   }
 
   /** These, and the requests of an API in all versions. */
@@ -37,15 +33,7 @@ public final class Wanted {
 
   /** These, and the requests of an API in some versions, both included. */
   public Wanted andRequests(ApiKeys key, int oldest, int newest) {
-    return new Wanted(with(requests, key.id, oldest, newest), responses, transactional);
-  }
-
-  /**
-   * These, and in some versions, both included, Produce requests with a transactional id: whether
-   * they have one is known without decoding them.
-   */
-  public Wanted andTransactionalProduce(int oldest, int newest) {
-    return new Wanted(requests, responses, transactional | versions(oldest, newest));
+    return new Wanted(with(requests, key.id, oldest, newest), responses);
   }
 
   /** These, and the responses of an API in all versions. */
@@ -55,25 +43,17 @@ public final class Wanted {
 
   /** These, and the responses of an API in some versions, both included. */
   public Wanted andResponses(ApiKeys key, int oldest, int newest) {
-    return new Wanted(requests, with(responses, key.id, oldest, newest), transactional);
+    return new Wanted(requests, with(responses, key.id, oldest, newest));
   }
 
   /** What either wants. */
   public Wanted or(Wanted other) {
-    return new Wanted(
-        union(requests, other.requests),
-        union(responses, other.responses),
-        transactional | other.transactional);
+    return new Wanted(union(requests, other.requests), union(responses, other.responses));
   }
 
   /** Whether all requests of this API and version are wanted. */
   public boolean request(short apiKey, short apiVersion) {
     return has(requests, apiKey, apiVersion);
-  }
-
-  /** Whether Produce requests of this version that have a transactional id are wanted. */
-  public boolean transactionalProduce(short apiVersion) {
-    return has(transactional, apiVersion);
   }
 
   /** Whether responses of this API and version are wanted. */
@@ -83,7 +63,7 @@ public final class Wanted {
 
   /** Whether nothing is wanted. */
   public boolean isNothing() {
-    return requests.length == 0 && responses.length == 0 && transactional == 0;
+    return requests.length == 0 && responses.length == 0;
   }
 
   private static boolean has(long[] table, short apiKey, short apiVersion) {

@@ -39,7 +39,6 @@ public final class RequestPeek {
   private short apiVersion;
   private int correlationId;
   private short acks;
-  private boolean transactional;
 
   /**
    * @param maxFrameBytes bound on a frame, without its length, in bytes
@@ -69,7 +68,6 @@ public final class RequestPeek {
     apiVersion = in.getShort(index + 6);
     correlationId = in.getInt(index + 8);
     acks = 0;
-    transactional = false;
     if (apiKey == ApiKeys.API_VERSIONS.id) {
       return apiVersion < 0 ? Outcome.MALFORMED : Outcome.PEEKED;
     }
@@ -85,9 +83,9 @@ public final class RequestPeek {
     cursor.skipString();
     if (Apis.requestHeaderVersion(apiKey, apiVersion) >= 2) {
       cursor.skipTags();
-      transactional = cursor.skipCompactString();
+      cursor.skipCompactString();
     } else {
-      transactional = cursor.skipString();
+      cursor.skipString();
     }
     acks = cursor.readShort();
     cursor.finish();
@@ -135,11 +133,6 @@ public final class RequestPeek {
   /** Whether the broker will answer: false for a Produce request with acks=0 only. */
   public boolean answered() {
     return apiKey != ApiKeys.PRODUCE.id || acks != 0;
-  }
-
-  /** Whether it is a Produce request with a transactional id. */
-  public boolean transactional() {
-    return transactional;
   }
 
   /** The acks of a Produce request: 0, 1, -1, or nonsense that the broker will refuse. */
