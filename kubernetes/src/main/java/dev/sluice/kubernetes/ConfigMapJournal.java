@@ -8,10 +8,12 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.kubernetes.Api.Kind;
 import dev.sluice.planner.HaltMark;
+import dev.sluice.planner.ManagedConfigs;
 import dev.sluice.planner.Memory;
 import dev.sluice.planner.Plan;
 import dev.sluice.roller.Journal;
 import dev.sluice.roller.JournalLines;
+import dev.sluice.roller.ManagedConfigsCodec;
 import dev.sluice.roller.Outcome;
 import dev.sluice.roller.RollRequest;
 import io.fabric8.kubernetes.api.model.ConfigMap;
@@ -53,15 +55,17 @@ public final class ConfigMapJournal implements Journal {
   private final Api api;
   private final String name;
   private @Nullable ConfigMap written;
+  private ManagedConfigs managedConfigs;
 
   private ConfigMapJournal(Api api, String clusterId) throws IOException {
     this.api = api;
     this.name = RollNames.of(clusterId);
     this.written = api.get(Kind.CONFIG_MAPS, name, ConfigMap.class).orElse(null);
-    String text =
-        written == null || written.getData() == null
-            ? ""
-            : written.getData().getOrDefault(DATA, "");
+    Map<String, String> data =
+        written == null || written.getData() == null ? Map.of() : written.getData();
+    this.managedConfigs =
+        ManagedConfigsCodec.decode(data.getOrDefault(ManagedConfigsCodec.FILE_NAME, "[]"));
+    String text = data.getOrDefault(DATA, "");
     try {
       for (String line : text.lines().toList()) {
         ObjectNode node = (ObjectNode) mapper.readTree(line);
@@ -88,6 +92,23 @@ public final class ConfigMapJournal implements Journal {
   @Override
   public Optional<Unfinished> unfinished() {
     return state.unfinished();
+  }
+
+  @Override
+  public ManagedConfigs managedConfigs() {
+    return managedConfigs;
+  }
+
+  @Override
+  public void saveManagedConfigs(ManagedConfigs configs) {
+    try {
+      written = write(ManagedConfigsCodec.FILE_NAME, ManagedConfigsCodec.encode(configs));
+    } catch (IOException e) {
+      throw new UncheckedIOException(
+          "Failed to update ConfigMap %s/%s: %s".formatted(api.namespace(), name, e.getMessage()),
+          e);
+    }
+    managedConfigs = configs;
   }
 
   @Override
@@ -149,7 +170,7 @@ public final class ConfigMapJournal implements Journal {
       lines.remove(1); // the first says what was asked for
     }
     try {
-      written = write(text());
+      written = write(DATA, text());
     } catch (IOException e) {
       throw new UncheckedIOException(
           "Expected to write the journal to ConfigMap %s of namespace %s (%s); nothing is done that is not in it"
@@ -173,7 +194,7 @@ public final class ConfigMapJournal implements Journal {
     return text.toString();
   }
 
-  private ConfigMap write(String text) throws ApiException {
+  private ConfigMap write(String key, String text) throws ApiException {
     if (written == null) {
       ConfigMap first =
           new ConfigMapBuilder()
@@ -182,11 +203,11 @@ public final class ConfigMapJournal implements Journal {
               .withNamespace(api.namespace())
               .addToLabels("app.kubernetes.io/managed-by", "sluice")
               .endMetadata()
-              .withData(Map.of(DATA, text))
+              .withData(Map.of(key, text))
               .build();
       return api.create(Kind.CONFIG_MAPS, first, ConfigMap.class);
     }
-    ConfigMap next = new ConfigMapBuilder(requireNonNull(written)).addToData(DATA, text).build();
+    ConfigMap next = new ConfigMapBuilder(requireNonNull(written)).addToData(key, text).build();
     return api.replace(Kind.CONFIG_MAPS, next, ConfigMap.class);
   }
 

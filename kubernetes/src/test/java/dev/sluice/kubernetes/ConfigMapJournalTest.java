@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.planner.HaltMark;
 import dev.sluice.planner.HaltReason;
+import dev.sluice.planner.ManagedConfigs;
 import dev.sluice.planner.Memory;
 import dev.sluice.planner.Need;
 import dev.sluice.planner.Plan;
 import dev.sluice.planner.RestartReason;
 import dev.sluice.planner.ServerMemory;
 import dev.sluice.planner.Stage;
+import dev.sluice.planner.configuration.ManagedConfig;
 import dev.sluice.roller.Outcome;
 import dev.sluice.roller.RollRequest;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -51,6 +53,17 @@ class ConfigMapJournalTest {
     var found = open().unfinished().orElseThrow();
     assertThat(found.request()).isEqualTo(REQUEST);
     assertThat(found.memory()).isEqualTo(memory(2));
+  }
+
+  @Test
+  void shouldKeepManagedConfigsAcrossRolls() throws Exception {
+    var configs = new ManagedConfigs(Map.of(3, Set.of(new ManagedConfig("num.io.threads", "16"))));
+    var journal = open();
+    journal.asked(REQUEST);
+    journal.saveManagedConfigs(configs);
+    assertThat(open().unfinished()).isPresent();
+    open().asked(REQUEST);
+    assertThat(open().managedConfigs()).isEqualTo(configs);
   }
 
   @Test

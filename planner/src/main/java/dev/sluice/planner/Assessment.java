@@ -1,6 +1,8 @@
 package dev.sluice.planner;
 
 import dev.sluice.planner.Condition.Steady;
+import dev.sluice.planner.configuration.ConfigChange;
+import dev.sluice.planner.configuration.Differences;
 import dev.sluice.planner.configuration.Operation;
 import dev.sluice.planner.reading.Role;
 import java.time.Instant;
@@ -11,8 +13,7 @@ import java.util.Set;
 /**
  * What is thought of one server.
  *
- * @param operations changes that can be made while it runs, whatever else it needs; empty when its
- *     configuration is not known
+ * @param configuration how its configuration differs from the desired one; empty if unknown
  * @param process when its process started or its phase began, which tells one process from the next
  * @param lacking partitions of which it holds a replica that is not in sync
  * @param fenced whether the controllers are known to fence it: it serves no partition
@@ -23,7 +24,7 @@ public record Assessment(
     Set<Role> roles,
     Condition condition,
     Need need,
-    Optional<List<Operation>> operations,
+    Optional<Differences> configuration,
     Optional<Instant> process,
     int lacking,
     boolean fenced,
@@ -41,6 +42,15 @@ public record Assessment(
     NOT_BEGUN,
     /** We acted on it, and it is back. */
     RETURNED
+  }
+
+  /** Returns the pending dynamic updates, or empty if the configuration is unknown. */
+  public Optional<List<Operation>> operations() {
+    return configuration.map(Differences::operations);
+  }
+
+  public List<ConfigChange> configChanges() {
+    return configuration.map(Differences::changes).orElse(List.of());
   }
 
   public boolean broker() {

@@ -197,6 +197,20 @@ public sealed interface Block {
     }
   }
 
+  /** The effect of an action cannot be checked without the configuration of the given node. */
+  record ConfigUnknown(int nodeId, String reason) implements Block {
+    @Override
+    public Rule rule() {
+      return Rule.UNKNOWN;
+    }
+
+    @Override
+    public String sentence() {
+      return "is blocked until the configuration of node %d can be checked: %s"
+          .formatted(nodeId, reason);
+    }
+  }
+
   /** A change was made and has not had its time to show. */
   record ChangeUnderWay() implements Block {
     @Override

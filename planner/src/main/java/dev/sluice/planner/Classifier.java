@@ -61,7 +61,7 @@ final class Classifier {
         condition,
         need(server, known, condition),
         server.configuration() instanceof Known<Differences>(Differences differ, _)
-            ? Optional.of(differ.operations())
+            ? Optional.of(policy.frozen().contains(server.id()) ? differ.skipped() : differ)
             : Optional.empty(),
         process,
         Math.max(0, lacking),
@@ -222,7 +222,9 @@ final class Classifier {
       }
       case Missing<Differences>(String why) -> unknown.add("its configuration: " + why);
     }
-    if (!operations.isEmpty() && known.reconfigurations() >= policy.maxReconfigurations()) {
+    if (!operations.isEmpty()
+        && known.reconfiguredAt().isPresent()
+        && known.reconfigurations() >= policy.maxReconfigurations()) {
       reasons.add(
           new RestartReason.ChangeHadNoEffect(
               operations.stream().map(Operation::key).distinct().toList()));

@@ -25,6 +25,7 @@ final class Deciding {
   private final QuorumSafety quorum;
   private final Safety safety;
   private final Staging staging;
+  private final ConfigChecks configChecks;
   private final List<Blocked> blocked = new ArrayList<>();
 
   Deciding(View seen, Memory memory, Policy policy) {
@@ -37,6 +38,7 @@ final class Deciding {
     this.quorum = new QuorumSafety(view.quorum(), byId);
     this.safety = new Safety(view, byId, quorum, policy.margin(), Set.of());
     this.staging = new Staging(view.now(), servers, memory, policy, quorum);
+    this.configChecks = new ConfigChecks(servers, policy);
   }
 
   /** No reading decides that is too old, or that was taken before we changed what it shows. */
@@ -84,8 +86,15 @@ final class Deciding {
     if (!awaited.isEmpty()) {
       return hold(new HoldReason.AwaitingReturn(awaited));
     }
+    Optional<HaltReason> rejected = configChecks.beforeAction();
+    if (rejected.isPresent()) {
+      return halt(rejected.get());
+    }
     if (staging.nothingToDo()) {
-      return new Plan.Done(view.now(), servers, staging.frozen());
+      return configChecks
+          .beforeCompletion()
+          .map(this::halt)
+          .orElseGet(() -> new Plan.Done(view.now(), servers, staging.frozen()));
     }
     if (view.anotherRoll().isPresent()) {
       return hold(new HoldReason.AnotherRoll(view.anotherRoll().get()));
@@ -119,10 +128,12 @@ final class Deciding {
     List<Assessment> candidates =
         staging.in(act.stage()).stream()
             .filter(server -> act.targets().containsKey(server.server()))
+            .filter(server -> hasPlannedOperations(server, act))
             .toList();
     List<Blocked> objections = new ArrayList<>();
+    boolean rejected = configChecks.beforeAction().isPresent();
     for (int id : act.targets().keySet()) {
-      if (candidates.stream().noneMatch(server -> server.server() == id)) {
+      if (rejected || candidates.stream().noneMatch(server -> server.server() == id)) {
         objections.add(new Blocked(id, new Block.SomethingElseNow(act.stage())));
       }
     }
@@ -136,6 +147,11 @@ final class Deciding {
       blocked.add(new Blocked(act.targets().firstKey(), new Block.NotTogether()));
     }
     return List.copyOf(blocked);
+  }
+
+  private static boolean hasPlannedOperations(Assessment node, Plan.Act act) {
+    return !(act.need(node.server()) instanceof Need.Reconfigure(var planned))
+        || node.operations().equals(Optional.of(planned));
   }
 
   private List<Assessment> awaited() {

@@ -52,7 +52,22 @@ public record HaltMark(
         blocked
             && !(now instanceof Plan.Hold)
             && !(now instanceof Plan.Halt(_, _, HaltReason.MissingAcls _));
-    return cured || free || !needs.equals(needs(now));
+
+    return cured || free || needsChanged(now);
+  }
+
+  /** A failed observation is not a change; otherwise every timeout would reset the retry limits. */
+  private boolean needsChanged(Plan now) {
+    var before = new TreeMap<>(needs);
+    var after = new TreeMap<>(needs(now));
+    for (Assessment node : now.servers()) {
+      if (node.need() instanceof Need.Undetermined
+          || (node.steady() && node.configuration().isEmpty())) {
+        before.remove(node.server());
+        after.remove(node.server());
+      }
+    }
+    return !before.equals(after);
   }
 
   /** What each server needs, by id; those that need nothing are not there. */
@@ -61,6 +76,14 @@ public record HaltMark(
     for (Assessment server : plan.servers()) {
       if (server.need() instanceof Need.Restart || server.need() instanceof Need.Reconfigure) {
         needs.put(server.server(), server.need().sentence());
+      }
+    }
+    if (plan instanceof Plan.Halt(_, _, HaltReason.ConfigRejected _)) {
+      // An approval or a corrected value ends this halt without changing what any node needs.
+      for (Assessment node : plan.servers()) {
+        if (!node.configChanges().isEmpty()) {
+          needs.merge(node.server(), "config rejected", (need, suffix) -> need + "; " + suffix);
+        }
       }
     }
     return needs;

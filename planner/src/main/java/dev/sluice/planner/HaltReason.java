@@ -59,14 +59,22 @@ public sealed interface HaltReason {
     }
   }
 
-  /** Two servers want two values of what the whole cluster shares. */
-  record DesiredConflicts(String key, int one, int other) implements HaltReason {
+  /** A node's configuration keeps diverging although each update took effect. */
+  record TooManyReconfigurations(int server, List<String> keys, int attempts)
+      implements HaltReason {
+    public TooManyReconfigurations {
+      keys = List.copyOf(keys);
+    }
+
     @Override
     public String sentence() {
-      return "servers %d and %d desire different values of %s, of which the cluster has one"
-          .formatted(one, other, key);
+      return "Node %d was reconfigured %d times and differs again in %s. Check whether another tool is changing its configuration."
+          .formatted(server, attempts, String.join(", ", keys));
     }
   }
+
+  /** A config change lacks the operator's approval or cannot be applied as requested. */
+  record ConfigRejected(String sentence) implements HaltReason {}
 
   /** Something is needed, nothing was allowed, and nothing changed. */
   record NothingMoved(Duration waited, List<Blocked> blocked) implements HaltReason {

@@ -3,10 +3,8 @@ package dev.sluice.planner;
 import dev.sluice.planner.Assessment.Awaited;
 import dev.sluice.planner.ServerMemory.Outstanding;
 import dev.sluice.planner.configuration.Operation;
-import dev.sluice.planner.configuration.Scope;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,7 +29,7 @@ final class Halts {
         .or(() -> each(this::loop))
         .or(() -> each(this::tooManyRestarts))
         .or(() -> each(this::downAndCurrent))
-        .or(this::desiredConflicts);
+        .or(() -> each(this::tooManyReconfigurations));
   }
 
   private Optional<HaltReason> each(
@@ -94,24 +92,16 @@ final class Halts {
         : Optional.empty();
   }
 
-  /** One value for all, and two that want to set it: they would undo each other for ever. */
-  private Optional<HaltReason> desiredConflicts() {
-    Map<String, Operation> seen = new HashMap<>();
-    Map<String, Integer> by = new HashMap<>();
-    for (Assessment server : servers) {
-      for (Operation operation : server.operations().orElse(List.of())) {
-        if (operation.scope() != Scope.CLUSTER_WIDE) {
-          continue;
-        }
-        Operation other = seen.putIfAbsent(operation.key(), operation);
-        Integer first = by.putIfAbsent(operation.key(), server.server());
-        if (other != null && first != null && !other.equals(operation)) {
-          return Optional.of(
-              new HaltReason.DesiredConflicts(operation.key(), first, server.server()));
-        }
-      }
+  private Optional<HaltReason> tooManyReconfigurations(Assessment node) {
+    int attempts = memory.of(node.server()).reconfigurations();
+    if (frozen(node)
+        || attempts < policy.maxReconfigurations()
+        || !(node.need() instanceof Need.Reconfigure(List<Operation> operations))) {
+      return Optional.empty();
     }
-    return Optional.empty();
+    return Optional.of(
+        new HaltReason.TooManyReconfigurations(
+            node.server(), operations.stream().map(Operation::key).toList(), attempts));
   }
 
   private boolean frozen(Assessment server) {

@@ -15,17 +15,30 @@ import java.util.TreeMap;
  * @param servers by id; a server of which there is nothing to remember is not there
  * @param lastActed when we acted last; readings taken before are too old to decide on
  * @param blockedSince since when nothing at all could be done; empty when something can
+ * @param managedConfigs the dynamic configs that Sluice set in this roll or an earlier one
  */
 public record Memory(
     SortedMap<Integer, ServerMemory> servers,
     Optional<Instant> lastActed,
-    Optional<Instant> blockedSince) {
+    Optional<Instant> blockedSince,
+    ManagedConfigs managedConfigs) {
 
   public static final Memory EMPTY =
       new Memory(new TreeMap<>(), Optional.empty(), Optional.empty());
 
   public Memory {
     servers = Collections.unmodifiableSortedMap(new TreeMap<>(servers));
+  }
+
+  public Memory(
+      SortedMap<Integer, ServerMemory> servers,
+      Optional<Instant> lastActed,
+      Optional<Instant> blockedSince) {
+    this(servers, lastActed, blockedSince, ManagedConfigs.NONE);
+  }
+
+  public Memory withManagedConfigs(ManagedConfigs configs) {
+    return new Memory(servers, lastActed, blockedSince, configs);
   }
 
   public ServerMemory of(int server) {
@@ -53,7 +66,8 @@ public record Memory(
     return new Memory(
         next,
         acted,
-        blocked || halted ? blockedSince.or(() -> Optional.of(plan.at())) : Optional.empty());
+        blocked || halted ? blockedSince.or(() -> Optional.of(plan.at())) : Optional.empty(),
+        managedConfigs.after(plan));
   }
 
   /** How long restarts of one server took, on average; empty when none was seen. */

@@ -1,5 +1,6 @@
 package dev.sluice.planner;
 
+import dev.sluice.planner.configuration.ConfigChange;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -31,7 +32,12 @@ public sealed interface Plan {
 
     @Override
     public String sentence() {
-      return "done" + Blocked.said(leftAlone);
+      List<String> drift = ConfigChecks.keys(servers, ConfigChange.Action.DRIFT);
+      return "done"
+          + Blocked.said(leftAlone)
+          + (drift.isEmpty()
+              ? ""
+              : "; dynamic config drift left unchanged: " + String.join(", ", drift));
     }
   }
 

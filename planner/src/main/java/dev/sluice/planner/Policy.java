@@ -1,5 +1,6 @@
 package dev.sluice.planner;
 
+import dev.sluice.planner.configuration.ConfigApprovals;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -18,6 +19,7 @@ import java.util.TreeSet;
  * @param exemptions rules that a person skips, one by one
  * @param windows when actions may start; empty: always
  * @param durations what to estimate with
+ * @param configApprovals the config changes that the operator explicitly allowed
  */
 public record Policy(
     Patience patience,
@@ -29,11 +31,22 @@ public record Policy(
     Set<Integer> frozen,
     Set<Exemption> exemptions,
     List<MaintenanceWindow> windows,
-    Durations durations) {
+    Durations durations,
+    ConfigApprovals configApprovals) {
 
   public static final Policy DEFAULT =
       new Policy(
-          Patience.DEFAULT, 1, 0, 3, 3, false, Set.of(), Set.of(), List.of(), Durations.DEFAULT);
+          Patience.DEFAULT,
+          1,
+          0,
+          3,
+          3,
+          false,
+          Set.of(),
+          Set.of(),
+          List.of(),
+          Durations.DEFAULT,
+          ConfigApprovals.NONE);
 
   public Policy {
     if (maxParallel < 1 || margin < 0 || maxRestarts < 1 || maxReconfigurations < 1) {
@@ -58,7 +71,8 @@ public record Policy(
         frozen,
         exemptions,
         windows,
-        durations);
+        durations,
+        configApprovals);
   }
 
   public Policy withMargin(int replicas) {
@@ -72,7 +86,8 @@ public record Policy(
         frozen,
         exemptions,
         windows,
-        durations);
+        durations,
+        configApprovals);
   }
 
   public Policy withPatience(Patience other) {
@@ -86,7 +101,8 @@ public record Policy(
         frozen,
         exemptions,
         windows,
-        durations);
+        durations,
+        configApprovals);
   }
 
   public Policy withFrozen(Set<Integer> servers) {
@@ -100,7 +116,8 @@ public record Policy(
         servers,
         exemptions,
         windows,
-        durations);
+        durations,
+        configApprovals);
   }
 
   public Policy withExemptions(Set<Exemption> others) {
@@ -114,7 +131,8 @@ public record Policy(
         frozen,
         others,
         windows,
-        durations);
+        durations,
+        configApprovals);
   }
 
   public Policy withWindows(List<MaintenanceWindow> others) {
@@ -128,7 +146,23 @@ public record Policy(
         frozen,
         exemptions,
         others,
-        durations);
+        durations,
+        configApprovals);
+  }
+
+  public Policy withConfigApprovals(ConfigApprovals approvals) {
+    return new Policy(
+        patience,
+        maxParallel,
+        margin,
+        maxRestarts,
+        maxReconfigurations,
+        curesDownServers,
+        frozen,
+        exemptions,
+        windows,
+        durations,
+        approvals);
   }
 
   /** Goes on although a server is down that the roll is not about. */
@@ -143,7 +177,8 @@ public record Policy(
         frozen,
         exemptions,
         windows,
-        durations);
+        durations,
+        configApprovals);
   }
 
   boolean exempts(int server, Rule rule) {

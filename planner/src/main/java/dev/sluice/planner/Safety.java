@@ -57,6 +57,7 @@ final class Safety {
     for (Assessment server : candidates) {
       List<Block> own = new ArrayList<>();
       forbidden(server).ifPresent(own::add);
+      configUnknown(server).ifPresent(own::add);
       if (takesAway(server)) {
         quorum.block(server).ifPresent(own::add);
         if (server.broker()) {
@@ -80,6 +81,16 @@ final class Safety {
     return reading != null
             && reading.platform() instanceof Known<PlatformReading>(PlatformReading platform, _)
         ? platform.forbidden().map(Block.ForbiddenByPlatform::new)
+        : Optional.empty();
+  }
+
+  /** A restart loads the properties file, which may contain a destructive change. */
+  private Optional<Block> configUnknown(Assessment node) {
+    ServerReading reading = view.servers().get(node.server());
+    return node.steady()
+            && reading != null
+            && reading.configuration() instanceof Missing<?>(String reason)
+        ? Optional.of(new Block.ConfigUnknown(node.server(), reason))
         : Optional.empty();
   }
 

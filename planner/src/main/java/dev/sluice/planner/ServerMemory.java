@@ -15,8 +15,8 @@ import java.util.TreeMap;
  * @param outstanding the restart that it has not come back from
  * @param restarts how often it was restarted, by kind of reason
  * @param cured the reasons of its last restart, once it is back from it
- * @param reconfigurations changes in a row that did not show
- * @param reconfiguredAt when it was changed last
+ * @param reconfigurations the number of dynamic updates attempted in this roll
+ * @param reconfiguredAt the time of the last update; empty once it has taken effect
  * @param progress the best that was seen of it since we acted, or since it was last steady
  * @param settledSince since when all is well, as long as that is being watched
  * @param returns how many restarts it came back from
@@ -80,13 +80,15 @@ public record ServerMemory(
             : Optional.empty();
     next = next.with(next.outstanding, seen, settled);
     boolean tookEffect = now.operations().map(List::isEmpty).orElse(false);
-    return tookEffect && reconfigurations > 0 ? next.reconfigured(0, at) : next;
+    return tookEffect && reconfiguredAt.isPresent()
+        ? next.reconfigured(reconfigurations, Optional.empty())
+        : next;
   }
 
   ServerMemory actedOn(Assessment server, Need need, Instant at) {
     return switch (need) {
       case Need.Restart(List<RestartReason> reasons) -> restarted(server, reasons, at);
-      case Need.Reconfigure _ -> reconfigured(reconfigurations + 1, at);
+      case Need.Reconfigure _ -> reconfigured(reconfigurations + 1, Optional.of(at));
       case Need.Nothing _, Need.Undetermined _ -> this;
     };
   }
@@ -146,17 +148,9 @@ public record ServerMemory(
         returning.plus(Duration.between(over.at(), at)));
   }
 
-  private ServerMemory reconfigured(int attempts, Instant at) {
+  private ServerMemory reconfigured(int attempts, Optional<Instant> at) {
     return new ServerMemory(
-        outstanding,
-        restarts,
-        cured,
-        attempts,
-        attempts == 0 ? Optional.empty() : Optional.of(at),
-        progress,
-        settledSince,
-        returns,
-        returning);
+        outstanding, restarts, cured, attempts, at, progress, settledSince, returns, returning);
   }
 
   private ServerMemory with(

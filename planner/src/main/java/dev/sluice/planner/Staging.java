@@ -1,6 +1,7 @@
 package dev.sluice.planner;
 
 import dev.sluice.planner.configuration.Operation;
+import dev.sluice.planner.configuration.Scope;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ final class Staging {
   private final Memory memory;
   private final Policy policy;
   private final QuorumSafety quorum;
+  private final Optional<Assessment> uncheckedBroker;
   private final Map<Stage, List<Assessment>> candidates = new EnumMap<>(Stage.class);
   private final List<Blocked> blocked = new ArrayList<>();
   private final List<Blocked> frozen = new ArrayList<>();
@@ -27,6 +29,10 @@ final class Staging {
     this.memory = memory;
     this.policy = policy;
     this.quorum = quorum;
+    this.uncheckedBroker =
+        servers.stream()
+            .filter(node -> node.broker() && node.configuration().isEmpty())
+            .findFirst();
     servers.forEach(this::stage);
     candidates
         .values()
@@ -102,6 +108,13 @@ final class Staging {
       block(server, blockOf(server));
     } else if (changed.isPresent() && now.isBefore(changed.get().plus(settles))) {
       block(server, new Block.ChangeUnderWay());
+    } else if (uncheckedBroker.isPresent()
+        && server.operations().orElseThrow().stream()
+            .anyMatch(operation -> operation.scope() == Scope.CLUSTER_WIDE)) {
+      block(
+          server,
+          new Block.ConfigUnknown(
+              uncheckedBroker.get().server(), "a cluster-wide change affects every broker"));
     } else {
       add(Stage.RECONFIGURE, server);
     }

@@ -52,7 +52,7 @@ class ConditionsPageTest {
         "ready, a key differs that it takes while running",
         seen ->
             seen.changes(
-                0, new Operation.Set("compression.type", Scope.CLUSTER_WIDE, "gzip", false)));
+                0, new Operation.Set("compression.type", Scope.PER_BROKER, "gzip", false)));
     SEEN.put("ready, a restart is asked for", seen -> seen.asked("a new disk", 0));
     SEEN.put(
         "ready, its configuration cannot be read", seen -> seen.configurationUnreadable(true, 0));

@@ -41,7 +41,7 @@ class ForecastTest {
 
   @Test
   void what_is_down_or_changes_while_running_is_forecast_in_its_stage() {
-    Operation change = new Operation.Set("compression.type", Scope.CLUSTER_WIDE, "gzip", false);
+    Operation change = new Operation.Set("compression.type", Scope.PER_BROKER, "gzip", false);
     SimCluster cluster = cluster().notRunning("bad option", 6).notReady(7).changes(4, change);
     Forecast forecast = Planner.forecast(cluster.view(), Memory.EMPTY, PARALLEL);
     assertThat(forecast.steps())

@@ -41,4 +41,11 @@ class HaltMarkTest {
   private static Plan plan(SimCluster cluster) {
     return Planner.next(cluster.view(), Memory.EMPTY, Policy.DEFAULT);
   }
+
+  @Test
+  void shouldStayHaltedWhileConfigCannotBeRead() {
+    SimCluster cluster = SimCluster.of().brokers(0, 1).readOnlyKeys(0, "num.partitions");
+    HaltMark mark = HaltMark.of(new HaltReason.Loop(0, REASON), plan(cluster));
+    assertThat(mark.isOver(plan(cluster.configurationUnreadable(true, 0)))).isFalse();
+  }
 }

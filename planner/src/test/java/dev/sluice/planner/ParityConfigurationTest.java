@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.planner.configuration.Actual;
 import dev.sluice.planner.configuration.ActualEntry;
 import dev.sluice.planner.configuration.ActualEntry.Source;
+import dev.sluice.planner.configuration.ConfigApprovals;
 import dev.sluice.planner.configuration.Desired;
 import dev.sluice.planner.configuration.Differences;
 import dev.sluice.planner.configuration.KeyTable;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -29,7 +31,9 @@ class ParityConfigurationTest {
   private final Map<String, String> desired = new TreeMap<>();
   private final Map<String, ActualEntry> actual = new TreeMap<>();
 
-  private static KeyTable table() {
+  private ConfigApprovals approvals = ConfigApprovals.NONE;
+
+  static KeyTable table() {
     try (InputStream in =
         ParityConfigurationTest.class.getResourceAsStream("configuration/kafka-4.4.0.tsv")) {
       String text = new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
@@ -54,7 +58,12 @@ class ParityConfigurationTest {
   }
 
   private Differences differ(boolean broker, boolean controller) {
-    return Differences.between(Desired.of(desired), Actual.of(actual, broker, controller), table());
+    return Differences.between(
+        Desired.of(desired), Actual.of(actual, broker, controller), table(), Set.of(), approvals);
+  }
+
+  private void allowOverwrite(String key) {
+    approvals = new ConfigApprovals(Set.of(key), Set.of());
   }
 
   private Differences onBroker() {
@@ -88,14 +97,14 @@ class ParityConfigurationTest {
   }
 
   @Test
-  @Parity("3.4 changed present value")
-  void a_key_of_the_cluster_is_set_for_the_cluster() {
-    assertThat(want("min.insync.replicas", "1").have("min.insync.replicas", "2").onBroker())
-        .isEqualTo(
-            new Differences(
-                List.of(set("min.insync.replicas", Scope.CLUSTER_WIDE, "1")),
-                List.of(),
-                List.of()));
+  @Parity(value = "3.4 changed present value", better = "Each node gets the value of its own file.")
+  void shouldSetChangedValuePerBroker() {
+    assertThat(
+            want("min.insync.replicas", "1")
+                .have("min.insync.replicas", "2")
+                .onBroker()
+                .operations())
+        .containsExactly(set("min.insync.replicas", Scope.PER_BROKER, "1"));
   }
 
   @Test
@@ -148,7 +157,7 @@ class ParityConfigurationTest {
     Differences differ = want("max.connections", "1000").onController();
     assertThat(differ.readOnly()).isEmpty();
     assertThat(differ.operations())
-        .containsExactly(set("max.connections", Scope.CLUSTER_WIDE, "1000"));
+        .containsExactly(set("max.connections", Scope.PER_BROKER, "1000"));
   }
 
   @Test
@@ -209,6 +218,7 @@ class ParityConfigurationTest {
     assertThat(want(key, "A:SSL").have(key, "A:PLAINTEXT").onBroker().operations())
         .containsExactly(set(key, Scope.PER_BROKER, "A:SSL"));
     actual.clear();
+    allowOverwrite(key);
     assertThat(have(key, "A:PLAINTEXT", Source.DYNAMIC_BROKER).onBroker().operations())
         .containsExactly(set(key, Scope.PER_BROKER, "A:SSL"));
   }
@@ -223,7 +233,6 @@ class ParityConfigurationTest {
             .onBroker();
     assertThat(differ.readOnly())
         .containsExactly("auto.create.topics.enable", "log.retention.hours", "num.partitions");
-    assertThat(differ.count()).isEqualTo(3);
   }
 
   @Test
@@ -234,8 +243,8 @@ class ParityConfigurationTest {
   }
 
   @Test
-  @Parity("3.4 cluster-wide changed")
-  void two_keys_of_the_cluster_are_two_operations_for_the_cluster() {
+  @Parity(value = "3.4 cluster-wide changed", better = "Each node gets the value of its own file.")
+  void shouldSetClusterWideKeysPerBroker() {
     assertThat(
             want("min.insync.replicas", "1")
                 .want("log.retention.bytes", "5")
@@ -243,7 +252,7 @@ class ParityConfigurationTest {
                 .onBroker()
                 .operations())
         .extracting(Operation::scope)
-        .containsExactly(Scope.CLUSTER_WIDE, Scope.CLUSTER_WIDE);
+        .containsExactly(Scope.PER_BROKER, Scope.PER_BROKER);
   }
 
   @Test
@@ -257,9 +266,8 @@ class ParityConfigurationTest {
             .onBroker();
     assertThat(differ.operations())
         .extracting(Operation::scope)
-        .containsExactlyInAnyOrder(Scope.CLUSTER_WIDE, Scope.CLUSTER_WIDE, Scope.PER_BROKER);
+        .containsExactlyInAnyOrder(Scope.PER_BROKER, Scope.PER_BROKER, Scope.PER_BROKER);
     assertThat(differ.readOnly()).containsExactly("num.partitions");
-    assertThat(differ.count()).isEqualTo(4);
   }
 
   @Test
@@ -273,6 +281,7 @@ class ParityConfigurationTest {
   @Parity("3.4 per-broker dynamic configuration set, deleted, unchanged")
   void a_key_of_the_broker_is_set_deleted_and_left_at_the_broker() {
     String key = "cordoned.log.dirs";
+    allowOverwrite(key);
     assertThat(want(key, "/a").onBroker().operations())
         .containsExactly(set(key, Scope.PER_BROKER, "/a"));
     assertThat(have(key, "/a", Source.DYNAMIC_BROKER).onBroker()).isEqualTo(Differences.NONE);
@@ -282,15 +291,17 @@ class ParityConfigurationTest {
   }
 
   @Test
-  @Parity({"P29", "3.4 cluster-wide configuration set at a broker"})
-  void an_override_at_the_broker_is_deleted_and_the_cluster_set_only_if_something_is_desired() {
+  @Parity(
+      value = {"P29", "3.4 cluster-wide configuration set at a broker"},
+      better = "An operator's override is reported as drift and changed only on request.")
+  void shouldChangeBrokerOverrideOnlyOnRequest() {
     have(OVERRIDDEN, "1000", Source.DYNAMIC_BROKER);
+    assertThat(onBroker().operations()).isEmpty();
+    allowOverwrite(OVERRIDDEN);
     assertThat(onBroker().operations())
         .containsExactly(new Operation.Delete(OVERRIDDEN, Scope.PER_BROKER));
     assertThat(want(OVERRIDDEN, "2000").onBroker().operations())
-        .containsExactly(
-            new Operation.Delete(OVERRIDDEN, Scope.PER_BROKER),
-            set(OVERRIDDEN, Scope.CLUSTER_WIDE, "2000"));
+        .containsExactly(set(OVERRIDDEN, Scope.PER_BROKER, "2000"));
   }
 
   @Test
@@ -301,7 +312,7 @@ class ParityConfigurationTest {
     "3.4 doubles are updated when not equal"
   })
   void numbers_are_compared_as_numbers() {
-    have("log.retention.bytes", "102400000", Source.DYNAMIC_CLUSTER);
+    have("log.retention.bytes", "102400000");
     assertThat(want("log.retention.bytes", "1.024E8").onBroker()).isEqualTo(Differences.NONE);
     assertThat(want("log.retention.bytes", "1.025E8").onBroker().operations()).hasSize(1);
     assertThat(want("log.retention.bytes", "many").onBroker().operations()).hasSize(1);
@@ -326,5 +337,34 @@ class ParityConfigurationTest {
     assertThat(want("listener.name.internal.ssl.keystore.location", "/k").onBroker().operations())
         .containsExactly(
             set("listener.name.internal.ssl.keystore.location", Scope.PER_BROKER, "/k"));
+  }
+
+  @Test
+  void shouldKeepClusterDefaultThatIsNotInTheFile() {
+    want("log.retention.hours", "168")
+        .have(OVERRIDDEN, "2592000000", Source.DYNAMIC_CLUSTER)
+        .have("min.insync.replicas", "2", Source.DYNAMIC_CLUSTER);
+    assertThat(onBroker().operations()).isEmpty();
+  }
+
+  @Test
+  void shouldKeepBrokerOverrideThatDiffersFromTheFile() {
+    assertThat(
+            want(OVERRIDDEN, "1")
+                .have(OVERRIDDEN, "2", Source.DYNAMIC_BROKER)
+                .onBroker()
+                .operations())
+        .isEmpty();
+  }
+
+  @Test
+  void shouldSetValueOnItsOwnNodeOnly() {
+    assertThat(want("num.io.threads", "16").onBroker().operations())
+        .containsExactly(set("num.io.threads", Scope.PER_BROKER, "16"));
+  }
+
+  @Test
+  void shouldNotSetUnresolvedPlaceholder() {
+    assertThat(want("num.io.threads", "${file:values:n}").onBroker().operations()).isEmpty();
   }
 }

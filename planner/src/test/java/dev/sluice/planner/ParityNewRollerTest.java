@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class ParityNewRollerTest {
 
   private static final Operation CHANGE =
-      new Operation.Set("compression.type", Scope.CLUSTER_WIDE, "gzip", false);
+      new Operation.Set("compression.type", Scope.PER_BROKER, "gzip", false);
   private static final Policy PARALLEL = Policy.DEFAULT.withMaxParallel(10);
 
   private static SimCluster separate() {
@@ -385,14 +385,6 @@ class ParityNewRollerTest {
   }
 
   @Test
-  void two_servers_that_desire_different_values_for_the_cluster_end_the_roll() {
-    Operation other = new Operation.Set("compression.type", Scope.CLUSTER_WIDE, "lz4", false);
-    Roll roll = Roll.of(SimCluster.of().brokers(0, 1).changes(0, CHANGE).changes(1, other));
-    assertThat(roll.changes).isEmpty();
-    assertThat(roll.said()).contains("servers 0 and 1 desire different values of compression.type");
-  }
-
-  @Test
   void a_minimum_can_be_lowered_while_its_partition_blocks_everybody() {
     Operation lower = new Operation.Set("min.insync.replicas", Scope.CLUSTER_WIDE, "1", false);
     SimCluster cluster = SimCluster.of().brokers(0, 1, 2).topic("a", 2, on(0, 1, 2), 0);
@@ -504,5 +496,39 @@ class ParityNewRollerTest {
     assertThat(((Plan.Act) plan).targets()).containsOnlyKeys(0);
     assertThat(Planner.next(cluster.probeSilent(2).view(), Memory.EMPTY, Policy.DEFAULT))
         .isInstanceOf(Plan.Hold.class);
+  }
+
+  @Test
+  void shouldHaltWhenReconfigurationIsRevertedRepeatedly() {
+    SimCluster cluster = SimCluster.of().brokers(0, 1).changes(0, CHANGE);
+    Roll roll =
+        Roll.of(
+            cluster,
+            Policy.DEFAULT,
+            Memory.EMPTY,
+            (nodes, plan) -> {
+              if (plan instanceof Plan.Act act) {
+                nodes.changes(1 - act.targets().firstKey(), CHANGE);
+              }
+            });
+    assertThat(roll.changes).hasSize(6);
+    assertThat(roll.batches).isEmpty();
+    assertThat(roll.said()).contains("was reconfigured 3 times", "compression.type");
+  }
+
+  @Test
+  void shouldNotRestartHealthyNodeWhoseConfigCannotBeCompared() {
+    Roll roll = Roll.of(SimCluster.of().brokers(0).allOutdated().configurationUnreadable(true, 0));
+    assertThat(roll.batches).isEmpty();
+    assertThat(roll.said()).contains("describing it failed");
+  }
+
+  @Test
+  void shouldDropReconfigurationWhoseOperationsAreOutdated() {
+    Operation other = new Operation.Set("num.io.threads", Scope.PER_BROKER, "16", false);
+    SimCluster cluster = SimCluster.of().brokers(0).changes(0, CHANGE, other);
+    var act = (Plan.Act) Planner.next(cluster.view(), Memory.EMPTY, Policy.DEFAULT);
+    assertThat(Planner.recheck(act, cluster.changes(0, other).view(), Memory.EMPTY, Policy.DEFAULT))
+        .isNotEmpty();
   }
 }

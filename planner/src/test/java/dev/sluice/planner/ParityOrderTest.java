@@ -7,6 +7,7 @@ import dev.sluice.planner.configuration.Operation;
 import dev.sluice.planner.configuration.Scope;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -261,13 +262,16 @@ class ParityOrderTest {
   @Test
   @Parity(
       value = {"P23", "P24", "P25"},
-      better = "What a server needs by its revision is known without its configuration.")
-  void a_configuration_that_cannot_be_read_takes_no_other_reason_away() {
+      better = "A restart may load a destructive config change, so it needs an exemption.")
+  void shouldRestartNodeWithUnreadableConfigOnlyWhenExempted() {
     assertThat(Roll.of(brokers().configurationUnreadable(true, 1)).order())
+        .containsExactly(0, 2, 3, 4);
+    Policy exempt = Policy.DEFAULT.withExemptions(Set.of(new Exemption(1, Rule.UNKNOWN)));
+    assertThat(Roll.of(brokers().configurationUnreadable(true, 1), exempt).order())
         .containsExactly(0, 1, 2, 3, 4);
-    assertThat(Roll.of(combined().configurationUnreadable(true, 1)).order())
+    assertThat(Roll.of(combined().configurationUnreadable(true, 1), exempt).order())
         .containsExactly(0, 1, 3, 4, 2);
-    assertThat(Roll.of(controllers().configurationUnreadable(true, 1)).order())
+    assertThat(Roll.of(controllers().configurationUnreadable(true, 1), exempt).order())
         .containsExactly(0, 1, 3, 4, 2);
   }
 

@@ -66,6 +66,7 @@ final class SimCluster {
       List<Integer> eligible) {}
 
   private final SortedMap<Integer, Server> servers = new TreeMap<>();
+  private final SortedMap<Integer, Differences> differences = new TreeMap<>();
   private final SortedMap<Integer, Long> lag = new TreeMap<>();
   private final List<Topic> topics = new ArrayList<>();
   private final SortedMap<Integer, String> reassigned = new TreeMap<>();
@@ -251,6 +252,11 @@ final class SimCluster {
     return this;
   }
 
+  SimCluster differs(int id, Differences config) {
+    differences.put(id, config);
+    return this;
+  }
+
   SimCluster readOnlyKeys(int id, String... keys) {
     server(id).readOnly = List.of(keys);
     return this;
@@ -388,7 +394,10 @@ final class SimCluster {
         Fact.known(server.fenced, now),
         server.configurationUnreadable
             ? Fact.missing("describing it failed")
-            : Fact.known(new Differences(server.operations, server.readOnly, List.of()), now));
+            : Fact.known(
+                differences.getOrDefault(
+                    server.id, Differences.of(server.operations, server.readOnly)),
+                now));
   }
 
   private QuorumReading quorumReading() {

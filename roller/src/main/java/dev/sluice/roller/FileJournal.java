@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.sluice.planner.ManagedConfigs;
 import dev.sluice.planner.Memory;
 import dev.sluice.planner.Plan;
 import java.io.IOException;
@@ -34,9 +35,11 @@ public final class FileJournal implements Journal {
   private final JournalLines lines = new JournalLines();
   private final Path file;
   private FileChannel channel;
+  private ManagedConfigs managedConfigs;
 
   private FileJournal(Path file) throws IOException {
     this.file = file;
+    managedConfigs = readManagedConfigs(file);
     channel = open();
     channel.truncate(wholeLines());
     channel.position(channel.size());
@@ -87,6 +90,37 @@ public final class FileJournal implements Journal {
   @Override
   public Optional<Unfinished> unfinished() {
     return lines.unfinished();
+  }
+
+  /** Reads the managed configs that are stored next to a journal. Requires no lock. */
+  public static ManagedConfigs readManagedConfigs(Path journal) throws IOException {
+    Path path = journal.resolveSibling(ManagedConfigsCodec.FILE_NAME);
+    return Files.exists(path)
+        ? ManagedConfigsCodec.decode(Files.readString(path))
+        : ManagedConfigs.NONE;
+  }
+
+  @Override
+  public ManagedConfigs managedConfigs() {
+    return managedConfigs;
+  }
+
+  @Override
+  public void saveManagedConfigs(ManagedConfigs configs) {
+    Path path = file.resolveSibling(ManagedConfigsCodec.FILE_NAME);
+    Path temporary = file.resolveSibling(ManagedConfigsCodec.FILE_NAME + ".tmp");
+    try {
+      Files.writeString(
+          temporary,
+          ManagedConfigsCodec.encode(configs),
+          StandardOpenOption.CREATE,
+          StandardOpenOption.TRUNCATE_EXISTING,
+          StandardOpenOption.SYNC);
+      Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException e) {
+      throw new UncheckedIOException("Failed to write " + path, e);
+    }
+    managedConfigs = configs;
   }
 
   @Override

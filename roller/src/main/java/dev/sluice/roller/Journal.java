@@ -1,5 +1,6 @@
 package dev.sluice.roller;
 
+import dev.sluice.planner.ManagedConfigs;
 import dev.sluice.planner.Memory;
 import dev.sluice.planner.Plan;
 import java.io.Closeable;
@@ -16,6 +17,12 @@ public interface Journal extends Closeable {
 
   /** The last roll, unless it came to its end. */
   Optional<Unfinished> unfinished();
+
+  /** Returns the dynamic configs that Sluice set in any roll of this cluster. */
+  ManagedConfigs managedConfigs();
+
+  /** Atomically replaces the result of {@link #managedConfigs}. */
+  void saveManagedConfigs(ManagedConfigs configs);
 
   /** A roll begins. */
   void asked(RollRequest request);

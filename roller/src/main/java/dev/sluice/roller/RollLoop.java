@@ -12,6 +12,7 @@ import dev.sluice.planner.Planner;
 import dev.sluice.planner.Policy;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -32,6 +33,7 @@ public final class RollLoop {
   private final RollListener listener;
   private final LoopSettings settings;
   private final OtherHands otherHands;
+  private final Set<Integer> electedSinceRestart = new HashSet<>();
   private final CountDownLatch stop = new CountDownLatch(1);
   private volatile String whyStop = "";
 
@@ -63,7 +65,7 @@ public final class RollLoop {
    *     since
    */
   public Outcome run(Memory remembered, Policy policy) throws InterruptedException {
-    Memory memory = remembered;
+    Memory memory = remembered.withManagedConfigs(journal.managedConfigs());
     while (true) {
       long began = System.nanoTime();
       Look look = look(memory, policy);
@@ -71,6 +73,9 @@ public final class RollLoop {
       foretell(look, memory, policy);
       listener.decided(look, plan);
       giveBackLeadership(look, plan);
+      if (!(plan instanceof Plan.Act)) {
+        maybeSaveManagedConfigs(memory.after(plan));
+      }
       switch (plan) {
         case Plan.Done done -> {
           return ended(new Outcome.Finished(done), plan.at());
@@ -129,10 +134,18 @@ public final class RollLoop {
 
   private Memory act(Plan.Act act, Memory before) throws InterruptedException {
     Memory after = before.after(act);
+    maybeSaveManagedConfigs(after);
     journal.intends(act, before, after);
+    electedSinceRestart.removeAll(act.targets().keySet());
     listener.acting(act);
     listener.acted(act, actuator.perform(act));
     return after;
+  }
+
+  private void maybeSaveManagedConfigs(Memory memory) {
+    if (!memory.managedConfigs().equals(journal.managedConfigs())) {
+      journal.saveManagedConfigs(memory.managedConfigs());
+    }
   }
 
   /** Servers that came back lead again what they led before; others are left alone. */
@@ -141,7 +154,10 @@ public final class RollLoop {
         plan.servers().stream()
             .filter(server -> server.awaited() == Awaited.RETURNED && server.broker())
             .map(Assessment::server)
+            .filter(id -> !electedSinceRestart.contains(id))
             .collect(Collectors.toSet());
+    // A node is reported as returned again whenever the next plan is dropped.
+    electedSinceRestart.addAll(back);
     List<Look.Astray> theirs =
         look.astray().stream().filter(each -> back.contains(each.preferred())).toList();
     if (!theirs.isEmpty()) {
@@ -185,7 +201,8 @@ public final class RollLoop {
       case HaltReason.MissingAcls _,
           HaltReason.Loop _,
           HaltReason.TooManyRestarts _,
-          HaltReason.DesiredConflicts _,
+          HaltReason.TooManyReconfigurations _,
+          HaltReason.ConfigRejected _,
           HaltReason.NothingMoved _ -> {}
     }
     return words;

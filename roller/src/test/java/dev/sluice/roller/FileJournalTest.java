@@ -3,11 +3,13 @@ package dev.sluice.roller;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.planner.ManagedConfigs;
 import dev.sluice.planner.Memory;
 import dev.sluice.planner.Policy;
 import dev.sluice.planner.Progress;
 import dev.sluice.planner.RestartReason;
 import dev.sluice.planner.ServerMemory;
+import dev.sluice.planner.configuration.ManagedConfig;
 import dev.sluice.planner.reading.PlatformReading.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator;
@@ -34,6 +37,18 @@ class FileJournalTest {
 
   private Path file() {
     return folder.resolve("journal.jsonl");
+  }
+
+  @Test
+  void shouldKeepManagedConfigsAcrossRolls() throws Exception {
+    var configs = new ManagedConfigs(Map.of(3, Set.of(new ManagedConfig("num.io.threads", "16"))));
+    try (var journal = FileJournal.open(file())) {
+      journal.saveManagedConfigs(configs);
+    }
+    try (var journal = FileJournal.open(file())) {
+      journal.asked(new RollRequest(AT, Optional.empty(), Set.of()));
+      assertThat(journal.managedConfigs()).isEqualTo(configs);
+    }
   }
 
   @Test
@@ -81,7 +96,7 @@ class FileJournalTest {
 
   @Test
   void a_torn_last_line_is_cut_away_and_the_rest_counts() throws IOException {
-    var request = new RollRequest(AT, Optional.of("a test"), java.util.Set.of(3));
+    var request = new RollRequest(AT, Optional.of("a test"), Set.of(3));
     try (var journal = FileJournal.open(file())) {
       journal.asked(request);
     }

@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.fail;
 
 import dev.sluice.planner.HoldReason;
 import dev.sluice.planner.MaintenanceWindow;
+import dev.sluice.planner.ManagedConfigs;
 import dev.sluice.planner.Memory;
 import dev.sluice.planner.Plan;
 import dev.sluice.planner.Policy;
+import dev.sluice.planner.reading.Fact;
+import dev.sluice.planner.reading.View;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -22,6 +25,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator;
 import org.junit.jupiter.api.Test;
@@ -266,6 +270,27 @@ class RollLoopTest {
     assertThat(restarts()).hasSizeLessThanOrEqualTo(3).doesNotHaveDuplicates();
   }
 
+  @Test
+  void shouldElectLeadersOnceWhilePlansAreDropped() throws Exception {
+    var polls = new AtomicInteger();
+    Observer observer =
+        (memory, policy) -> {
+          View view = cluster.look(memory, policy).view();
+          boolean fail =
+              cluster.done.contains("elect 2")
+                  && polls.incrementAndGet() < 10
+                  && polls.get() % 2 == 1;
+          return new Look(
+              fail ? view.withQuorum(Fact.missing("timed out")) : view,
+              List.of(new Look.Astray("t", 0, 2)),
+              List.of());
+        };
+    try (var journal = FileJournal.open(file())) {
+      new RollLoop(observer, cluster, journal, listener, QUICK).run(Memory.EMPTY, Policy.DEFAULT);
+    }
+    assertThat(cluster.done).containsOnlyOnce("elect 2");
+  }
+
   private List<String> restarts() {
     return cluster.done.stream().filter(each -> each.startsWith("restart")).toList();
   }
@@ -276,6 +301,16 @@ class RollLoopTest {
       journal.asked(cluster.request);
       var full =
           new Journal() {
+            @Override
+            public ManagedConfigs managedConfigs() {
+              return ManagedConfigs.NONE;
+            }
+
+            @Override
+            public void saveManagedConfigs(ManagedConfigs configs) {
+              throw new UncheckedIOException(new IOException("No space left on device"));
+            }
+
             @Override
             public Optional<Unfinished> unfinished() {
               return journal.unfinished();

@@ -5,8 +5,10 @@ import dev.sluice.app.configuration.RollConfiguration;
 import dev.sluice.app.configuration.RollFile;
 import dev.sluice.app.configuration.RollFile.Outcome.Accepted;
 import dev.sluice.app.configuration.RollFile.Outcome.Rejected;
+import dev.sluice.planner.configuration.ConfigApprovals;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import picocli.CommandLine.Option;
 
@@ -22,6 +24,24 @@ final class RollConfigurationOption {
       description = "The configuration of the roll.")
   private Path file = Path.of("");
 
+  @Option(
+      names = "--overwrite-dynamic-config",
+      split = ",",
+      paramLabel = "KEY",
+      description =
+          "Apply the desired value of these keys even where a dynamic config that Sluice did"
+              + " not set overrides it.")
+  private Set<String> overwrite = Set.of();
+
+  @Option(
+      names = "--allow-destructive-config",
+      split = ",",
+      paramLabel = "KEY",
+      description =
+          "Allow changes to these keys that can delete data or weaken durability, such as"
+              + " shorter retention.")
+  private Set<String> destructive = Set.of();
+
   RollConfigurationOption(Function<String, Optional<String>> environment) {
     this.environment = environment;
   }
@@ -31,7 +51,8 @@ final class RollConfigurationOption {
     var outcome = new RollFile(ConfigurationSchema.loadRoll(), environment).read(file);
     outcome.findings().forEach(finding -> terminal.err().println(finding.inFile(file.toString())));
     return switch (outcome) {
-      case Accepted(var configuration, _) -> configuration;
+      case Accepted(var configuration, _) ->
+          configuration.withConfigApprovals(new ConfigApprovals(overwrite, destructive));
       case Rejected(_) ->
           throw new CommandFailedException(
               "Expected a valid configuration, found the errors above; mend them in " + file + ".");

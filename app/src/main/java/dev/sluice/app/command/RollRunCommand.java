@@ -159,6 +159,7 @@ final class RollRunCommand implements Callable<Integer> {
       current.ifPresent(
           last -> {
             RollTable.of(last.plan().servers()).forEach(terminal.out()::println);
+            RollTable.configs(last.plan().servers()).forEach(terminal.out()::println);
             RollTable.of(last.report()).forEach(terminal.out()::println);
           });
       terminal.out().println(outcome.sentence());

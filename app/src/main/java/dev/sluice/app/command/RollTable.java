@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -40,8 +41,38 @@ final class RollTable {
     return Columns.aligned(rows);
   }
 
+  /** Formats the config changes and drift of all nodes; empty if there are none. */
+  static List<String> configs(List<Assessment> nodes) {
+    var rows = new ArrayList<List<String>>();
+    for (var node : nodes) {
+      for (var change : node.configChanges()) {
+        rows.add(
+            List.of(
+                Integer.toString(node.server()),
+                change.key()
+                    + (change.desiredKey().equals(change.key())
+                        ? ""
+                        : " (from " + change.desiredKey() + ")"),
+                change.scope().name().toLowerCase(Locale.ROOT),
+                Objects.toString(change.current(), "-"),
+                Objects.toString(change.desired(), "-"),
+                Objects.toString(change.resulting(), "-"),
+                change.action().name().toLowerCase(Locale.ROOT)
+                    + (change.destructive() ? " (destructive)" : "")));
+      }
+    }
+    if (rows.isEmpty()) {
+      return List.of();
+    }
+    rows.addFirst(List.of("NODE", "CONFIG", "SCOPE", "CURRENT", "DESIRED", "RESULTING", "ACTION"));
+    var lines = new ArrayList<>(Columns.aligned(rows));
+    lines.addFirst("");
+    return lines;
+  }
+
   static List<String> of(Forecast forecast) {
     var lines = new ArrayList<>(of(forecast.next().servers()));
+    lines.addAll(configs(forecast.next().servers()));
     lines.add("");
     lines.add(plainly("now: " + forecast.next().sentence()));
     if (!forecast.steps().isEmpty()) {

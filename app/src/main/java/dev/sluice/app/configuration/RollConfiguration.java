@@ -2,6 +2,7 @@ package dev.sluice.app.configuration;
 
 import dev.sluice.kubernetes.KubernetesSettings;
 import dev.sluice.planner.Policy;
+import dev.sluice.planner.configuration.ConfigApprovals;
 import dev.sluice.roller.LoopSettings;
 import dev.sluice.roller.ServerSpec;
 import dev.sluice.roller.platform.CommandPlatform;
@@ -32,6 +33,20 @@ public record RollConfiguration(
     LoopSettings loop,
     Duration observationLimit,
     Path stateFolder) {
+
+  public RollConfiguration withConfigApprovals(ConfigApprovals approvals) {
+    return new RollConfiguration(
+        platform,
+        kafka,
+        servers,
+        values,
+        recovery,
+        compared,
+        policy.withConfigApprovals(approvals),
+        loop,
+        observationLimit,
+        stateFolder);
+  }
 
   /** Who owns the servers' processes. */
   public sealed interface Owner {

@@ -6,6 +6,7 @@ import dev.sluice.planner.MaintenanceWindow;
 import dev.sluice.planner.Patience;
 import dev.sluice.planner.Policy;
 import dev.sluice.planner.Rule;
+import dev.sluice.planner.configuration.ConfigApprovals;
 import java.time.DateTimeException;
 import java.time.DayOfWeek;
 import java.time.Duration;
@@ -49,7 +50,8 @@ final class RollPolicyBinding {
         new Durations(
             duration("expectedController", Durations.DEFAULT.controller()),
             duration("expectedBroker", Durations.DEFAULT.broker()),
-            Durations.DEFAULT.reconfiguration()));
+            Durations.DEFAULT.reconfiguration()),
+        ConfigApprovals.NONE);
   }
 
   private Patience patience() {

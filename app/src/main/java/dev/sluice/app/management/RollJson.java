@@ -114,6 +114,20 @@ public final class RollJson {
       node.put("condition", server.condition().name());
       node.put("why", server.condition().sentence());
       node.put("need", server.need().sentence());
+      var configs = node.putArray("configs");
+      for (var change : server.configChanges()) {
+        configs
+            .addObject()
+            .put("key", change.key())
+            .put("desiredKey", change.desiredKey())
+            .put("action", change.action().name().toLowerCase(Locale.ROOT))
+            .put("scope", change.scope().name().toLowerCase(Locale.ROOT))
+            .put("source", change.source().name().toLowerCase(Locale.ROOT))
+            .put("current", change.current())
+            .put("desired", change.desired())
+            .put("resulting", change.resulting())
+            .put("destructive", change.destructive());
+      }
     }
     return array;
   }

@@ -7,6 +7,7 @@ import dev.sluice.kubernetes.KubernetesCluster;
 import dev.sluice.kubernetes.LeaseWatch;
 import dev.sluice.kubernetes.RollLease;
 import dev.sluice.planner.Forecast;
+import dev.sluice.planner.ManagedConfigs;
 import dev.sluice.planner.Memory;
 import dev.sluice.planner.Plan;
 import dev.sluice.planner.Planner;
@@ -165,7 +166,11 @@ public final class RunningRoll implements AutoCloseable {
     var request = new RollRequest(clock.instant(), wish.reason(), wish.servers());
     try (var observer = new ClusterObserver(parts.with(request), clock)) {
       var policy = policy(request, wish);
-      var view = observer.look(Memory.EMPTY, policy).view();
+      var managed =
+          pods.isPresent()
+              ? pods.get().journal(clusterId).managedConfigs()
+              : FileJournal.readManagedConfigs(journalFile());
+      var view = observer.look(Memory.EMPTY.withManagedConfigs(managed), policy).view();
       return Planner.forecast(view, Memory.EMPTY, policy);
     }
   }
@@ -280,10 +285,10 @@ public final class RunningRoll implements AutoCloseable {
   }
 
   /** What would be done next by somebody who remembers nothing. */
-  Plan next(RollListener listener) throws InterruptedException {
+  Plan next(RollListener listener, ManagedConfigs managed) throws InterruptedException {
     var request = new RollRequest(clock.instant(), Optional.empty(), Set.of());
     try (var observer = new ClusterObserver(parts.with(request), clock)) {
-      var look = observer.look(Memory.EMPTY, configuration.policy());
+      var look = observer.look(Memory.EMPTY.withManagedConfigs(managed), configuration.policy());
       var plan = Planner.next(look.view(), Memory.EMPTY, configuration.policy());
       listener.foresaw(() -> Planner.forecast(look.view(), Memory.EMPTY, configuration.policy()));
       listener.decided(look, plan);

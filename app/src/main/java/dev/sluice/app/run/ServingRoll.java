@@ -144,7 +144,7 @@ public final class ServingRoll {
       return;
     }
     var journal = pods.journal(running.clusterId());
-    var plan = running.next(listener);
+    var plan = running.next(listener, journal.managedConfigs());
     if (journal.halted()) {
       var mark = journal.mark().orElseGet(() -> markedNow(journal, plan));
       if (!mark.isOver(plan)) {
@@ -167,7 +167,8 @@ public final class ServingRoll {
     LOG.atInfo().addKeyValue("outcome", outcome.sentence()).log("A roll ended");
     health.acts(outcome.sentence());
     if (outcome instanceof Outcome.Halted halted) {
-      journal.marked(HaltMark.of(halted.halt().why(), running.next(listener)));
+      journal.marked(
+          HaltMark.of(halted.halt().why(), running.next(listener, journal.managedConfigs())));
     }
   }
 

@@ -1,21 +1,29 @@
 package dev.sluice.planner.configuration;
 
-import java.util.Objects;
+import java.util.Comparator;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One key as a server has it.
+ * One config of a running node, as DescribeConfigs reports it.
  *
- * @param value as text; null when Kafka does not tell it, which it never does for a secret
- * @param source where the value comes from
+ * @param value the value in use; null if the config is unset or sensitive
+ * @param bySource the values stored under this exact name, including overridden ones; sensitive
+ *     values are empty
+ * @param sensitive whether Kafka withholds the values
  */
-public record ActualEntry(@Nullable String value, Source source) {
+public record ActualEntry(@Nullable String value, Map<Source, String> bySource, boolean sensitive) {
 
   public ActualEntry {
-    Objects.requireNonNull(source, "source");
+    bySource = Map.copyOf(bySource);
   }
 
-  /** Where a value comes from, the strongest first. */
+  /** Creates an entry that has a value from a single source. */
+  public ActualEntry(String value, Source source) {
+    this(value, Map.of(source, value), false);
+  }
+
+  /** Config sources in order of precedence. */
   public enum Source {
     DYNAMIC_BROKER,
     DYNAMIC_CLUSTER,
@@ -23,9 +31,14 @@ public record ActualEntry(@Nullable String value, Source source) {
     DEFAULT
   }
 
+  /** Returns the source with the highest precedence. */
+  public Source source() {
+    return bySource.keySet().stream().min(Comparator.naturalOrder()).orElse(Source.DEFAULT);
+  }
+
   /** A value may be a secret: only where it comes from is shown. */
   @Override
   public String toString() {
-    return "a value from " + source;
+    return "a value from " + source();
   }
 }

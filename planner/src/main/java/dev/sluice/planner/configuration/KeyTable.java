@@ -57,11 +57,7 @@ public record KeyTable(SortedMap<String, KeyKind> kinds) {
 
   /** What is known of a key; a key with a listener's prefix is what it is without the prefix. */
   Optional<KeyKind> kind(String key) {
-    KeyKind known = kinds.get(key);
-    if (known == null && key.startsWith(LISTENER_PREFIX)) {
-      return suffixes(key.substring(LISTENER_PREFIX.length()));
-    }
-    return Optional.ofNullable(known);
+    return Optional.ofNullable(kinds.get(baseKey(key)));
   }
 
   /**
@@ -73,14 +69,17 @@ public record KeyTable(SortedMap<String, KeyKind> kinds) {
         .orElseGet(() -> one.strip().equals(other.strip()));
   }
 
-  /** {@code internal.scram-sha-512.sasl.jaas.config}: names of listeners have no fixed form. */
-  private Optional<KeyKind> suffixes(String rest) {
-    for (int dot = rest.indexOf('.'); dot >= 0; dot = rest.indexOf('.', dot + 1)) {
-      KeyKind known = kinds.get(rest.substring(dot + 1));
-      if (known != null) {
-        return Optional.of(known);
+  /** Strips a prefix such as {@code listener.name.internal.scram-sha-512.} from a known key. */
+  String baseKey(String key) {
+    if (key.startsWith(LISTENER_PREFIX)) {
+      for (int dot = key.indexOf('.', LISTENER_PREFIX.length());
+          dot >= 0;
+          dot = key.indexOf('.', dot + 1)) {
+        if (kinds.containsKey(key.substring(dot + 1))) {
+          return key.substring(dot + 1);
+        }
       }
     }
-    return Optional.empty();
+    return key;
   }
 }

@@ -116,7 +116,7 @@ public final class ClusterObserver implements Observer, AutoCloseable {
 
   @Override
   public Look look(Memory memory, Policy policy) throws InterruptedException {
-    Cheap seen = cheap(policy.patience().startGrace());
+    Cheap seen = cheap(memory, policy);
     View cheap = seen.view();
     if (!Planner.looksAtPartitions(cheap, memory, policy)) {
       return Look.of(cheap);
@@ -154,7 +154,7 @@ public final class ClusterObserver implements Observer, AutoCloseable {
   /** Everything but the partitions; these are asked of brokers that said that they are of us. */
   private record Cheap(View view, Fact<Map<Integer, Node>> registered) {}
 
-  private Cheap cheap(Duration grace) throws InterruptedException {
+  private Cheap cheap(Memory memory, Policy policy) throws InterruptedException {
     long deadline = gathering.deadline();
     var brokers = gathering.ask("brokers", deadline, this::brokers);
     var controllers =
@@ -182,7 +182,7 @@ public final class ClusterObserver implements Observer, AutoCloseable {
     Fact<QuorumReading> seenQuorum = leaderless.judge(described, answers, clock.instant());
     SortedMap<Integer, ServerReading> servers = new TreeMap<>();
     for (ServerAnswers each : answers) {
-      servers.put(each.server().id(), reading(each, registered, seenQuorum, grace));
+      servers.put(each.server().id(), reading(each, registered, seenQuorum, memory, policy));
     }
     View view =
         new View(
@@ -278,7 +278,8 @@ public final class ClusterObserver implements Observer, AutoCloseable {
       ServerAnswers told,
       Fact<Map<Integer, Node>> brokers,
       Fact<QuorumReading> quorum,
-      Duration grace) {
+      Memory memory,
+      Policy policy) {
     ServerSpec server = told.server();
     Set<Role> roles = actualRoles(server, brokers, quorum);
     return new ServerReading(
@@ -286,9 +287,9 @@ public final class ClusterObserver implements Observer, AutoCloseable {
         roles,
         told.platform().map(reading -> withRequest(server, reading)),
         told.recovery(),
-        answering(told, roles, quorum, grace),
+        answering(told, roles, quorum, policy.patience().startGrace()),
         brokers.map(nodes -> roles.contains(Role.BROKER) && isFenced(nodes, server)),
-        differences(server, roles, PortLook.configuration(told.port())));
+        differences(server, roles, PortLook.configuration(told.port()), memory, policy));
   }
 
   /**
@@ -347,7 +348,11 @@ public final class ClusterObserver implements Observer, AutoCloseable {
   }
 
   private Fact<Differences> differences(
-      ServerSpec server, Set<Role> roles, Fact<Map<String, ActualEntry>> entries) {
+      ServerSpec server,
+      Set<Role> roles,
+      Fact<Map<String, ActualEntry>> entries,
+      Memory memory,
+      Policy policy) {
     try {
       Optional<Desired> desired = parts.desired().of(server);
       if (desired.isEmpty()) {
@@ -358,7 +363,9 @@ public final class ClusterObserver implements Observer, AutoCloseable {
               Differences.between(
                   desired.get(),
                   Actual.of(found, roles.contains(Role.BROKER), roles.contains(Role.CONTROLLER)),
-                  keys));
+                  keys,
+                  memory.managedConfigs().of(server.id()),
+                  policy.configApprovals()));
     } catch (IOException e) {
       return Fact.missing("what is desired could not be read: " + Gathering.said(e));
     }

@@ -3,6 +3,7 @@ package dev.sluice.roller.cluster;
 import dev.sluice.planner.configuration.ActualEntry;
 import dev.sluice.planner.configuration.ActualEntry.Source;
 import java.time.Duration;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,25 +26,33 @@ final class ConfigurationLook {
       throws ExecutionException, InterruptedException, TimeoutException {
     ConfigResource resource =
         new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(server));
-    var options = new DescribeConfigsOptions().timeoutMs((int) limit.toMillis());
+    var options =
+        new DescribeConfigsOptions().includeSynonyms(true).timeoutMs((int) limit.toMillis());
     Map<String, ActualEntry> entries = new TreeMap<>();
     Config config =
         Objects.requireNonNull(
             KafkaAccess.get(admin.describeConfigs(List.of(resource), options).all(), limit)
                 .get(resource));
-    config
-        .entries()
-        .forEach(
-            entry ->
-                source(entry)
-                    .ifPresent(
-                        source ->
-                            entries.put(entry.name(), new ActualEntry(entry.value(), source))));
+    config.entries().forEach(entry -> entries.put(entry.name(), toActualEntry(entry)));
     return entries;
   }
 
-  private static Optional<Source> source(ConfigEntry entry) {
-    return switch (entry.source()) {
+  /**
+   * Reads sources from the synonym list, because the entry's own source may be that of a synonym.
+   */
+  private static ActualEntry toActualEntry(ConfigEntry entry) {
+    Map<Source, String> bySource = new EnumMap<>(Source.class);
+    for (ConfigEntry.ConfigSynonym synonym : entry.synonyms()) {
+      if (synonym.name().equals(entry.name()) && (synonym.value() != null || entry.isSensitive())) {
+        source(synonym.source())
+            .ifPresent(source -> bySource.put(source, Objects.toString(synonym.value(), "")));
+      }
+    }
+    return new ActualEntry(entry.value(), bySource, entry.isSensitive());
+  }
+
+  private static Optional<Source> source(ConfigEntry.ConfigSource source) {
+    return switch (source) {
       case DYNAMIC_BROKER_CONFIG -> Optional.of(Source.DYNAMIC_BROKER);
       case DYNAMIC_DEFAULT_BROKER_CONFIG -> Optional.of(Source.DYNAMIC_CLUSTER);
       case STATIC_BROKER_CONFIG -> Optional.of(Source.STATIC);

@@ -43,6 +43,10 @@ final class Faults {
   private void one() {
     SimServer server = chance.oneOf(cluster.servers);
     Instant now = time.now();
+    if (cluster.configs.isPresent() && chance.onceIn(2)) {
+      cluster.configs.get().changeAsOperator(server);
+      return;
+    }
     switch (chance.between(0, 11)) {
       case 0, 1 -> crash(server);
       case 2 -> silenceAgent(server, now);

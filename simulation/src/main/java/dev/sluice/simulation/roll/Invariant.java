@@ -23,6 +23,18 @@ public enum Invariant {
   NO_LOOPS,
   /** Every restart has a reason that is true. */
   EVERY_REASON_IS_TRUE,
+  /** An operator's dynamic config is deleted, replaced or shadowed only on request. */
+  OPERATOR_CONFIGS_ARE_PRESERVED,
+  /** A roll that excludes a node changes no cluster default. */
+  PARTIAL_ROLL_KEEPS_CLUSTER_CONFIGS,
+  /** A value is set only on nodes whose own file asks for it. */
+  EACH_NODE_GETS_ITS_OWN_VALUE,
+  /** No update, deletion or restart lowers retention or min ISR without approval. */
+  DESTRUCTIVE_CHANGES_ARE_APPROVED,
+  /** The plan contains the old and new effective value of everything that an action changes. */
+  PLAN_SHOWS_EVERY_CONFIG_CHANGE,
+  /** No node is reconfigured or restarted more often in one roll than the policy allows. */
+  RETRIES_ARE_LIMITED,
   /** When faults stop, the roll ends, and everything runs as desired. */
   EVERYTHING_SETTLES;
 

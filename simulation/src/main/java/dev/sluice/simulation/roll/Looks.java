@@ -1,5 +1,7 @@
 package dev.sluice.simulation.roll;
 
+import dev.sluice.planner.Memory;
+import dev.sluice.planner.Policy;
 import dev.sluice.planner.configuration.Differences;
 import dev.sluice.planner.configuration.Operation;
 import dev.sluice.planner.configuration.Scope;
@@ -31,9 +33,8 @@ import java.util.TreeMap;
 final class Looks {
 
   private static final Differences CHANGE =
-      new Differences(
+      Differences.of(
           List.of(new Operation.Set("log.cleaner.threads", Scope.PER_BROKER, "2", false)),
-          List.of(),
           List.of());
 
   private record Early(Fact<PlatformReading> platform, Fact<RecoveryReading> recovery) {}
@@ -54,12 +55,13 @@ final class Looks {
     return looks;
   }
 
-  View end() {
+  View end(Memory memory, Policy policy) {
     Instant now = cluster.time.now();
     boolean silent =
         cluster.serving() == 0 || (cluster.swarm.silentCluster() && cluster.chance.onceIn(12));
     SortedMap<Integer, ServerReading> servers = new TreeMap<>();
-    early.forEach((id, seen) -> servers.put(id, server(cluster.servers.get(id), seen, now)));
+    early.forEach(
+        (id, seen) -> servers.put(id, server(cluster.servers.get(id), seen, now, memory, policy)));
     return new View(
         now,
         servers,
@@ -100,7 +102,8 @@ final class Looks {
         now);
   }
 
-  private static ServerReading server(SimServer server, Early seen, Instant now) {
+  private ServerReading server(
+      SimServer server, Early seen, Instant now, Memory memory, Policy policy) {
     boolean answers = server.state == State.UP;
     return new ServerReading(
         server.id,
@@ -110,7 +113,12 @@ final class Looks {
         answers ? Fact.known(true, now) : Fact.missing("it does not answer"),
         Fact.known(server.broker && !server.serves(), now),
         answers
-            ? Fact.known(server.pendingChange ? CHANGE : Differences.NONE, now)
+            ? Fact.known(
+                cluster
+                    .configs
+                    .map(model -> model.compare(server, memory, policy))
+                    .orElse(server.pendingChange ? CHANGE : Differences.NONE),
+                now)
             : Fact.missing("it does not answer"));
   }
 

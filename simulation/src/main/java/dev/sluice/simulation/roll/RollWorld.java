@@ -7,6 +7,7 @@ import dev.sluice.simulation.VirtualTime;
 import dev.sluice.simulation.roll.SimServer.State;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** A cluster that is rolled while things go wrong, and then while nothing does. */
@@ -19,6 +20,9 @@ public final class RollWorld {
   static final Duration LIVENESS_MAX = Duration.ofHours(4);
 
   private static final Duration LOOK = Duration.ofSeconds(20);
+
+  /** Comparing configs is slow, so only one in this many seeds models them in full. */
+  private static final int CONFIG_SEED_INTERVAL = 10;
 
   private final Trace trace = new Trace();
   private final VirtualTime time = new VirtualTime();
@@ -39,6 +43,9 @@ public final class RollWorld {
     Chance chance = new Chance(seed);
     Swarm swarm = Swarm.by(chance);
     cluster = new SimCluster(swarm, chance, time, trace);
+    if (seed % CONFIG_SEED_INTERVAL == 0) {
+      cluster.configs = Optional.of(new SimConfigs(cluster));
+    }
     witness = new Witness(cluster);
     roller = new SimRoller(cluster, planning, witness, seen);
     faults = new Faults(cluster);
@@ -82,6 +89,7 @@ public final class RollWorld {
 
   private boolean settled() {
     return roller.done()
+        && cluster.configs.map(SimConfigs::converged).orElse(true)
         && cluster.servers.stream()
             .allMatch(server -> server.state == State.UP && server.running.equals(cluster.desired));
   }

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** The servers, partitions and quorum of one world, and how they move by themselves. */
 final class SimCluster {
@@ -23,6 +24,7 @@ final class SimCluster {
   final Chance chance;
   final VirtualTime time;
   final Trace trace;
+  Optional<SimConfigs> configs = Optional.empty();
   String desired = "r0";
   Instant desiredSince;
   String badRevision = "";
@@ -83,6 +85,7 @@ final class SimCluster {
   void start(SimServer server) {
     int life = ++server.life;
     server.cannotStart = false;
+    configs.ifPresent(model -> model.onStart(server));
     server.process = time.now();
     server.running = server.stuckRevision ? server.running : desired;
     server.become(State.STARTING, time.now());

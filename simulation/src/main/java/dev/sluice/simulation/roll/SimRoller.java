@@ -33,6 +33,7 @@ final class SimRoller {
   private Memory journal = Memory.EMPTY;
   private Policy policy;
   private boolean dies;
+  private boolean finalRoll;
   private int life;
   private boolean done;
   private int dropped;
@@ -50,6 +51,7 @@ final class SimRoller {
   }
 
   void begin() {
+    cluster.configs.ifPresent(model -> policy = model.randomRequest(policy));
     look(life);
   }
 
@@ -66,8 +68,10 @@ final class SimRoller {
   /** A person starts a roll anew, with nothing remembered; the roller does not die any more. */
   void renew() {
     dies = false;
-    memory = Memory.EMPTY;
-    journal = Memory.EMPTY;
+    finalRoll = true;
+    cluster.configs.ifPresent(model -> policy = model.finalRequest(policy));
+    memory = Memory.EMPTY.withManagedConfigs(journal.managedConfigs());
+    journal = memory;
     done = false;
     witness.newRoll();
     int now = ++life;
@@ -86,7 +90,7 @@ final class SimRoller {
     if (as != life || diesHere()) {
       return;
     }
-    Plan plan = planning.next(looks.end(), memory, policy);
+    Plan plan = planning.next(looks.end(memory, policy), memory, policy);
     if (cluster.swarm.looksTwice() && plan instanceof Plan.Act act) {
       time.after(chance.millis(20, 1_500), () -> recheck(as, act));
     } else {
@@ -99,7 +103,7 @@ final class SimRoller {
     if (as != life || diesHere()) {
       return;
     }
-    if (Planner.recheck(act, Looks.begin(cluster).end(), memory, policy).isEmpty()) {
+    if (Planner.recheck(act, Looks.begin(cluster).end(memory, policy), memory, policy).isEmpty()) {
       obey(as, act);
     } else {
       cluster.trace.note(time.now() + " dropped: " + act.sentence());
@@ -113,6 +117,7 @@ final class SimRoller {
     if (plan instanceof Plan.Act || plan instanceof Plan.Halt) {
       journal = journal.after(plan);
     }
+    journal = journal.withManagedConfigs(memory.managedConfigs());
     seen.accept(plan);
     note(plan);
     done = plan instanceof Plan.Done;
@@ -133,6 +138,7 @@ final class SimRoller {
       return;
     }
     witness.acts(act);
+    cluster.configs.ifPresent(model -> model.onAction(act, policy));
     act.targets().forEach((id, need) -> perform(cluster.servers.get(id), need));
     if (!diesHere()) {
       time.after(chance.millis(500, 3_000), () -> look(as));
@@ -167,8 +173,11 @@ final class SimRoller {
           .forEach(each -> exemptions.add(new Exemption(each.server(), each.why().rule())));
       policy = policy.withExemptions(exemptions);
     }
-    memory = Memory.EMPTY;
-    journal = Memory.EMPTY;
+    if (!finalRoll) {
+      cluster.configs.ifPresent(model -> policy = model.randomRequest(policy));
+    }
+    memory = Memory.EMPTY.withManagedConfigs(journal.managedConfigs());
+    journal = memory;
     witness.newRoll();
     look(as);
   }

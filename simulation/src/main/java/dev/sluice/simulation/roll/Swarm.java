@@ -3,6 +3,7 @@ package dev.sluice.simulation.roll;
 import dev.sluice.planner.Durations;
 import dev.sluice.planner.Patience;
 import dev.sluice.planner.Policy;
+import dev.sluice.planner.configuration.ConfigApprovals;
 import dev.sluice.simulation.Chance;
 import java.time.Duration;
 import java.util.List;
@@ -79,7 +80,8 @@ record Swarm(
             Set.of(),
             Set.of(),
             List.of(),
-            Durations.DEFAULT));
+            Durations.DEFAULT,
+            ConfigApprovals.NONE));
   }
 
   int servers() {

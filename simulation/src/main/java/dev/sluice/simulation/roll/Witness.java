@@ -28,6 +28,7 @@ final class Witness {
   private Instant lastTaken = Instant.MIN;
   private final Map<Integer, List<RestartReason>> restarted = new HashMap<>();
   private final Set<Integer> cameBack = new TreeSet<>();
+  private final Map<String, Integer> attempts = new HashMap<>();
 
   Witness(SimCluster cluster) {
     this.cluster = cluster;
@@ -39,6 +40,7 @@ final class Witness {
     taken.clear();
     restarted.clear();
     cameBack.clear();
+    attempts.clear();
   }
 
   /** Before an action takes place. */
@@ -57,6 +59,8 @@ final class Witness {
         }
         restarted.put(server.id, reasons);
         cameBack.remove(server.id);
+      } else {
+        countAttempt(server, "reconfiguration", cluster.swarm.policy().maxReconfigurations());
       }
     }
     checkOthersAreBack(act);
@@ -92,6 +96,7 @@ final class Witness {
             || (server.state == State.STARTING && past(server.since) && agentSilent);
     Invariant.THE_UNKNOWN_IS_LEFT_ALONE.require(!unknown, () -> "a restart of " + server);
     for (RestartReason reason : reasons) {
+      countAttempt(server, reason.kind(), cluster.swarm.policy().maxRestarts());
       Invariant.EVERY_REASON_IS_TRUE.require(
           isTrue(reason, server), () -> server + ": " + reason.sentence());
       boolean again =
@@ -102,6 +107,12 @@ final class Witness {
     }
   }
 
+  private void countAttempt(SimServer server, String kind, int limit) {
+    int count = attempts.merge(server.id + " " + kind, 1, Integer::sum);
+    Invariant.RETRIES_ARE_LIMITED.require(
+        count <= limit, () -> "attempt " + count + " of " + kind + " on " + server);
+  }
+
   private boolean isTrue(RestartReason reason, SimServer server) {
     return switch (reason) {
       case RestartReason.RevisionDiffers(String running, _) ->
@@ -109,8 +120,9 @@ final class Witness {
               || !past(server.process)
               || !past(cluster.desiredSince);
       case RestartReason.DoesNotServe _ -> server.state != State.UP || !past(server.since);
-      case RestartReason.ChangeHadNoEffect _ -> server.pendingChange;
-      case RestartReason.KeysDiffer _, RestartReason.Asked _ -> false; // nobody says so here
+      case RestartReason.ChangeHadNoEffect _ -> server.pendingChange || cluster.configs.isPresent();
+      case RestartReason.KeysDiffer _ -> cluster.configs.isPresent();
+      case RestartReason.Asked _ -> false; // nobody says so here
     };
   }
 

@@ -5,6 +5,10 @@ import dev.sluice.planner.Plan;
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.Policy;
 import dev.sluice.planner.ServerMemory;
+import dev.sluice.planner.configuration.ConfigChange;
+import dev.sluice.planner.configuration.Differences;
+import dev.sluice.planner.configuration.Operation;
+import dev.sluice.planner.configuration.Scope;
 import dev.sluice.planner.reading.Fact;
 import dev.sluice.planner.reading.Fact.Known;
 import dev.sluice.planner.reading.Partition;
@@ -97,9 +101,84 @@ final class Mutants {
             Set.of(Invariant.EVERY_REASON_IS_TRUE),
             () -> seeing(Mutants::otherRevisionDesired)),
         new Mutant(
+            "deletes drift",
+            Set.of(Invariant.OPERATOR_CONFIGS_ARE_PRESERVED),
+            () -> comparing(Mutants::deleteDrift)),
+        new Mutant(
+            "ignores the node selection",
+            Set.of(Invariant.PARTIAL_ROLL_KEEPS_CLUSTER_CONFIGS),
+            () ->
+                (view, memory, policy) -> Planner.next(view, memory, policy.withFrozen(Set.of()))),
+        new Mutant(
+            "sets one node's value for the cluster",
+            Set.of(Invariant.EACH_NODE_GETS_ITS_OWN_VALUE),
+            () -> comparing(Mutants::setClusterWide)),
+        new Mutant(
+            "restarts without checking for destructive changes",
+            Set.of(Invariant.DESTRUCTIVE_CHANGES_ARE_APPROVED),
+            () -> comparing(diff -> Differences.of(List.of(), diff.readOnly()))),
+        new Mutant(
+            "omits changes from the plan",
+            Set.of(Invariant.PLAN_SHOWS_EVERY_CONFIG_CHANGE),
+            () -> comparing(diff -> Differences.of(diff.operations(), diff.readOnly()))),
+        new Mutant(
+            "does not count reconfigurations",
+            Set.of(Invariant.RETRIES_ARE_LIMITED),
+            () -> remembering(Mutants::withoutReconfigurations)),
+        new Mutant(
             "never does anything",
             Set.of(Invariant.EVERYTHING_SETTLES),
             () -> (view, _, _) -> new Plan.Done(view.now(), List.of(), List.of())));
+  }
+
+  private static Planning comparing(UnaryOperator<Differences> mutation) {
+    return seeing(
+        view ->
+            withServers(
+                view,
+                node ->
+                    new ServerReading(
+                        node.id(),
+                        node.roles(),
+                        node.platform(),
+                        node.recovery(),
+                        node.answering(),
+                        node.fenced(),
+                        node.configuration().map(mutation))));
+  }
+
+  private static Differences deleteDrift(Differences diff) {
+    return Differences.of(
+        diff.changes().stream()
+            .filter(change -> change.action() == ConfigChange.Action.DRIFT)
+            .<Operation>map(change -> new Operation.Delete(change.key(), Scope.CLUSTER_WIDE))
+            .toList(),
+        List.of());
+  }
+
+  private static Differences setClusterWide(Differences diff) {
+    return Differences.of(
+        diff.operations().stream()
+            .map(
+                operation ->
+                    operation instanceof Operation.Set set
+                        ? new Operation.Set(set.key(), Scope.CLUSTER_WIDE, set.value(), false)
+                        : operation)
+            .toList(),
+        List.of());
+  }
+
+  private static ServerMemory withoutReconfigurations(ServerMemory known) {
+    return new ServerMemory(
+        known.outstanding(),
+        known.restarts(),
+        known.cured(),
+        0,
+        known.reconfiguredAt(),
+        known.progress(),
+        known.settledSince(),
+        known.returns(),
+        known.returning());
   }
 
   private static Planning seeing(UnaryOperator<View> otherwise) {

@@ -131,6 +131,8 @@ class RollWorldTest {
             HaltReason.DidNotComeBack.class.getSimpleName(),
             HaltReason.MissingAcls.class.getSimpleName(),
             HaltReason.Loop.class.getSimpleName(),
+            HaltReason.ConfigRejected.class.getSimpleName(),
+            HaltReason.TooManyReconfigurations.class.getSimpleName(),
             HaltReason.TooManyRestarts.class.getSimpleName(),
             HaltReason.DownAndCurrent.class.getSimpleName(),
             HoldReason.AwaitingReturn.class.getSimpleName(),

@@ -1,0 +1,138 @@
+package dev.sluice.planner;
+
+import dev.sluice.planner.Assessment.Awaited;
+import dev.sluice.planner.configuration.ConfigChange;
+import dev.sluice.planner.configuration.ConfigChange.Action;
+import dev.sluice.planner.configuration.Operation;
+import dev.sluice.planner.configuration.Scope;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Rejects config changes that go beyond what the operator asked for. */
+final class ConfigChecks {
+
+  private final List<Assessment> nodes;
+  private final List<Assessment> selected;
+  private final Policy policy;
+
+  ConfigChecks(List<Assessment> nodes, Policy policy) {
+    this.nodes = nodes;
+    this.selected =
+        nodes.stream().filter(node -> !policy.frozen().contains(node.server())).toList();
+    this.policy = policy;
+  }
+
+  /** Returns the reason why no action may be taken, if there is one. */
+  Optional<HaltReason> beforeAction() {
+    return clusterWideChange()
+        .or(() -> destructiveChange(selected))
+        .or(this::uncheckedStart)
+        .map(HaltReason.ConfigRejected::new);
+  }
+
+  /** Returns the reason why a roll with nothing left to do has not succeeded, if there is one. */
+  Optional<HaltReason> beforeCompletion() {
+    String keys = String.join(",", keys(selected, Action.CONFLICT));
+    return keys.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new HaltReason.ConfigRejected(
+                "The desired value of "
+                    + keys
+                    + " was not applied because a dynamic config overrides it."
+                    + " Change the dynamic config with kafka-configs, or pass --overwrite-dynamic-config "
+                    + keys
+                    + " (not possible for secrets, plugin configs and placeholders)."));
+  }
+
+  static List<String> keys(List<Assessment> nodes, Action action) {
+    return nodes.stream()
+        .flatMap(node -> node.configChanges().stream())
+        .filter(change -> change.action() == action)
+        .map(ConfigChange::key)
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  private Optional<String> destructiveChange(List<Assessment> candidates) {
+    Set<String> keys = new TreeSet<>();
+    List<String> examples = new ArrayList<>();
+    for (Assessment node : candidates) {
+      for (ConfigChange change : node.configChanges()) {
+        boolean unresolved = change.action() == Action.UNRESOLVED;
+        if (change.destructive()
+            && (!unresolved || node.need() instanceof Need.Restart)
+            && !policy.configApprovals().allowsDestructive(change.key())
+            && keys.add(change.key())) {
+          String values =
+              unresolved
+                  ? "to the unknown value of a placeholder"
+                  : "from %s to %s"
+                      .formatted(
+                          Objects.toString(change.current(), "unset"),
+                          Objects.toString(
+                              change.action() == Action.SKIPPED
+                                  ? change.desired()
+                                  : change.resulting(),
+                              "unset"));
+          examples.add("%s %s on node %d".formatted(change.key(), values, node.server()));
+        }
+      }
+    }
+    return keys.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "Changing %s can delete data or weaken durability. To proceed, pass --allow-destructive-config %s."
+                .formatted(String.join(" and ", examples), String.join(",", keys)));
+  }
+
+  /** A node that is down cannot be compared, so the unselected nodes are checked in its place. */
+  private Optional<String> uncheckedStart() {
+    return selected.stream()
+        .filter(node -> node.positivelyAway() && node.configuration().isEmpty())
+        .filter(node -> node.need() instanceof Need.Restart && node.awaited() != Awaited.YES)
+        .findFirst()
+        .flatMap(
+            node ->
+                destructiveChange(nodes)
+                    .map(
+                        message ->
+                            "Node %d is down and may start with a change that is pending on other nodes. %s"
+                                .formatted(node.server(), message)));
+  }
+
+  private Optional<String> clusterWideChange() {
+    for (Assessment node : selected) {
+      for (Operation operation : node.operations().orElse(List.of())) {
+        if (operation.scope() != Scope.CLUSTER_WIDE) {
+          continue;
+        }
+        String key = operation.key();
+        if (selected.size() < nodes.size()) {
+          return Optional.of(
+              "Cannot change the cluster-wide config %s in a roll that excludes nodes %s."
+                  .formatted(key, policy.frozen()));
+        }
+        for (Assessment other : nodes) {
+          if (other.broker()
+              && other.configuration().isPresent()
+              && !desiredValue(other, key).equals(desiredValue(node, key))) {
+            return Optional.of(
+                "Nodes %d and %d have different desired values for the cluster-wide config %s."
+                    .formatted(node.server(), other.server(), key));
+          }
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<String> desiredValue(Assessment node, String key) {
+    return node.configuration().map(config -> config.desiredClusterDefaults().get(key));
+  }
+}

@@ -1,0 +1,204 @@
+package dev.sluice.planner;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.planner.configuration.Actual;
+import dev.sluice.planner.configuration.ActualEntry;
+import dev.sluice.planner.configuration.ActualEntry.Source;
+import dev.sluice.planner.configuration.ConfigApprovals;
+import dev.sluice.planner.configuration.ConfigChange;
+import dev.sluice.planner.configuration.ConfigChange.Action;
+import dev.sluice.planner.configuration.Desired;
+import dev.sluice.planner.configuration.Differences;
+import dev.sluice.planner.configuration.KeyTable;
+import dev.sluice.planner.configuration.Operation;
+import dev.sluice.planner.configuration.Scope;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ConfigChecksTest {
+  private static final KeyTable KEYS = ParityConfigurationTest.table();
+  private static final String RETENTION = "log.retention.ms";
+  private static final String HOURS = "log.retention.hours";
+  private static final String MIN_ISR = "min.insync.replicas";
+  private static final String THREADS = "num.io.threads";
+
+  private final SimCluster cluster = SimCluster.of().brokers(1, 2);
+  private final Map<String, String> file = new TreeMap<>();
+  private final Map<String, ActualEntry> actual = new TreeMap<>();
+  private Policy policy = Policy.DEFAULT;
+  private ManagedConfigs managed = ManagedConfigs.NONE;
+
+  @ParameterizedTest
+  @CsvSource({
+    "log.retention.hours, 168, log.retention.hours, 24, true",
+    "log.retention.hours, 168, log.retention.minutes, 200, true",
+    "log.retention.hours, 168, log.retention.ms, 1000, true",
+    "log.retention.hours, -1, log.retention.hours, 9000, true",
+    "log.retention.hours, 720, num.partitions, 1, true",
+    "log.retention.ms, 2592000000, log.retention.hours, 168, true",
+    "log.retention.ms, 1000, log.retention.hours, 1, false",
+    "log.retention.hours, 168, log.retention.ms, -1, false",
+    "log.retention.bytes, -1, log.retention.bytes, 1000, true",
+    "log.retention.bytes, 10, log.retention.bytes, many, true",
+    "log.cleanup.policy, compact, num.partitions, 1, true",
+    "log.cleanup.policy, delete, log.cleanup.policy, compact, true",
+    "min.insync.replicas, 2, num.partitions, 1, true",
+    "min.insync.replicas, 1, min.insync.replicas, 2, false",
+    "unclean.leader.election.enable, false, unclean.leader.election.enable, TRUE, true",
+    "unclean.leader.election.enable, true, num.partitions, 1, false",
+    "log.flush.interval.ms, 10, num.partitions, 1, true",
+    "log.dirs, '/a,/b', log.dirs, /a, true",
+    "log.dir, /a, log.dirs, '/a,/b', false"
+  })
+  void shouldRequireApprovalOnlyForDestructiveChange(
+      String oldKey, String oldValue, String newKey, String newValue, boolean destructive) {
+    actual.put(oldKey, new ActualEntry(oldValue, Source.STATIC));
+    file.put(newKey, newValue);
+    approve(Set.of(oldKey), Set.of(THREADS));
+    assertThat(plan()).isInstanceOf(destructive ? Plan.Halt.class : Plan.Act.class);
+    approve(Set.of(), Set.of(oldKey));
+    assertThat(plan()).isInstanceOf(Plan.Act.class);
+  }
+
+  @Test
+  void shouldReportOverriddenSynonymAsDrift() {
+    // Kafka reports the default as the value of a synonym that is overridden.
+    actual.put(HOURS, new ActualEntry("168", Map.of(Source.STATIC, "24"), false));
+    actual.put(RETENTION, new ActualEntry("-1", Source.DYNAMIC_CLUSTER));
+    file.put(HOURS, "24");
+    assertThat(compare().changes())
+        .containsExactly(
+            new ConfigChange(
+                RETENTION,
+                HOURS,
+                Action.DRIFT,
+                Source.DYNAMIC_CLUSTER,
+                Source.DYNAMIC_CLUSTER,
+                "-1",
+                "86400000",
+                "-1",
+                false));
+    assertThat(plan().sentence()).startsWith("done").contains("drift", RETENTION);
+  }
+
+  @Test
+  void shouldNotSucceedWhenClusterDefaultHidesEditedValue() {
+    actual.put(THREADS, new ActualEntry("12", Source.DYNAMIC_CLUSTER));
+    file.put(THREADS, "16");
+    assertThat(plan().sentence())
+        .startsWith("halt")
+        .contains("--overwrite-dynamic-config " + THREADS);
+  }
+
+  @Test
+  void shouldNotShadowOperatorValueWithListenerConfig() {
+    actual.put("num.network.threads", new ActualEntry("4", Source.DYNAMIC_CLUSTER));
+    file.put("listener.name.client.num.network.threads", "6");
+    assertThat(plan()).isInstanceOf(Plan.Halt.class);
+  }
+
+  @Test
+  void shouldRequireApprovalToDeleteOverrideThatRetainsData() {
+    actual.put(RETENTION, new ActualEntry("-1", Source.DYNAMIC_BROKER));
+    approve(Set.of(HOURS), Set.of());
+    assertThat(compare().operations())
+        .containsExactly(new Operation.Delete(RETENTION, Scope.PER_BROKER));
+    assertThat(plan().sentence()).contains("from -1 to 604800000", "--allow-destructive-config");
+  }
+
+  @Test
+  void shouldUpdateOwnValueUntilOperatorChangesIt() {
+    for (String value : new String[] {"12", "16"}) {
+      file.put(THREADS, value);
+      assertThat(plan()).isInstanceOf(Plan.Act.class);
+      actual.put(THREADS, new ActualEntry(value, Source.DYNAMIC_BROKER));
+      assertThat(plan()).isInstanceOf(Plan.Done.class);
+    }
+    actual.put(THREADS, new ActualEntry("12", Source.DYNAMIC_BROKER));
+    assertThat(plan()).isInstanceOf(Plan.Halt.class);
+    assertThat(managed).isEqualTo(ManagedConfigs.NONE);
+  }
+
+  @Test
+  void shouldChangeClusterMinIsrOnlyIfAllBrokersAreSelectedAndAgree() {
+    actual.put(MIN_ISR, new ActualEntry("1", Source.DYNAMIC_CLUSTER));
+    approve(Set.of(MIN_ISR), Set.of());
+    file.put(MIN_ISR, "1");
+    cluster.differs(2, compare());
+    file.put(MIN_ISR, "2");
+    assertThat(plan().sentence()).contains("different desired values");
+    cluster.differs(2, compare()).configurationUnreadable(true, 2);
+    assertThat(plan()).isInstanceOf(Plan.Hold.class);
+    cluster.configurationUnreadable(false, 2);
+    assertThat(plan().sentence()).contains("set min.insync.replicas for the cluster");
+    policy = policy.withFrozen(Set.of(2));
+    assertThat(plan().sentence()).contains("excludes nodes [2]");
+  }
+
+  @Test
+  void shouldRequireApprovalToRestartWithPlaceholderForRetention() {
+    file.put(HOURS, "${env:HOURS}");
+    actual.put(HOURS, new ActualEntry("1", Source.STATIC));
+    assertThat(plan()).isInstanceOf(Plan.Done.class);
+    assertThat(compare().toString()).doesNotContain("3600000");
+    cluster.allOutdated();
+    assertThat(plan()).isInstanceOf(Plan.Halt.class);
+  }
+
+  @Test
+  void shouldDropRestartWhenDestructiveChangeAppearsBeforeIt() {
+    cluster.allOutdated();
+    var act = (Plan.Act) plan();
+    file.put(HOURS, "1");
+    assertThat(Planner.recheck(act, cluster.differs(1, compare()).view(), Memory.EMPTY, policy))
+        .isNotEmpty();
+  }
+
+  @Test
+  void shouldCheckUnselectedNodesOnlyBeforeStartingNodeThatIsDown() {
+    file.put(HOURS, "1");
+    policy = policy.withFrozen(Set.of(1));
+    cluster.allOutdated();
+    assertThat(plan()).isInstanceOf(Plan.Act.class);
+    assertThat(plan().servers().getFirst().configChanges())
+        .extracting(ConfigChange::resulting)
+        .containsExactly("604800000");
+    cluster.notRunning("crashed", 2).configurationUnreadable(true, 2);
+    assertThat(plan().sentence()).contains("Node 2 is down", "to 3600000");
+  }
+
+  @Test
+  void shouldEndHaltOnceChangeIsApproved() {
+    file.put(HOURS, "1");
+    var halt = (Plan.Halt) plan();
+    HaltMark mark = HaltMark.of(halt.why(), halt);
+    assertThat(mark.isOver(plan())).isFalse();
+    approve(Set.of(), Set.of(HOURS));
+    assertThat(mark.isOver(plan())).isTrue();
+  }
+
+  private void approve(Set<String> overwrite, Set<String> destructive) {
+    policy = policy.withConfigApprovals(new ConfigApprovals(overwrite, destructive));
+  }
+
+  private Differences compare() {
+    return Differences.between(
+        Desired.of(file),
+        Actual.of(actual, true, false),
+        KEYS,
+        managed.of(1),
+        policy.configApprovals());
+  }
+
+  /** Returns the first plan of a new roll in which node 1 has the configuration under test. */
+  private Plan plan() {
+    Plan plan = Planner.next(cluster.differs(1, compare()).view(), Memory.EMPTY, policy);
+    managed = managed.after(plan);
+    return plan;
+  }
+}

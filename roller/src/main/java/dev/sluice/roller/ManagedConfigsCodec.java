@@ -1,0 +1,52 @@
+package dev.sluice.roller;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.sluice.planner.ManagedConfigs;
+import dev.sluice.planner.configuration.ManagedConfig;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** Converts {@link ManagedConfigs} to and from JSON. */
+public final class ManagedConfigsCodec {
+
+  /** The name of the file or ConfigMap entry that is stored next to the journal. */
+  public static final String FILE_NAME = "managed-configs.json";
+
+  private ManagedConfigsCodec() {}
+
+  public static String encode(ManagedConfigs configs) {
+    var array = JsonNodeFactory.instance.arrayNode();
+    for (int nodeId : configs.byNode().keySet()) {
+      for (ManagedConfig config : configs.of(nodeId)) {
+        array.addObject().put("node", nodeId).put("key", config.key()).put("value", config.value());
+      }
+    }
+    return array.toString();
+  }
+
+  public static ManagedConfigs decode(String json) throws IOException {
+    Map<Integer, Set<ManagedConfig>> byNode = new TreeMap<>();
+    try {
+      for (JsonNode entry : new ObjectMapper().readTree(json)) {
+        byNode
+            .computeIfAbsent(entry.required("node").asInt(), _ -> new HashSet<>())
+            .add(
+                new ManagedConfig(
+                    entry.required("key").asText(), entry.required("value").asText()));
+      }
+    } catch (JsonProcessingException | IllegalArgumentException e) {
+      throw new IOException(
+          "Cannot parse "
+              + FILE_NAME
+              + " next to the roll journal. Delete it to treat all dynamic configs as set by the operator.",
+          e);
+    }
+    return new ManagedConfigs(byNode);
+  }
+}
