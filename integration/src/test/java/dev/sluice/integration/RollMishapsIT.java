@@ -137,7 +137,7 @@ class RollMishapsIT {
       for (var server : bench.kafka().servers()) {
         server.changeProperties(Map.of(DYNAMIC, "7200000"));
       }
-      rolled(bench);
+      rolled(bench, "--overwrite-dynamic-config", DYNAMIC, "--allow-destructive-config", DYNAMIC);
       assertThat(bench.starts().values()).as("starts").containsOnly(1);
       for (var server : bench.kafka().servers()) {
         assertThat(configured(admin, server.id(), DYNAMIC)).isEqualTo("7200000");
@@ -186,8 +186,8 @@ class RollMishapsIT {
     }
   }
 
-  private static void rolled(RollBench bench) throws Exception {
-    try (var roll = bench.run()) {
+  private static void rolled(RollBench bench, String... options) throws Exception {
+    try (var roll = bench.run(options)) {
       assertThat(roll.exitStatus(ROLL_LIMIT)).as(roll.said()).isZero();
     }
   }

@@ -15,32 +15,25 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A change that Kafka accepts and does not make is found, and made by a restart. */
+/** A change that a running broker does not apply is made by a restart. */
 @Tag("acceptance")
 class RollReadBackIT {
 
   private static final Duration ROLL_LIMIT = Duration.ofMinutes(8);
 
-  /**
-   * A broker at most doubles its threads at once. The broker that is asked to change them for the
-   * cluster judges by its own; any other that has fewer leaves them as they are, and only logs it.
-   */
+  /** A broker rejects an update that more than doubles its thread count. */
   private static final String KEY = "num.io.threads";
 
   private static final String WANTED = "8";
   private static final int WITH_FEWER = 2;
 
-  /** One in three is asked of the broker that refuses it; this many are not. */
-  private static final String TRIES = "  maxReconfigurations: 8\n";
-
   @TempDir private Path folder;
 
   @Test
-  void a_key_that_is_accepted_and_not_applied_is_found_by_read_back_and_restarts_one_server()
-      throws Exception {
+  void shouldRestartOnlyTheNodeThatRejectsAnUpdate() throws Exception {
     var plan = ClusterPlan.separate(1, 3).withServerProperty(WITH_FEWER, KEY, "2");
     try (var bench = RollBench.start(plan, folder)) {
-      bench.configure(RollBench.POLICY + TRIES);
+
       for (var server : bench.kafka().servers()) {
         server.changeProperties(Map.of(KEY, WANTED));
       }
@@ -48,11 +41,7 @@ class RollReadBackIT {
         assertThat(roll.exitStatus(ROLL_LIMIT)).as(roll.said()).isZero();
         System.out.println(roll.said());
         assertThat(roll.said())
-            .contains(
-                "server "
-                    + WITH_FEWER
-                    + " could not: accepted, and read back without effect: "
-                    + KEY);
+            .contains("server " + WITH_FEWER + " could not: ", "had no effect: " + KEY);
       }
       for (int broker = 1; broker <= 3; broker++) {
         assertThat(configured(bench, broker)).as("at broker " + broker).isEqualTo(WANTED);

@@ -1,0 +1,201 @@
+package dev.sluice.integration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Rolls a secured cluster that has dynamic configs, through the {@code command} platform. */
+class RollConfigIT {
+  private static final String RETENTION = "log.retention.ms";
+  private static final String THREADS = "num.io.threads";
+  private static final String MIN_ISR = "min.insync.replicas";
+  private static final String OVERWRITE = "--overwrite-dynamic-config";
+  private static final String DESTRUCTIVE = "--allow-destructive-config";
+  private static final TopicPartition PARTITION = new TopicPartition("orders", 2);
+  private static final int RECORDS = 100;
+  private static final int HALTED = 3;
+
+  @TempDir private Path directory;
+
+  @Test
+  void shouldSetValueOnOneNodeAndKeepOperatorConfigs() throws Exception {
+    try (var cluster = start()) {
+      var expected = cluster.dynamicConfigs();
+      produceOldRecords(cluster);
+
+      assertThat(roll(0, "run", "--server", "3"))
+          .containsPattern(
+              "3 +log.retention.ms .* dynamic_cluster +2592000000 +604800000 +2592000000 +drift");
+      assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
+
+      // The second roll replaces a value that the first one set, which needs no approval.
+      for (var threads : List.of("16", "12")) {
+        cluster.kafka().server(3).changeProperties(Map.of(THREADS, threads));
+        assertThat(roll(0, "run")).contains("1 batches");
+        expected.put("3", Map.of(THREADS, threads));
+        assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
+      }
+      assertThat(logStartOffset(cluster)).isZero();
+    }
+  }
+
+  @Test
+  @Tag("acceptance")
+  void shouldDeleteRecordsOnlyWithBothApprovals() throws Exception {
+    try (var cluster = start()) {
+      var before = cluster.dynamicConfigs();
+      produceOldRecords(cluster);
+      try (var watch = new IsrWatch(cluster.kafka())) {
+        roll(0, "run", "--server", "3", "--reason", "OS patch");
+        assertThat(watch.below()).isEmpty();
+      }
+      assertThat(cluster.kafka().server(3).facts().starts()).isEqualTo(2);
+
+      var mapper = new ObjectMapper();
+      assertThat(
+              mapper
+                  .readTree(roll(0, "plan", OVERWRITE, RETENTION, "-o", "json"))
+                  .at("/servers/2/configs"))
+          .contains(
+              mapper.readTree(
+                  """
+     {"key": "log.retention.ms", "desiredKey": "log.retention.hours", "action": "set",
+      "scope": "dynamic_broker", "source": "dynamic_cluster", "current": "2592000000",
+      "desired": "604800000", "resulting": "604800000", "destructive": true}
+     """));
+      assertThat(roll(HALTED, "run", OVERWRITE, RETENTION)).contains(DESTRUCTIVE + " " + RETENTION);
+      assertThat(cluster.dynamicConfigs()).isEqualTo(before);
+      assertThat(logStartOffset(cluster)).isZero();
+
+      roll(0, "run", OVERWRITE, RETENTION, DESTRUCTIVE, RETENTION);
+      await().atMost(Clients.PATIENCE).until(() -> logStartOffset(cluster) == RECORDS);
+      assertThat(cluster.dynamicConfigs().get("")).isEqualTo(before.get(""));
+    }
+  }
+
+  @Test
+  @Tag("acceptance")
+  void shouldChangeClusterMinIsrOnlyInApprovedRollOfAllNodes() throws Exception {
+    try (var cluster = start()) {
+      var expected = cluster.dynamicConfigs();
+      cluster.kafka().servers().forEach(node -> node.changeProperties(Map.of(MIN_ISR, "3")));
+      cluster
+          .kafka()
+          .server(SecuredCluster.CONTROLLER_ID)
+          .changeProperties(Map.of("max.connections", "5000"));
+
+      assertThat(roll(HALTED, "run"))
+          .contains(OVERWRITE + " " + MIN_ISR, "set max.connections", "1 batches");
+      assertThat(roll(HALTED, "run", "--server", "3", OVERWRITE, MIN_ISR))
+          .contains("excludes nodes");
+      assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
+
+      roll(0, "run", OVERWRITE, MIN_ISR);
+      expected.put("", Map.of(RETENTION, "2592000000", MIN_ISR, "3"));
+      assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
+    }
+  }
+
+  private SecuredCluster start() throws Exception {
+    // The roller reads the controller's config with the same client settings as the brokers'.
+    var cluster =
+        SecuredCluster.start(
+            directory,
+            _ -> KafkaVersion.V4_4,
+            plan ->
+                plan.withProperty(
+                        "listener.security.protocol.map",
+                        "PLAINTEXT:PLAINTEXT,CLIENT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT")
+                    .withProperty(THREADS, "8")
+                    .withProperty("log.initial.task.delay.ms", "1000")
+                    .withProperty("log.retention.check.interval.ms", "500"));
+    try {
+      cluster.allow(
+          "roller",
+          SecuredCluster.CLUSTER,
+          AclOperation.DESCRIBE,
+          AclOperation.DESCRIBE_CONFIGS,
+          AclOperation.ALTER,
+          AclOperation.ALTER_CONFIGS);
+      cluster.allow(
+          "roller",
+          SecuredCluster.topic("*"),
+          AclOperation.DESCRIBE,
+          AclOperation.DESCRIBE_CONFIGS);
+      // With a revision command, every edit of a file would also restart its node.
+      var platform =
+          CommandPlatformConfig.yaml(cluster.kafka(), directory).replaceAll(" +revision:.*\n", "");
+      Files.writeString(
+          directory.resolve("roll.yaml"),
+          platform
+              + RollBench.POLICY
+              + """
+     kafka: { bootstrapServers: '%s', bootstrapControllers: '%s', propertiesFile: '%s' }
+     configuration: { file: '%s/server-{id}/server.properties' }
+     stateFolder: state
+     """
+                  .formatted(
+                      cluster.bootstrapServers(),
+                      cluster.kafka().controllerBootstrapServers(),
+                      cluster.writeProperties(cluster.controllerClientConfig("roller")),
+                      cluster.kafka().folder()));
+      return cluster;
+    } catch (Throwable t) {
+      cluster.close();
+      throw t;
+    }
+  }
+
+  private String roll(int expectedStatus, String command, String... options) throws Exception {
+    var arguments =
+        new ArrayList<>(List.of("roll", command, "-c", directory.resolve("roll.yaml").toString()));
+    arguments.addAll(List.of(options));
+    try (var process = SluiceProcess.start(arguments.toArray(String[]::new))) {
+      assertThat(process.exitStatus(Duration.ofMinutes(2)))
+          .as(process.said())
+          .isEqualTo(expectedStatus);
+
+      return process.out();
+    }
+  }
+
+  /** Produces records that the operator's 30 days retain and the files' 7 days do not. */
+  private static void produceOldRecords(SecuredCluster cluster) throws Exception {
+    cluster.createTopic(PARTITION.topic());
+    long timestamp = Instant.now().minus(Duration.ofDays(10)).toEpochMilli();
+    try (var producer = new Clients(cluster.kafka().bootstrapServers()).producer(Map.of())) {
+      for (int i = 0; i < RECORDS; i++) {
+        producer
+            .send(
+                new ProducerRecord<>(
+                    PARTITION.topic(), PARTITION.partition(), timestamp, "key", "value"))
+            .get(Clients.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+      }
+    }
+  }
+
+  private static long logStartOffset(SecuredCluster cluster) throws Exception {
+    return Clients.done(
+            cluster
+                .admin()
+                .listOffsets(Map.of(PARTITION, OffsetSpec.earliest()))
+                .partitionResult(PARTITION))
+        .offset();
+  }
+}
