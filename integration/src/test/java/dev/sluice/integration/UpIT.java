@@ -26,6 +26,7 @@ class UpIT {
 
       assertThat(sluice("status", "--management", management))
           .contains("orders    serving", "payments  serving");
+      assertThat(sluice("reload", "--management", management)).contains("Reload unchanged");
       produceAndConsume(port);
 
       var children = up.children();

@@ -52,11 +52,11 @@ final class DemoCommand implements Callable<Integer> {
   }
 
   private int run(EmbeddedCluster kafka, Configuration configuration) throws InterruptedException {
-    var file = kafka.folder().resolve("sluice.yaml");
+    var file = UpCommand.writeConfig(kafka, configuration);
     var files = new ReloadFiles(reader.reader(), Optional.of(file));
     try (var running = RunningProxy.start(configuration, files)) {
-      var stage = new DemoStage(running, configuration, file, kafka, narrator());
-      stage.writeConfig(configuration);
+      var stage = new DemoStage(running, configuration, kafka, narrator());
+
       stage.tell(stage.management() + " shows all of it live, in a browser.");
       int status = play(stage);
       if (keep) {

@@ -24,7 +24,7 @@ final class DemoReload {
     var before = stage.configuration();
     var next = changed(before);
     tellChange(stage, of(before), of(next));
-    stage.writeConfig(next);
+    UpCommand.writeConfig(stage.kafka(), next);
     stage.tell("$ sluice reload");
     var result = stage.reload();
     ReloadTable.lines(result).forEach(stage::tell);

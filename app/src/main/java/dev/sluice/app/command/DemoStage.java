@@ -2,14 +2,10 @@ package dev.sluice.app.command;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.configuration.Configuration;
-import dev.sluice.app.run.PlaygroundText;
 import dev.sluice.app.run.RunningProxy;
 import dev.sluice.embedded.EmbeddedCluster;
 import dev.sluice.protocol.Endpoint;
-import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -18,15 +14,10 @@ import java.util.Optional;
  * Where a story is played: a running proxy, what is behind it, and somebody who listens.
  *
  * @param configuration that the proxy began with
- * @param configFile the file that the proxy reads on a reload
  * @param kafka behind it
  */
 record DemoStage(
-    RunningProxy running,
-    Configuration configuration,
-    Path configFile,
-    EmbeddedCluster kafka,
-    Terminal terminal) {
+    RunningProxy running, Configuration configuration, EmbeddedCluster kafka, Terminal terminal) {
 
   void tell(String line) {
     terminal.out().println(line);
@@ -50,14 +41,6 @@ record DemoStage(
   /** Where the management API is. */
   String management() {
     return "http://127.0.0.1:" + running.managementPort();
-  }
-
-  void writeConfig(Configuration config) {
-    try {
-      Files.writeString(configFile, PlaygroundText.of(config));
-    } catch (IOException e) {
-      throw new CommandFailedException("Cannot write " + configFile + ".", e);
-    }
   }
 
   /** Reloads the configuration file and returns the result. */

@@ -3,8 +3,12 @@ package dev.sluice.app.command;
 import dev.sluice.app.configuration.Configuration;
 import dev.sluice.app.reload.ReloadFiles;
 import dev.sluice.app.run.PlaygroundRoll;
+import dev.sluice.app.run.PlaygroundText;
 import dev.sluice.app.run.RunningProxy;
 import dev.sluice.embedded.EmbeddedCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -42,16 +46,18 @@ final class UpCommand implements Callable<Integer> {
   }
 
   private int run(EmbeddedCluster kafka, Configuration configuration) throws InterruptedException {
-    try (var running = RunningProxy.start(configuration, files())) {
+    var file = writeConfig(kafka, configuration);
+    try (var running =
+        RunningProxy.start(configuration, new ReloadFiles(reader.reader(), Optional.of(file)))) {
       running.obeySignals();
-      terminal.out().println(welcome(kafka, configuration, running.managementPort()));
+      terminal.out().println(welcome(kafka, configuration, file, running.managementPort()));
       var status = ProxyCommand.ended(running);
       terminal.err().println("Stopping the Kafka cluster ...");
       return status;
     }
   }
 
-  private String welcome(EmbeddedCluster kafka, Configuration configuration, int port) {
+  private String welcome(EmbeddedCluster kafka, Configuration configuration, Path file, int port) {
     var management = "http://127.0.0.1:" + port;
     var orders = bootstrap(configuration, 0);
     var payments = bootstrap(configuration, 1);
@@ -62,6 +68,7 @@ final class UpCommand implements Callable<Integer> {
         orders       %s
         payments     %s
         management   %s   (in a browser, too)
+        config       %s   (edit it, then run sluice reload)
 
         Try in another terminal:
           %s status --watch%s
@@ -78,6 +85,7 @@ final class UpCommand implements Callable<Integer> {
             orders,
             payments,
             management,
+            file,
             System.getProperty("sluice.command", "sluice"),
             option,
             orders,
@@ -89,9 +97,14 @@ final class UpCommand implements Callable<Integer> {
             PlaygroundRoll.write(kafka));
   }
 
-  /** There is no file: a configuration can be sent. */
-  private ReloadFiles files() {
-    return new ReloadFiles(reader.reader(), Optional.empty());
+  /** Writes the file that a reload reads to the cluster's directory and returns its path. */
+  static Path writeConfig(EmbeddedCluster kafka, Configuration configuration) {
+    var file = kafka.folder().resolve("sluice.yaml");
+    try {
+      return Files.writeString(file, PlaygroundText.of(configuration));
+    } catch (IOException e) {
+      throw new CommandFailedException("Cannot write " + file + ".", e);
+    }
   }
 
   private static String bootstrap(Configuration configuration, int cluster) {
