@@ -14,6 +14,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
@@ -46,7 +47,11 @@ final class IsrWatch implements AutoCloseable {
                 "isr-watch",
                 CommonClientConfigs.REQUEST_TIMEOUT_MS_CONFIG,
                 "2000"));
-    var names = admin.listTopics().names().get(LIMIT.toSeconds(), TimeUnit.SECONDS);
+    var names =
+        admin
+            .listTopics(new ListTopicsOptions().listInternal(true))
+            .names()
+            .get(LIMIT.toSeconds(), TimeUnit.SECONDS);
     var resources =
         names.stream().map(name -> new ConfigResource(ConfigResource.Type.TOPIC, name)).toList();
     var found = new TreeMap<String, Integer>();

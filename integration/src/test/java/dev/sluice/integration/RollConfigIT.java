@@ -113,16 +113,13 @@ class RollConfigIT {
   }
 
   private SecuredCluster start() throws Exception {
-    // The roller reads the controller's config with the same client settings as the brokers'.
+
     var cluster =
         SecuredCluster.start(
             directory,
             _ -> KafkaVersion.V4_4,
             plan ->
-                plan.withProperty(
-                        "listener.security.protocol.map",
-                        "PLAINTEXT:PLAINTEXT,CLIENT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT")
-                    .withProperty(THREADS, "8")
+                plan.withProperty(THREADS, "8")
                     .withProperty("log.initial.task.delay.ms", "1000")
                     .withProperty("log.retention.check.interval.ms", "500"));
     try {
@@ -146,13 +143,18 @@ class RollConfigIT {
           platform
               + RollBench.POLICY
               + """
-     kafka: { bootstrapServers: '%s', bootstrapControllers: '%s', propertiesFile: '%s' }
+     kafka:
+       bootstrapServers: '%s'
+       bootstrapControllers: '%s'
+       propertiesFile: '%s'
+       controllerPropertiesFile: '%s'
      configuration: { file: '%s/server-{id}/server.properties' }
      stateFolder: state
      """
                   .formatted(
                       cluster.bootstrapServers(),
                       cluster.kafka().controllerBootstrapServers(),
+                      cluster.writeProperties(cluster.clientConfig("roller")),
                       cluster.writeProperties(cluster.controllerClientConfig("roller")),
                       cluster.kafka().folder()));
       return cluster;

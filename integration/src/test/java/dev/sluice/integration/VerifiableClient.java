@@ -1,5 +1,7 @@
 package dev.sluice.integration;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +17,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.slf4j.LoggerFactory;
 
 /**
  * Produces numbered records to every partition of a topic and consumes them in a group, using
@@ -31,6 +34,7 @@ final class VerifiableClient {
   private VerifiableClient() {}
 
   public static void main(String[] args) throws Exception {
+    ((Logger) LoggerFactory.getLogger("org.apache.kafka")).setLevel(Level.INFO);
     var config = new Properties();
     try (var in = Files.newInputStream(Path.of(args[0]))) {
       config.load(in);

@@ -5,10 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -28,7 +30,7 @@ final class VerifiableClientProcess implements AutoCloseable {
   VerifiableClientProcess(
       KafkaVersion version, SecuredCluster cluster, String bootstrapServers, Path directory)
       throws Exception {
-    var topic = "java-" + version.release();
+    var topic = "java-" + version.release() + "-" + UUID.randomUUID();
     cluster.createTopic(topic);
     cluster.allow("app", SecuredCluster.topic(topic), AclOperation.READ, AclOperation.WRITE);
     cluster.allow("app", SecuredCluster.group(topic), AclOperation.READ);
@@ -66,7 +68,33 @@ final class VerifiableClientProcess implements AutoCloseable {
             .toList();
     await("Java %s client progress on every partition after %s".formatted(version.release(), step))
         .atMost(Clients.PATIENCE)
-        .until(() -> events("CONSUMED").containsAll(expected));
+        .untilAsserted(
+            () ->
+                assertThat(events("CONSUMED").containsAll(expected))
+                    .withFailMessage(this::diagnostics)
+                    .isTrue());
+  }
+
+  private String diagnostics() {
+    try {
+      var log =
+          Files.readAllLines(output).stream()
+              .filter(
+                  line ->
+                      !line.startsWith("SENT ")
+                          && !line.startsWith("ACKED ")
+                          && !line.startsWith("CONSUMED "))
+              .toList();
+      return "alive=%b sent=%d acknowledged=%d consumed=%d%n%s"
+          .formatted(
+              process.isAlive(),
+              events("SENT").size(),
+              events("ACKED").size(),
+              events("CONSUMED").size(),
+              String.join("\n", log.subList(Math.max(0, log.size() - 100), log.size())));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Stops the client and asserts that every record was acknowledged and consumed exactly once. */
