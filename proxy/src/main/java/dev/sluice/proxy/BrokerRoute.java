@@ -43,6 +43,9 @@ final class BrokerRoute {
   private static final AttributeKey<BrokerRoute> ATTRIBUTE =
       AttributeKey.valueOf(BrokerRoute.class, "route");
 
+  /** From this version, ApiVersions names the broker that the client expects (KIP-1242). */
+  private static final short API_VERSIONS_WITH_NODE_ID = 5;
+
   private final Endpoint endpoint;
   private State state = State.VERIFIED;
   private @Nullable Map<Integer, Endpoint> checkedAddresses;
@@ -100,16 +103,28 @@ final class BrokerRoute {
     }
   }
 
-  Action actionFor(short apiKey) {
-    boolean handshake = apiKey == ApiVersions.API_KEY || Requests.isAuthentication(apiKey);
+  /**
+   * Decides on the client's next request.
+   *
+   * <p>The Java client sends ApiVersions after it has authenticated. Verifying at that point closes
+   * a misrouted connection before it carries any records. It also keeps the wrong broker from
+   * responding with REBOOTSTRAP_REQUIRED, which can make a 4.4.0 consumer throw from {@code poll}.
+   *
+   * @param metadataAllowed whether the client has authenticated or the listener is known not to
+   *     require it
+   */
+  Action actionFor(short apiKey, short apiVersion, boolean metadataAllowed) {
+    boolean apiVersions = apiKey == ApiVersions.API_KEY;
+    boolean handshake = Requests.isAuthentication(apiKey) || (apiVersions && !metadataAllowed);
+    // These let a client that knows only an offline broker find the others.
+    boolean bootstrap =
+        apiKey == BrokerQuestion.API_KEY || (apiVersions && apiVersion < API_VERSIONS_WITH_NODE_ID);
     return switch (state) {
       case VERIFIED -> Action.FORWARD;
       case UNVERIFIED -> handshake ? Action.FORWARD : Action.VERIFY;
       case VERIFYING -> Action.WAIT;
       case MISROUTED -> Action.RECONNECT;
-      // Metadata lets a client that knows only this broker find the others.
-      case BROKER_OFFLINE ->
-          handshake || apiKey == BrokerQuestion.API_KEY ? Action.FORWARD : Action.REJECT;
+      case BROKER_OFFLINE -> handshake || bootstrap ? Action.FORWARD : Action.REJECT;
     };
   }
 }

@@ -48,9 +48,9 @@ final class BrokerSide {
    * Returns whether a request can be forwarded now. Otherwise starts to connect or to verify the
    * route.
    */
-  boolean isReady(short apiKey) {
+  boolean isReady(short apiKey, short apiVersion) {
     if (upstream != null) {
-      return connection.node().isEmpty() || checkRoute(upstream, apiKey);
+      return connection.node().isEmpty() || checkRoute(upstream, apiKey, apiVersion);
     }
     if (dialling == null) {
       connection.pause(ClientConnection.Pause.DIALLING);
@@ -59,12 +59,15 @@ final class BrokerSide {
     return false;
   }
 
-  private boolean checkRoute(UpstreamConnection current, short apiKey) {
+  private boolean checkRoute(UpstreamConnection current, short apiKey, short apiVersion) {
     int nodeId = connection.node().getAsInt();
     current
         .route()
         .checkAddresses(nodeId, connection.generation().upstream().brokers().addresses());
-    var action = current.route().actionFor(apiKey);
+    boolean metadataAllowed =
+        connection.introduction().hasAuthenticated()
+            || connection.generation().clusterId().isPresent();
+    var action = current.route().actionFor(apiKey, apiVersion, metadataAllowed);
     if (action != BrokerRoute.Action.FORWARD && !connection.inFlight().isEmpty()) {
       connection.pause(ClientConnection.Pause.IN_FLIGHT_FULL); // Resumed after each response.
       return false;

@@ -92,6 +92,10 @@ final class IncomingRequest {
     return peek.apiKey();
   }
 
+  short apiVersion() {
+    return peek.apiVersion();
+  }
+
   /** KIP-511: whatever version a client asks for, it is told which ones there are. */
   boolean isAnsweredHere() {
     return !Apis.known(peek.apiKey(), peek.apiVersion());

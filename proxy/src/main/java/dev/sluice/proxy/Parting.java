@@ -245,7 +245,7 @@ final class Parting {
   }
 
   private void say(DisconnectCause because, String why, @Nullable Throwable failure, long leftOut) {
-    SparseLog.after(leftOut, LOG.atWarn())
+    SparseLog.after(leftOut, because == DisconnectCause.REROUTED ? LOG.atInfo() : LOG.atWarn())
         .addKeyValue("virtualCluster", connection.generation().name())
         .addKeyValue("client", connection.from())
         .addKeyValue("cause", because.label())

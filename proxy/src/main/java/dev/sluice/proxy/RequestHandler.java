@@ -245,7 +245,8 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   }
 
   private boolean mayForward() {
-    return request.isAnsweredHere() || connection.brokerSide().isReady(request.apiKey());
+    return request.isAnsweredHere()
+        || connection.brokerSide().isReady(request.apiKey(), request.apiVersion());
   }
 
   private void forward(ByteBuf chunk, int from, int to) {

@@ -131,7 +131,7 @@ final class VirtualClusterHost {
     generations.checkIdle();
     log.tellLeftOut(
         (cause, count) ->
-            LOG.atWarn()
+            (cause == DisconnectCause.REROUTED ? LOG.atInfo() : LOG.atWarn())
                 .addKeyValue("virtualCluster", life().name())
                 .addKeyValue("cause", cause.label())
                 .addKeyValue("leftOut", count)

@@ -61,6 +61,7 @@ class BrokerRoutingTest {
 
   static Stream<byte[]> brokerSpecificRequests() {
     return Stream.of(
+        Frames.request(ApiKeys.API_VERSIONS, 5, 3, new ApiVersionsRequestData()),
         Frames.produce(3, 0, 0),
         Frames.produce(3, -1, 0),
         Frames.request(ApiKeys.FETCH, 12, 3, new FetchRequestData()),
