@@ -12,6 +12,7 @@ import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData.Cursor;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
+import org.apache.kafka.common.message.ElectLeadersResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
@@ -19,6 +20,9 @@ import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /** Requests about topics: their names get the prefix. */
 final class TopicRequests {
@@ -58,7 +62,7 @@ final class TopicRequests {
 
   /** Where replicas and leaders are. */
   private void addPlacementTo(Rows rows) {
-    rows.add(ApiKeys.ELECT_LEADERS, ElectLeadersRequestData.class, this::electLeaders)
+    rows.judge(ApiKeys.ELECT_LEADERS, ElectLeadersRequestData.class, this::electLeaders)
         .add(
             ApiKeys.ALTER_PARTITION_REASSIGNMENTS,
             AlterPartitionReassignmentsRequestData.class,
@@ -134,8 +138,18 @@ final class TopicRequests {
     }
   }
 
-  private void electLeaders(ElectLeadersRequestData body, Exchange exchange) {
+  private @Nullable ApiMessage electLeaders(ElectLeadersRequestData body, Exchange exchange) {
+    if (body.topicPartitions() == null) {
+      // Null means every partition of every tenant. Version 0 has no top-level error code.
+      if (exchange.apiVersion() == 0) {
+        throw new IllegalArgumentException(
+            "A tenant's ElectLeaders request must name its partitions");
+      }
+      return new ElectLeadersResponseData()
+          .setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
+    }
     Prefix.rename(body.topicPartitions(), topic -> topic.setTopic(prefix.topicOut(topic.topic())));
+    return null;
   }
 
   private void reassign(AlterPartitionReassignmentsRequestData body, Exchange exchange) {

@@ -34,6 +34,9 @@ final class RecordValidator {
   /** Charged for creating a decompressor. */
   private static final int BATCH_COST_BYTES = 1024;
 
+  /** The least that a compressed record is charged, because parsing costs more than its bytes. */
+  private static final int MIN_RECORD_COST_BYTES = 64;
+
   /** Charged for an abandoned batch, of which the codec may have decompressed a whole LZ4 block. */
   private static final int READ_AHEAD_BYTES = 4 << 20;
 
@@ -108,8 +111,11 @@ final class RecordValidator {
       var in = new RecordInput(stream);
       for (int index = 0; index < count; index++) {
         long size = in.nextRecord();
-        if (chargeRecords) {
-          charge(size);
+        if (batch.isCompressed()) {
+          charge(
+              chargeRecords
+                  ? Math.max(size, MIN_RECORD_COST_BYTES)
+                  : Math.max(0, MIN_RECORD_COST_BYTES - size));
         }
         boolean hasKey = scanRecord(in);
         if (errors.size() < (errorCount < MAX_DETAILED_ERRORS ? MAX_ERRORS_PER_PARTITION : 1)) {

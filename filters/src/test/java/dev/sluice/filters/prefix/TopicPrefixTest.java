@@ -33,6 +33,8 @@ import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.Cursor;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponseTopic;
+import org.apache.kafka.common.message.ElectLeadersRequestData;
+import org.apache.kafka.common.message.ElectLeadersResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
@@ -197,6 +199,20 @@ class TopicPrefixTest {
     request.resources().add(resource);
     forwarded(exchange(ApiKeys.INCREMENTAL_ALTER_CONFIGS, 1), request);
     assertThat(topic.value()).isEqualTo("team-a.dlq.x");
+  }
+
+  @Test
+  void shouldRejectLeaderElectionForAllPartitions() {
+    var request = new ElectLeadersRequestData().setTopicPartitions(null);
+    assertThat(
+            filter
+                .onRequest(exchange(ApiKeys.ELECT_LEADERS, 2), request)
+                .toCompletableFuture()
+                .join())
+        .isEqualTo(
+            new Answer(
+                new ElectLeadersResponseData()
+                    .setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code())));
   }
 
   private static DescribeAclsResource resource(String name, PatternType pattern) {

@@ -164,6 +164,15 @@ class ProduceValidationTest {
   }
 
   @Test
+  void shouldLimitNumberOfTinyCompressedRecords() {
+    var records = new SimpleRecord[2000];
+    Arrays.fill(records, new SimpleRecord(new byte[0]));
+    var request = request(MemoryRecords.withRecords(Compression.gzip().build(), records));
+    assertThat(judged(Map.of("maxDecompressedSize", 65_536L), request, exchange()))
+        .isInstanceOf(Answer.class);
+  }
+
+  @Test
   void shouldRejectSnappySizesBeforeAllocating() {
     var header = "82534e41505059000000000100000001";
     for (var payload :
