@@ -70,7 +70,7 @@ class RollConfigIT {
       var mapper = new ObjectMapper();
       assertThat(
               mapper
-                  .readTree(roll(0, "plan", OVERWRITE, RETENTION, "-o", "json"))
+                  .readTree(roll(HALTED, "plan", OVERWRITE, RETENTION, "-o", "json"))
                   .at("/servers/2/configs"))
           .contains(
               mapper.readTree(
@@ -109,6 +109,35 @@ class RollConfigIT {
       roll(0, "run", OVERWRITE, MIN_ISR);
       expected.put("", Map.of(RETENTION, "2592000000", MIN_ISR, "3"));
       assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
+    }
+  }
+
+  @Test
+  @Tag("acceptance")
+  void shouldNotStartNodeWithConfigThatWouldDeleteRecords() throws Exception {
+    try (var cluster = start()) {
+      var broker = cluster.kafka().server(3);
+      broker.changeProperties(Map.of(THREADS, "16"));
+      roll(0, "run");
+
+      // A roll without a desired file must not forget that Sluice set the override.
+      var file = directory.resolve("roll.yaml");
+      var yaml = Files.readString(file);
+      Files.writeString(file, yaml.replaceAll("(?m)^configuration:.*", ""));
+      roll(0, "run");
+      Files.writeString(file, yaml);
+
+      broker.changeProperties(Map.of(THREADS, "64"));
+      assertThat(roll(HALTED, "plan", "--server", "3", "--reason", "OS patch"))
+          .contains("Cannot restart node 3");
+      roll(0, "run");
+      assertThat(cluster.dynamicConfigs().get("3")).containsEntry(THREADS, "64");
+
+      broker.stop();
+      broker.changeProperties(Map.of("log.retention.bytes", "1"));
+      assertThat(roll(HALTED, "run", "--server", "3", "--reason", "disk replaced"))
+          .contains(DESTRUCTIVE + " log.retention.bytes");
+      assertThat(broker.facts().starts()).isOne();
     }
   }
 

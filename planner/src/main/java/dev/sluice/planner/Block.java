@@ -220,7 +220,7 @@ public sealed interface Block {
 
     @Override
     public String sentence() {
-      return "was changed just now; whether it took effect is read back";
+      return "is applying a dynamic config update";
     }
   }
 

@@ -3,10 +3,12 @@ package dev.sluice.planner;
 import dev.sluice.planner.Assessment.Awaited;
 import dev.sluice.planner.configuration.ConfigChange;
 import dev.sluice.planner.configuration.ConfigChange.Action;
+import dev.sluice.planner.configuration.Differences;
 import dev.sluice.planner.configuration.Operation;
 import dev.sluice.planner.configuration.Scope;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -17,9 +19,12 @@ final class ConfigChecks {
 
   private final List<Assessment> nodes;
   private final List<Assessment> selected;
+  private final Map<Integer, List<ConfigChange>> estimatedChanges;
   private final Policy policy;
 
-  ConfigChecks(List<Assessment> nodes, Policy policy) {
+  ConfigChecks(
+      List<Assessment> nodes, Map<Integer, List<ConfigChange>> estimatedChanges, Policy policy) {
+    this.estimatedChanges = estimatedChanges;
     this.nodes = nodes;
     this.selected =
         nodes.stream().filter(node -> !policy.frozen().contains(node.server())).toList();
@@ -31,6 +36,7 @@ final class ConfigChecks {
     return clusterWideChange()
         .or(() -> destructiveChange(selected))
         .or(this::uncheckedStart)
+        .or(this::restartDropsDynamicConfigs)
         .map(HaltReason.ConfigRejected::new);
   }
 
@@ -63,7 +69,7 @@ final class ConfigChecks {
     Set<String> keys = new TreeSet<>();
     List<String> examples = new ArrayList<>();
     for (Assessment node : candidates) {
-      for (ConfigChange change : node.configChanges()) {
+      for (ConfigChange change : changesOf(node)) {
         boolean unresolved = change.action() == Action.UNRESOLVED;
         if (change.destructive()
             && (!unresolved || node.need() instanceof Need.Restart)
@@ -89,6 +95,29 @@ final class ConfigChecks {
         : Optional.of(
             "Changing %s can delete data or weaken durability. To proceed, pass --allow-destructive-config %s."
                 .formatted(String.join(" and ", examples), String.join(",", keys)));
+  }
+
+  private List<ConfigChange> changesOf(Assessment node) {
+    return node.configuration().isEmpty() && node.need() instanceof Need.Restart
+        ? estimatedChanges.getOrDefault(node.server(), List.of())
+        : node.configChanges();
+  }
+
+  private Optional<String> restartDropsDynamicConfigs() {
+    for (Assessment node : selected) {
+      var keys = node.configuration().map(Differences::rejectedAtStartup).orElse(List.of());
+      if (node.need() instanceof Need.Restart && !keys.isEmpty()) {
+        return Optional.of(
+            "Cannot restart node "
+                + node.server()
+                + ": the dynamic value of "
+                + String.join(", ", keys)
+                + " is less than half or more than double the value in its properties file."
+                + " Kafka would ignore its other dynamic configs too, including retention."
+                + " Bring the two values within a factor of two first.");
+      }
+    }
+    return Optional.empty();
   }
 
   /** A node that is down cannot be compared, so the unselected nodes are checked in its place. */

@@ -38,7 +38,7 @@ final class Deciding {
     this.quorum = new QuorumSafety(view.quorum(), byId);
     this.safety = new Safety(view, byId, quorum, policy.margin(), Set.of());
     this.staging = new Staging(view.now(), servers, memory, policy, quorum);
-    this.configChecks = new ConfigChecks(servers, policy);
+    this.configChecks = new ConfigChecks(servers, view.estimatedChanges(), policy);
   }
 
   /** No reading decides that is too old, or that was taken before we changed what it shows. */

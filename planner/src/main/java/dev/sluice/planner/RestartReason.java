@@ -58,7 +58,8 @@ public sealed interface RestartReason {
 
     @Override
     public String sentence() {
-      return "changing it while running had no effect: " + String.join(", ", keys);
+      return "needs configs whose dynamic update failed or had no effect:  "
+          + String.join(", ", keys);
     }
   }
 

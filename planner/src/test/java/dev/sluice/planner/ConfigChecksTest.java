@@ -13,6 +13,7 @@ import dev.sluice.planner.configuration.Differences;
 import dev.sluice.planner.configuration.KeyTable;
 import dev.sluice.planner.configuration.Operation;
 import dev.sluice.planner.configuration.Scope;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -180,6 +181,36 @@ class ConfigChecksTest {
     assertThat(mark.isOver(plan())).isFalse();
     approve(Set.of(), Set.of(HOURS));
     assertThat(mark.isOver(plan())).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"DYNAMIC_BROKER, 32, true", "DYNAMIC_CLUSTER, 3, true", "DYNAMIC_BROKER, 16, false"})
+  void shouldNotRestartNodeThatWouldRejectItsDynamicConfigs(
+      Source source, String threads, boolean halts) {
+    actual.put(THREADS, new ActualEntry(threads, source));
+    assertThat(plan()).isInstanceOf(Plan.Done.class);
+    cluster.allOutdated();
+    assertThat(plan()).isInstanceOf(halts ? Plan.Halt.class : Plan.Act.class);
+  }
+
+  @Test
+  void shouldMoveThreadCountOverrideInSteps() {
+    actual.put(THREADS, new ActualEntry("16", Source.DYNAMIC_BROKER));
+    approve(Set.of(THREADS), Set.of());
+    file.put(THREADS, "64");
+    assertThat(compare().operations())
+        .containsExactly(new Operation.Set(THREADS, Scope.PER_BROKER, "32", false));
+  }
+
+  @Test
+  void shouldCompareStoppedNodeWithItsPeers() {
+    var desired = Desired.of(Map.of(HOURS, "1", "log.dirs", "/own"));
+    var defaults = Actual.of(Map.of(), true, false);
+    var updated = Actual.of(Map.of(HOURS, new ActualEntry("1", Source.STATIC)), true, false);
+    assertThat(Differences.destructiveOnPeers(desired, List.of(defaults), KEYS))
+        .extracting(ConfigChange::key)
+        .containsExactly(RETENTION);
+    assertThat(Differences.destructiveOnPeers(desired, List.of(defaults, updated), KEYS)).isEmpty();
   }
 
   private void approve(Set<String> overwrite, Set<String> destructive) {

@@ -43,7 +43,8 @@ final class OtherHands {
         view.partitions(),
         view.reassignments(),
         recent ? seen : Optional.empty(),
-        view.missingAcls());
+        view.missingAcls(),
+        view.estimatedChanges());
   }
 
   private void started(int server, Instant since, Instant now, Memory memory) {

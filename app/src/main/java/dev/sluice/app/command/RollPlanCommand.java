@@ -55,7 +55,9 @@ final class RollPlanCommand implements Callable<Integer> {
     } else {
       terminal.out().println(output.text(RollJson.of(forecast)));
     }
-    return forecast.next() instanceof Plan.Halt(_, _, HaltReason.MissingAcls _)
+    return forecast.next() instanceof Plan.Halt(_, _, var reason)
+            && (reason instanceof HaltReason.MissingAcls
+                || reason instanceof HaltReason.ConfigRejected)
         ? ExitStatus.HALTED_FOR_SAFETY
         : ExitStatus.DONE;
   }

@@ -24,4 +24,15 @@ public record Actual(SortedMap<String, ActualEntry> entries, boolean broker, boo
   public static Actual of(Map<String, ActualEntry> entries, boolean broker, boolean controller) {
     return new Actual(new TreeMap<>(entries), broker, controller);
   }
+
+  Actual withoutBrokerOverrides() {
+    var shared = new TreeMap<>(entries);
+    shared.replaceAll(
+        (_, entry) -> {
+          var bySource = new TreeMap<>(entry.bySource());
+          bySource.remove(ActualEntry.Source.DYNAMIC_BROKER);
+          return new ActualEntry(entry.value(), bySource, entry.sensitive());
+        });
+    return new Actual(shared, broker, controller);
+  }
 }

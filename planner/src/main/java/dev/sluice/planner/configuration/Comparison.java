@@ -33,6 +33,7 @@ final class Comparison {
   private final List<Operation> operations = new ArrayList<>();
   private final List<String> readOnly = new ArrayList<>();
   private final List<String> unknown = new ArrayList<>();
+  private final List<String> rejectedAtStartup = new ArrayList<>();
   private final List<ConfigChange> changes = new ArrayList<>();
   private final Map<String, String> desiredClusterDefaults = new TreeMap<>();
 
@@ -62,7 +63,8 @@ final class Comparison {
               }
             });
     keys.forEach(this::compare);
-    return new Differences(operations, readOnly, unknown, changes, managed, desiredClusterDefaults);
+    return new Differences(
+        operations, readOnly, unknown, changes, managed, desiredClusterDefaults, rejectedAtStartup);
   }
 
   private void compare(String key) {
@@ -176,6 +178,10 @@ final class Comparison {
       if (clusterLevel && target != null) {
         desiredClusterDefaults.put(key, target);
       }
+      if (ThreadCounts.isRejected(key, target, brokerValue)
+          || ThreadCounts.isRejected(key, target, clusterValue)) {
+        rejectedAtStartup.add(key);
+      }
       if (same(current, target)) {
         reportHiddenClusterDefault();
       } else if (isProtected()) {
@@ -200,7 +206,17 @@ final class Comparison {
           fileValue == null && clusterValue != null && !approvals.allowsOverwrite(key);
       boolean updatable =
           kind.scope() != Scope.READ_ONLY && (isDynamic(key) || inFile(key) != null);
-      if (brokerValue != null && (same(revealed, target) || yieldsToCluster || target == null)) {
+      if (brokerValue != null
+          && target != null
+          && !yieldsToCluster
+          && ThreadCounts.isRejected(key, current, target)) {
+        // A restart would not remove the override, so move it in steps that Kafka accepts.
+        operations.add(
+            new Operation.Set(
+                key, Scope.PER_BROKER, ThreadCounts.step(key, current, target), false));
+        report(Action.SET, Source.DYNAMIC_BROKER, target);
+      } else if (brokerValue != null
+          && (same(revealed, target) || yieldsToCluster || target == null)) {
         operations.add(new Operation.Delete(key, Scope.PER_BROKER));
         report(Action.DELETE, Source.DYNAMIC_BROKER, revealed);
       } else if (updatable && target != null) {

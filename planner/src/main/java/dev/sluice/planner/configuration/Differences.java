@@ -13,6 +13,8 @@ import java.util.Set;
  * @param changes the effect on each setting that differs, including drift
  * @param managed the configs set by Sluice that the node still has
  * @param desiredClusterDefaults this node's desired value for each cluster-level setting
+ * @param rejectedAtStartup dynamic thread counts that the node would reject if it started with the
+ *     desired file
  */
 public record Differences(
     List<Operation> operations,
@@ -20,7 +22,8 @@ public record Differences(
     List<String> unknown,
     List<ConfigChange> changes,
     Set<ManagedConfig> managed,
-    Map<String, String> desiredClusterDefaults) {
+    Map<String, String> desiredClusterDefaults,
+    List<String> rejectedAtStartup) {
 
   public static final Differences NONE = of(List.of(), List.of());
 
@@ -30,11 +33,54 @@ public record Differences(
     unknown = List.copyOf(unknown);
     changes = List.copyOf(changes);
     managed = Set.copyOf(managed);
+    rejectedAtStartup = List.copyOf(rejectedAtStartup);
     desiredClusterDefaults = Map.copyOf(desiredClusterDefaults);
   }
 
   public static Differences of(List<Operation> operations, List<String> readOnly) {
-    return new Differences(operations, readOnly, List.of(), List.of(), Set.of(), Map.of());
+    return new Differences(
+        operations, readOnly, List.of(), List.of(), Set.of(), Map.of(), List.of());
+  }
+
+  /** Returns the result for a node without a desired configuration, which keeps its overrides. */
+  public static Differences notCompared(Set<ManagedConfig> managed) {
+    return new Differences(
+        List.of(), List.of(), List.of(), List.of(), managed, Map.of(), List.of());
+  }
+
+  /**
+   * Estimates the destructive changes of a node whose configuration cannot be read. Returns the
+   * changes that would be destructive on every running peer, or none if there is no peer.
+   */
+  public static List<ConfigChange> destructiveOnPeers(
+      Desired desired, List<Actual> peers, KeyTable table) {
+    var changesByPeer =
+        peers.stream()
+            .map(
+                peer ->
+                    between(
+                            desired,
+                            peer.withoutBrokerOverrides(),
+                            table,
+                            Set.of(),
+                            ConfigApprovals.NONE)
+                        .changes()
+                        .stream()
+                        .filter(ConfigChange::destructive)
+                        .toList())
+            .toList();
+    return changesByPeer.stream()
+        .limit(1)
+        .flatMap(List::stream)
+        // Directories normally differ between nodes.
+        .filter(change -> !Set.of("log.dirs", "metadata.log.dir").contains(change.key()))
+        .filter(
+            change ->
+                changesByPeer.stream()
+                    .allMatch(
+                        changes ->
+                            changes.stream().map(ConfigChange::key).anyMatch(change.key()::equals)))
+        .toList();
   }
 
   /** Marks the changes as skipped, for a node that the roll excludes. */
@@ -45,7 +91,8 @@ public record Differences(
         unknown,
         changes.stream().map(ConfigChange::skipped).toList(),
         managed,
-        desiredClusterDefaults);
+        desiredClusterDefaults,
+        rejectedAtStartup);
   }
 
   /**

@@ -1,8 +1,10 @@
 package dev.sluice.planner.reading;
 
+import dev.sluice.planner.configuration.ConfigChange;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -18,6 +20,8 @@ import java.util.TreeMap;
  * @param reassignments under way
  * @param anotherRoll whoever else restarts servers of this cluster, by name
  * @param missingAcls cluster ACLs that explain missing facts, so that waiting for those is futile
+ * @param estimatedChanges by node ID, the destructive changes in the desired file of a node whose
+ *     configuration cannot be read, relative to its running peers
  */
 public record View(
     Instant now,
@@ -26,7 +30,8 @@ public record View(
     Fact<Partitions> partitions,
     Fact<Reassignments> reassignments,
     Optional<String> anotherRoll,
-    List<String> missingAcls) {
+    List<String> missingAcls,
+    Map<Integer, List<ConfigChange>> estimatedChanges) {
 
   public View(
       Instant now,
@@ -35,7 +40,7 @@ public record View(
       Fact<Partitions> partitions,
       Fact<Reassignments> reassignments,
       Optional<String> anotherRoll) {
-    this(now, servers, quorum, partitions, reassignments, anotherRoll, List.of());
+    this(now, servers, quorum, partitions, reassignments, anotherRoll, List.of(), Map.of());
   }
 
   public View {
@@ -45,6 +50,7 @@ public record View(
     Objects.requireNonNull(reassignments, "reassignments");
     Objects.requireNonNull(anotherRoll, "anotherRoll");
     missingAcls = List.copyOf(missingAcls);
+    estimatedChanges = Map.copyOf(estimatedChanges);
     servers = Collections.unmodifiableSortedMap(new TreeMap<>(servers));
     servers.forEach(
         (id, server) -> {
@@ -66,14 +72,17 @@ public record View(
         partitions.notBefore(oldest),
         reassignments.notBefore(oldest),
         anotherRoll,
-        missingAcls);
+        missingAcls,
+        estimatedChanges);
   }
 
   public View withQuorum(Fact<QuorumReading> other) {
-    return new View(now, servers, other, partitions, reassignments, anotherRoll, missingAcls);
+    return new View(
+        now, servers, other, partitions, reassignments, anotherRoll, missingAcls, estimatedChanges);
   }
 
   public View withPartitions(Fact<Partitions> other) {
-    return new View(now, servers, quorum, other, reassignments, anotherRoll, missingAcls);
+    return new View(
+        now, servers, quorum, other, reassignments, anotherRoll, missingAcls, estimatedChanges);
   }
 }

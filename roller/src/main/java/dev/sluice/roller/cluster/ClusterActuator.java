@@ -127,7 +127,9 @@ public final class ClusterActuator implements Actuator, AutoCloseable {
             ELECTION_LIMIT);
       } catch (ExecutionException | TimeoutException e) {
         // Leadership is comfort; brokers balance it by themselves in time.
-        LOG.atWarn().addKeyValue("why", Gathering.said(e)).log("No preferred leaders elected");
+        LOG.atWarn()
+            .addKeyValue("cause", Gathering.said(e))
+            .log("Preferred leader election failed; it needs the Alter ACL on the cluster");
         return;
       }
     }

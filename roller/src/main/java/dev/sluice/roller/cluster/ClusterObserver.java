@@ -8,6 +8,7 @@ import dev.sluice.planner.Planner;
 import dev.sluice.planner.Policy;
 import dev.sluice.planner.configuration.Actual;
 import dev.sluice.planner.configuration.ActualEntry;
+import dev.sluice.planner.configuration.ConfigChange;
 import dev.sluice.planner.configuration.Desired;
 import dev.sluice.planner.configuration.Differences;
 import dev.sluice.planner.configuration.KeyTable;
@@ -36,8 +37,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -145,7 +148,8 @@ public final class ClusterObserver implements Observer, AutoCloseable {
             reduced.map(PartitionLook.Reduced::partitions),
             cheap.reassignments(),
             cheap.anotherRoll(),
-            cheap.missingAcls());
+            cheap.missingAcls(),
+            cheap.estimatedChanges());
     return reduced instanceof Known<PartitionLook.Reduced>(PartitionLook.Reduced read, _)
         ? new Look(view, read.astray(), read.starving())
         : Look.of(view);
@@ -192,8 +196,43 @@ public final class ClusterObserver implements Observer, AutoCloseable {
             Fact.<Partitions>missing(NOT_NEEDED),
             moving,
             Optional.empty(),
-            missingAcls.drain());
+            missingAcls.drain(),
+            estimatedChanges(answers, servers));
     return new Cheap(view, registered);
+  }
+
+  private Map<Integer, List<ConfigChange>> estimatedChanges(
+      List<ServerAnswers> answers, Map<Integer, ServerReading> nodes) {
+    Map<Set<Role>, List<Actual>> peersByRoles = new HashMap<>();
+    List<ServerSpec> unreadable = new ArrayList<>();
+    for (ServerAnswers node : answers) {
+      Set<Role> roles = Objects.requireNonNull(nodes.get(node.server().id())).roles();
+      if (PortLook.configuration(node.port())
+          instanceof Known<Map<String, ActualEntry>>(var entries, _)) {
+        peersByRoles
+            .computeIfAbsent(roles, _ -> new ArrayList<>())
+            .add(Actual.of(entries, roles.contains(Role.BROKER), roles.contains(Role.CONTROLLER)));
+      } else {
+        unreadable.add(node.server());
+      }
+    }
+    Map<Integer, List<ConfigChange>> changes = new HashMap<>();
+    for (ServerSpec node : unreadable) {
+      var peers =
+          peersByRoles.getOrDefault(
+              Objects.requireNonNull(nodes.get(node.id())).roles(), List.of());
+      try {
+        parts
+            .desired()
+            .of(node)
+            .ifPresent(
+                desired ->
+                    changes.put(node.id(), Differences.destructiveOnPeers(desired, peers, keys)));
+      } catch (IOException _) {
+        // The node's own observation reports the unreadable file.
+      }
+    }
+    return changes;
   }
 
   /** What an end point tells counts only when it has said that it is of this cluster. */
@@ -356,7 +395,8 @@ public final class ClusterObserver implements Observer, AutoCloseable {
     try {
       Optional<Desired> desired = parts.desired().of(server);
       if (desired.isEmpty()) {
-        return Fact.known(Differences.NONE, clock.instant());
+        return Fact.known(
+            Differences.notCompared(memory.managedConfigs().of(server.id())), clock.instant());
       }
       return entries.map(
           found ->

@@ -68,7 +68,8 @@ final class PortLook {
   Seen look(ServerSpec server) throws IOException, InterruptedException {
     String address = addresses.get(server.id());
     if (address == null) {
-      throw new IOException("its address is not known");
+      throw new IOException(
+          "its address is not known" + (server.broker() ? "" : "; set kafka.bootstrapControllers"));
     }
     Duration limit = parts.limit().dividedBy(LIMIT_DIVISOR);
     Handshake.Answer answer =
