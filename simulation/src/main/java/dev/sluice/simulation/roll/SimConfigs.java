@@ -31,14 +31,14 @@ final class SimConfigs {
   private static final String RETENTION = "log.retention.ms";
   private static final String HOURS = "log.retention.hours";
   private static final String MIN_ISR = "min.insync.replicas";
-  private static final String THREADS = "num.io.threads";
+  private static final String BACKOFF = "log.cleaner.backoff.ms";
   private static final long HOUR_MS = 3_600_000;
-  private static final List<String> SETTINGS = List.of(RETENTION, MIN_ISR, THREADS);
+  private static final List<String> SETTINGS = List.of(RETENTION, MIN_ISR, BACKOFF);
   private static final KeyTable KEYS =
       KeyTable.parse(
           List.of(
               RETENTION + "\tCLUSTER_WIDE\tNUMBER\t-\tb", HOURS + "\tREAD_ONLY\tNUMBER\t168\tb",
-              MIN_ISR + "\tCLUSTER_WIDE\tNUMBER\t1\tb", THREADS + "\tCLUSTER_WIDE\tNUMBER\t8\tb"));
+              MIN_ISR + "\tCLUSTER_WIDE\tNUMBER\t1\tb", BACKOFF + "\tCLUSTER_WIDE\tNUMBER\t8\tb"));
 
   private static final class NodeConfig {
     final Map<String, Long> file = new TreeMap<>();
@@ -84,7 +84,7 @@ final class SimConfigs {
   void changeAsOperator(SimServer server) {
     changedAt = cluster.time.now();
     NodeConfig node = nodes.get(server.id);
-    String key = chance.oneOf(List.of(RETENTION, THREADS));
+    String key = chance.oneOf(List.of(RETENTION, BACKOFF));
     long hours = chance.oneOf(List.of(24, 168, 720, 1440));
     long value = hours * HOUR_MS;
     long minIsr = chance.between(1, 3);
@@ -219,7 +219,7 @@ final class SimConfigs {
     }
     String message = key + " changed from " + before + " to " + after + " on node " + nodeId;
     Invariant.DESTRUCTIVE_CHANGES_ARE_APPROVED.require(
-        key.equals(THREADS)
+        key.equals(BACKOFF)
             || after > before
             || policy.configApprovals().destructive().contains(key),
         () -> message);
