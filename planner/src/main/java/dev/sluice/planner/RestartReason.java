@@ -58,7 +58,7 @@ public sealed interface RestartReason {
 
     @Override
     public String sentence() {
-      return "needs configs whose dynamic update failed or had no effect:  "
+      return "needs configs whose dynamic update failed or had no effect: "
           + String.join(", ", keys);
     }
   }
