@@ -8,7 +8,11 @@ final class FilterException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   FilterException(FilterSpec filter, String problem, @Nullable Throwable cause) {
-    super("filter '" + filter.name() + "' " + problem, cause, false, false);
+    this("filter '" + filter.name() + "' " + problem, cause);
+  }
+
+  FilterException(String message, @Nullable Throwable cause) {
+    super(message, cause, false, false);
   }
 
   /** Removes the wrapper that dependent stages put around a failure. */

@@ -277,8 +277,10 @@ final class Filtering implements Passage.Connection {
     try {
       var frame = encoder.run();
       runOnEventLoop(() -> consumer.accept(frame), frame::release);
-    } catch (MalformedFrameException e) {
+    } catch (MalformedFrameException | OutOfMemoryError e) {
       fail(e);
+    } catch (RuntimeException | Error e) {
+      fail(new FilterException("A filter returned a message that cannot be encoded: " + e, e));
     }
   }
 

@@ -250,7 +250,7 @@ final class Parting {
         .addKeyValue("client", connection.from())
         .addKeyValue("cause", because.label())
         .setCause(failure)
-        .log("Closed a connection:  {}", why);
+        .log("Closed a connection: {}", why);
   }
 
   /** Ends at once, whatever is left. */
