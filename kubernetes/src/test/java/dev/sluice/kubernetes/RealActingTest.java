@@ -167,8 +167,7 @@ class RealActingTest {
   }
 
   @Test
-  void a_roll_whose_lease_is_taken_stops_after_the_step_under_way_and_another_ends_it()
-      throws Exception {
+  void shouldNotEvictAfterLosingLeaseAndLetNewHolderFinish() throws Exception {
     var thief = new LeaseThief(cluster.admin(), PodRoll.Step.ABOUT_TO_END, 1);
     cluster.kubelet().revise("kafka", "two");
 
@@ -176,7 +175,7 @@ class RealActingTest {
 
     assertThat(outcome).as(outcome.sentence()).isInstanceOf(Outcome.Stopped.class);
     assertThat(outcome.sentence()).contains("thief took it");
-    assertThat(cluster.kubelet().made("kafka-0") + cluster.kubelet().made("kafka-1")).isEqualTo(3);
+    assertThat(cluster.kubelet().made("kafka-0") + cluster.kubelet().made("kafka-1")).isEqualTo(2);
     var end =
         PodRoll.as(LeaseThief.NAME, cluster.api(), RealCluster.settings(Action.EVICT), _ -> {});
     assertThat(end).as(end.sentence()).isInstanceOf(Outcome.Finished.class);
