@@ -36,4 +36,15 @@ public sealed interface ClusterState {
       case Plan.Hold(_, _, HoldReason why) -> new Waiting(why);
     };
   }
+
+  /** Returns the name used in metrics and JSON. */
+  default String label() {
+    return switch (this) {
+      case Idle _ -> "Idle";
+      case Rolling _ -> "Rolling";
+      case Waiting _ -> "Waiting";
+      case Halted _ -> "Halted";
+      case OutOfWindow _ -> "OutOfWindow";
+    };
+  }
 }

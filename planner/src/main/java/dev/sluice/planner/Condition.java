@@ -12,7 +12,15 @@ public sealed interface Condition {
 
   /** A short name for tables. */
   default String name() {
-    return getClass().getSimpleName();
+    return switch (this) {
+      case Unknown _ -> "Unknown";
+      case NotRunning _ -> "NotRunning";
+      case Starting _ -> "Starting";
+      case Recovering _ -> "Recovering";
+      case NotReady _ -> "NotReady";
+      case CatchingUp _ -> "CatchingUp";
+      case Steady _ -> "Steady";
+    };
   }
 
   /** Whether its replicas and its vote count in sums about what is left when others go. */

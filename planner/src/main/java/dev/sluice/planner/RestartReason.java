@@ -11,9 +11,17 @@ public sealed interface RestartReason {
   /** One clause. */
   String sentence();
 
-  /** What attempts are counted by: the same however often its details change. */
+  /**
+   * Returns the key under which the journal counts attempts. It is persisted and must not change.
+   */
   default String kind() {
-    return getClass().getSimpleName();
+    return switch (this) {
+      case RevisionDiffers _ -> "RevisionDiffers";
+      case KeysDiffer _ -> "KeysDiffer";
+      case ChangeHadNoEffect _ -> "ChangeHadNoEffect";
+      case Asked _ -> "Asked";
+      case DoesNotServe _ -> "DoesNotServe";
+    };
   }
 
   /** Whether both are there for one thing, so that the second shows the first to be in vain. */

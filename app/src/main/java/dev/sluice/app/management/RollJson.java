@@ -155,7 +155,7 @@ public final class RollJson {
   }
 
   private static String state(Plan plan) {
-    return ClusterState.of(plan).getClass().getSimpleName();
+    return ClusterState.of(plan).label();
   }
 
   private static String label(String name) {

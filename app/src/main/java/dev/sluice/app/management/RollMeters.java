@@ -99,7 +99,7 @@ public final class RollMeters implements RollListener {
         register(id);
       }
     }
-    state.set(ClusterState.of(plan).getClass().getSimpleName());
+    state.set(ClusterState.of(plan).label());
     blockedPartitions.set(RollJson.blockedBy(plan).stream().mapToInt(RollMeters::partitions).sum());
   }
 
