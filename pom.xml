@@ -17,23 +17,23 @@
   </licenses>
 
   <modules>
-    <module>lifecycle</module>
-    <module>planner</module>
-    <module>protocol</module>
-    <module>filter-api</module>
-    <module>filters</module>
-    <module>example-filter</module>
-    <module>proxy</module>
-    <module>roller</module>
-    <module>kubernetes</module>
-    <module>embedded</module>
-    <module>embedded/kafka-3.9</module>
-    <module>audit</module>
+    <module>proxy/lifecycle</module>
+    <module>roller/planner</module>
+    <module>proxy/protocol</module>
+    <module>proxy/filter-api</module>
+    <module>proxy/filters</module>
+    <module>proxy/example-filter</module>
+    <module>proxy/runtime</module>
+    <module>roller/runtime</module>
+    <module>roller/kubernetes</module>
+    <module>tools/local-cluster</module>
+    <module>tools/local-cluster/kafka-3.9</module>
+    <module>tools/audit</module>
     <module>app</module>
-    <module>simulation</module>
-    <module>architecture</module>
-    <module>integration</module>
-    <module>bench</module>
+    <module>tests/simulation</module>
+    <module>tests/architecture</module>
+    <module>tests/integration</module>
+    <module>tools/bench</module>
   </modules>
 
   <properties>
@@ -269,7 +269,7 @@
       </dependency>
       <dependency>
         <groupId>dev.sluice</groupId>
-        <artifactId>embedded</artifactId>
+        <artifactId>local-cluster</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -280,11 +280,6 @@
       <dependency>
         <groupId>dev.sluice</groupId>
         <artifactId>app</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.sluice</groupId>
-        <artifactId>simulation</artifactId>
         <version>${project.version}</version>
       </dependency>
     </dependencies>
@@ -522,7 +517,7 @@
                 <argument>--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</argument>
                 <argument>--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</argument>
                 <argument>--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</argument>
-                <argument>${project.basedir}/build/Format.java</argument>
+                <argument>${project.basedir}/tools/build/Format.java</argument>
                 <argument>${format}</argument>
                 <argument>${project.basedir}</argument>
               </arguments>

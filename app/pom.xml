@@ -56,7 +56,7 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>embedded</artifactId>
+      <artifactId>local-cluster</artifactId>
       <exclusions>
         <!-- The servers run from a class path of their own: lib/kafka. -->
         <exclusion>

@@ -11,7 +11,6 @@
       <outputDirectory></outputDirectory>
       <includes>
         <include>conf/**</include>
-        <include>systemd/**</include>
         <include>filters/**</include>
         <include>README</include>
       </includes>
@@ -24,7 +23,7 @@
       </includes>
     </fileSet>
     <fileSet>
-      <directory>${project.basedir}/../monitoring</directory>
+      <directory>${project.basedir}/../deploy/monitoring</directory>
       <outputDirectory>monitoring</outputDirectory>
       <includes>
         <include>*.json</include>
@@ -32,11 +31,15 @@
       </includes>
     </fileSet>
     <fileSet>
-      <directory>${project.basedir}/../embedded/target/kafka</directory>
+      <directory>${project.basedir}/../tools/local-cluster/target/kafka</directory>
       <outputDirectory>lib/kafka</outputDirectory>
       <includes>
         <include>*.jar</include>
       </includes>
+    </fileSet>
+    <fileSet>
+      <directory>${project.basedir}/../deploy/systemd</directory>
+      <outputDirectory>systemd</outputDirectory>
     </fileSet>
   </fileSets>
   <dependencySets>

@@ -47,12 +47,12 @@ import picocli.CommandLine.TypeConversionException;
       "  sluice audit --bootstrap localhost:9192 --clients java-plain,kafkajs"
           + " --max-pause 500ms-above-baseline",
       "",
-      "Clients in other languages are set up once by audit/clients/setup."
+      "Clients in other languages are set up once by tools/audit/clients/setup."
     })
 final class AuditCommand implements Callable<Integer> {
 
   private static final Duration PROGRESS = Duration.ofSeconds(5);
-  private static final Path PROGRAMS = Path.of("audit", "target", "clients");
+  private static final Path PROGRAMS = Path.of("tools", "audit", "target", "clients");
 
   private final Terminal terminal;
   @Mixin private final OutputOption output = new OutputOption();
@@ -99,7 +99,7 @@ final class AuditCommand implements Callable<Integer> {
   @Option(
       names = "--programs",
       paramLabel = "FOLDER",
-      description = "Where audit/clients/setup put clients in other languages.")
+      description = "Where tools/audit/clients/setup put clients in other languages.")
   private Path programs = PROGRAMS;
 
   @Option(

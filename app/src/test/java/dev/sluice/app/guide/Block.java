@@ -28,7 +28,7 @@ public record Block(Path page, int line, String language, String text) {
   static List<Path> pages() {
     var pages =
         new ArrayList<>(
-            Stream.of("README.md", "CONTRIBUTING.md", "monitoring/README.md")
+            Stream.of("README.md", "CONTRIBUTING.md", "deploy/monitoring/README.md")
                 .map(ROOT::resolve)
                 .toList());
     try (var guide = Files.list(ROOT.resolve("docs/guide"))) {

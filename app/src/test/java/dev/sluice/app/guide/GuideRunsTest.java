@@ -14,7 +14,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Where a page has people run long tests again, these are there. */
 class GuideRunsTest {
 
-  private static final Path TESTS = Path.of("../integration/src/test/java/dev/sluice/integration");
+  private static final Path TESTS =
+      Path.of("../tests/integration/src/test/java/dev/sluice/integration");
   private static final Pattern RUN = Pattern.compile("-Dit\\.test='(\\w+)#([^']+)'");
   private static final Pattern METHOD = Pattern.compile("void (\\w+)\\(");
 

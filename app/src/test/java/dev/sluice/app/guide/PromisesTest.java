@@ -40,7 +40,7 @@ class PromisesTest {
   }
 
   private static Optional<String> source(String test) throws IOException {
-    try (var modules = Files.list(ROOT)) {
+    try (var modules = Files.walk(ROOT, 2)) {
       return modules
           .map(module -> module.resolve("src/test/java"))
           .filter(Files::isDirectory)

@@ -59,7 +59,7 @@ class SecurityPageTest {
   /** The sources of the test classes of all modules, by their simple names. */
   private static Map<String, List<String>> tests() throws IOException {
     var found = new TreeMap<String, List<String>>();
-    try (var modules = Files.list(ROOT)) {
+    try (var modules = Files.walk(ROOT, 2)) {
       modules
           .map(module -> module.resolve(Path.of("src", "test", "java")))
           .filter(Files::isDirectory)

@@ -25,7 +25,7 @@ final class MetricsPage {
 
         Written by `MetricsPageTest` from the definitions that meters are built from: do not edit.
 
-        A dashboard and alerts that use them are in [monitoring](../../monitoring).
+        A dashboard and alerts that use them are in [monitoring](../../deploy/monitoring).
 
         ## Of the proxy
 

@@ -24,7 +24,7 @@ import org.yaml.snakeyaml.Yaml;
 /** The dashboard and the alerts ask for what Sluice exposes, and runbooks are where alerts say. */
 class MonitoringTest {
 
-  private static final Path FOLDER = Path.of("..", "monitoring");
+  private static final Path FOLDER = Path.of("..", "deploy", "monitoring");
   private static final Pattern SELECTOR = Pattern.compile("(sluice_\\w+)(?:\\{([^}]*)\\})?");
   private static final Pattern MATCHER = Pattern.compile("(\\w+)\\s*(=~|!~|!=|=)\\s*\"([^\"]*)\"");
   private static final Pattern GROUPING =
