@@ -4,6 +4,6 @@ module dev.sluice.lifecycle {
 
   exports dev.sluice.lifecycle;
   exports dev.sluice.lifecycle.doors;
-  exports dev.sluice.lifecycle.quiet;
+  exports dev.sluice.lifecycle.quiesce;
   exports dev.sluice.lifecycle.reload;
 }

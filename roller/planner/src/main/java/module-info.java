@@ -6,6 +6,6 @@ module dev.sluice.planner {
   requires static transitive org.jspecify;
 
   exports dev.sluice.planner;
-  exports dev.sluice.planner.configuration;
-  exports dev.sluice.planner.reading;
+  exports dev.sluice.planner.config;
+  exports dev.sluice.planner.snapshot;
 }

@@ -4,15 +4,15 @@ import static java.util.Objects.requireNonNull;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.AuditPlan;
-import dev.sluice.audit.Load;
+import dev.sluice.audit.ClientSelection;
+import dev.sluice.audit.LoadProfile;
 import dev.sluice.audit.LogbackSource;
 import dev.sluice.audit.ReportJson;
 import dev.sluice.audit.ReportTable;
-import dev.sluice.audit.Selection;
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
-import dev.sluice.audit.ledger.Measure;
 import dev.sluice.audit.ledger.Verdict;
-import dev.sluice.audit.ledger.Window;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
@@ -131,9 +131,9 @@ final class AuditCommand implements Callable<Integer> {
       audit
           .awaitWarm(step -> terminal.err().println("warm-up: " + step))
           .forEach(client -> terminal.err().println("No progress yet: " + client));
-      pass(audit, Window.BASELINE, part);
-      audit.enter(Window.EVENT);
-      pass(audit, Window.EVENT, lasting.minus(part));
+      pass(audit, AuditPhase.BASELINE, part);
+      audit.enter(AuditPhase.EVENT);
+      pass(audit, AuditPhase.EVENT, lasting.minus(part));
       terminal.err().println("The load has ended; reading everything once more ...");
       var report = audit.finish();
       return told(report, judging.judge(report));
@@ -147,13 +147,13 @@ final class AuditCommand implements Callable<Integer> {
   private AuditPlan plan() {
     var plan =
         AuditPlan.of(bootstrap)
-            .withClients(Selection.parse(clients))
-            .withLoad(new Load(rate, size))
+            .withClients(ClientSelection.parse(clients))
+            .withLoad(new LoadProfile(rate, size))
             .withPrograms(programs);
     return witness == null ? plan : plan.withWitness(witness);
   }
 
-  private void pass(Audit audit, Window window, Duration lasts) throws InterruptedException {
+  private void pass(Audit audit, AuditPhase window, Duration lasts) throws InterruptedException {
     long end = System.nanoTime() + lasts.toNanos();
     terminal.err().printf("%s: %d s%n", window.shown(), lasts.toSeconds());
     for (long left = lasts.toNanos(); left > 0; left = end - System.nanoTime()) {
@@ -164,8 +164,8 @@ final class AuditCommand implements Callable<Integer> {
               "%s: %d records sent, %d requests cancelled, %d exceptions%n",
               window.shown(),
               audit.sent(),
-              audit.noticed(Measure.CANCELLED),
-              audit.noticed(Measure.EXCEPTIONS));
+              audit.noticed(AuditMetric.CANCELLED),
+              audit.noticed(AuditMetric.EXCEPTIONS));
     }
   }
 

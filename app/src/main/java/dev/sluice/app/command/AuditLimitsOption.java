@@ -1,7 +1,7 @@
 package dev.sluice.app.command;
 
-import dev.sluice.audit.ledger.Limits;
-import dev.sluice.audit.ledger.Measure;
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditThresholds;
 import dev.sluice.audit.ledger.PauseLimit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -79,24 +79,25 @@ final class AuditLimitsOption {
   private @Nullable Integer skipped;
 
   /** Throws {@link IllegalArgumentException} for a pause that is none. */
-  Limits limits() {
+  AuditThresholds limits() {
     var limits =
-        Limits.DEFAULT
-            .with(Measure.LOST, lost)
-            .with(Measure.DUPLICATED, duplicated)
-            .with(Measure.REORDERED, reordered)
-            .with(Measure.CORRUPTED, corrupted)
-            .with(Measure.EXCEPTIONS, exceptions);
-    limits = with(limits, Measure.CANCELLED, cancelled);
-    limits = with(limits, Measure.WARNINGS, warnings);
-    limits = with(limits, Measure.ERRORS, errors);
-    limits = with(limits, Measure.REBOOTSTRAPS, rebootstraps);
-    limits = with(limits, Measure.REBALANCES, rebalances);
+        AuditThresholds.DEFAULT
+            .with(AuditMetric.LOST, lost)
+            .with(AuditMetric.DUPLICATED, duplicated)
+            .with(AuditMetric.REORDERED, reordered)
+            .with(AuditMetric.CORRUPTED, corrupted)
+            .with(AuditMetric.EXCEPTIONS, exceptions);
+    limits = with(limits, AuditMetric.CANCELLED, cancelled);
+    limits = with(limits, AuditMetric.WARNINGS, warnings);
+    limits = with(limits, AuditMetric.ERRORS, errors);
+    limits = with(limits, AuditMetric.REBOOTSTRAPS, rebootstraps);
+    limits = with(limits, AuditMetric.REBALANCES, rebalances);
     limits = pause == null ? limits : limits.withPause(PauseLimit.parse(pause));
     return skipped == null ? limits : limits.withMostSkipped(skipped);
   }
 
-  private static Limits with(Limits limits, Measure measure, @Nullable Long allowed) {
+  private static AuditThresholds with(
+      AuditThresholds limits, AuditMetric measure, @Nullable Long allowed) {
     return allowed == null ? limits : limits.with(measure, allowed);
   }
 }

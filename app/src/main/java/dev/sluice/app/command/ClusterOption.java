@@ -48,12 +48,12 @@ final class ClusterOption {
 
   private JsonNode outcome(ManagementClient client, Wish wish, ProgressLine progress)
       throws InterruptedException {
-    var path = "/api/v1/virtual-clusters/" + UrlText.encoded(name);
+    var path = "/api/v1/virtual-clusters/" + PathEncoder.encoded(name);
     var before = client.get(path);
     var seen = client.post(path + "/" + wish.call());
     var end = Instant.now().plus(PATIENCE);
     while (wish.underWay().test(seen) && Instant.now().isBefore(end)) {
-      progress.show(name + ": " + DrainText.progress(seen));
+      progress.show(name + ": " + DrainFormatter.progress(seen));
       Thread.sleep(BETWEEN_LOOKS);
       seen = client.get(path);
       end = later(end, seen.path("drain").path("deadline"));
@@ -91,7 +91,7 @@ final class ClusterOption {
     } else if (done) {
       terminal.out().println(told);
       if (wish.drains()) {
-        DrainText.report(seen.path("lastDrain")).forEach(terminal.out()::println);
+        DrainFormatter.report(seen.path("lastDrain")).forEach(terminal.out()::println);
       }
     }
     if (!done) {

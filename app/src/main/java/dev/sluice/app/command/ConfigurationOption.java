@@ -1,8 +1,8 @@
 package dev.sluice.app.command;
 
-import dev.sluice.app.configuration.ConfigurationFile;
-import dev.sluice.app.configuration.ConfigurationFile.Outcome;
 import dev.sluice.app.configuration.ConfigurationSchema;
+import dev.sluice.app.configuration.ProxyConfigLoader;
+import dev.sluice.app.configuration.ProxyConfigLoader.Outcome;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Function;
@@ -25,8 +25,8 @@ final class ConfigurationOption {
       return reader().read(file);
     }
 
-    ConfigurationFile reader() {
-      return new ConfigurationFile(schema.get(), environment);
+    ProxyConfigLoader reader() {
+      return new ProxyConfigLoader(schema.get(), environment);
     }
   }
 

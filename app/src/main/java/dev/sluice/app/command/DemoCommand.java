@@ -1,9 +1,9 @@
 package dev.sluice.app.command;
 
-import dev.sluice.app.configuration.Configuration;
+import dev.sluice.app.configuration.ProxyServerConfig;
 import dev.sluice.app.reload.ReloadFiles;
-import dev.sluice.app.run.RunningProxy;
-import dev.sluice.embedded.EmbeddedCluster;
+import dev.sluice.app.run.ProxyServer;
+import dev.sluice.localcluster.EmbeddedCluster;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -51,11 +51,12 @@ final class DemoCommand implements Callable<Integer> {
     return option.run(terminal, this::run);
   }
 
-  private int run(EmbeddedCluster kafka, Configuration configuration) throws InterruptedException {
+  private int run(EmbeddedCluster kafka, ProxyServerConfig configuration)
+      throws InterruptedException {
     var file = UpCommand.writeConfig(kafka, configuration);
     var files = new ReloadFiles(reader.reader(), Optional.of(file));
-    try (var running = RunningProxy.start(configuration, files)) {
-      var stage = new DemoStage(running, configuration, kafka, narrator());
+    try (var running = ProxyServer.start(configuration, files)) {
+      var stage = new DemoEnvironment(running, configuration, kafka, narrator());
 
       stage.tell(stage.management() + " shows all of it live, in a browser.");
       int status = play(stage);
@@ -80,9 +81,9 @@ final class DemoCommand implements Callable<Integer> {
         : new Terminal(terminal.err(), terminal.err(), false);
   }
 
-  private int play(DemoStage stage) throws IOException, InterruptedException {
-    var play = new DemoPlay(stage);
-    for (var act : DemoAct.story()) {
+  private int play(DemoEnvironment stage) throws IOException, InterruptedException {
+    var play = new DemoRunner(stage);
+    for (var act : DemoScenario.story()) {
       play.play(act);
     }
     play.sumUp();

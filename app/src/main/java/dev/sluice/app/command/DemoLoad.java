@@ -2,10 +2,10 @@ package dev.sluice.app.command;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.AuditPlan;
+import dev.sluice.audit.ClientSelection;
 import dev.sluice.audit.LogbackSource;
-import dev.sluice.audit.Selection;
+import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
-import dev.sluice.audit.ledger.Window;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
@@ -13,10 +13,10 @@ import java.util.SequencedMap;
 /** Clients of both virtual clusters, and the books of them. Of the thread of the demo. */
 final class DemoLoad implements AutoCloseable {
 
-  private final SequencedMap<DemoCast, Audit> audits = new LinkedHashMap<>();
+  private final SequencedMap<DemoClients, Audit> audits = new LinkedHashMap<>();
 
   /** Brings clients aboard. */
-  static DemoLoad start(List<DemoCast> all, DemoStage stage) throws InterruptedException {
+  static DemoLoad start(List<DemoClients> all, DemoEnvironment stage) throws InterruptedException {
     var load = new DemoLoad();
     try {
       for (var cast : all) {
@@ -24,7 +24,7 @@ final class DemoLoad implements AutoCloseable {
         var plan =
             AuditPlan.of(stage.bootstrapServers(cast.cluster()))
                 .withWitness(stage.kafka().bootstrapServers())
-                .withClients(Selection.parse(cast.clients()));
+                .withClients(ClientSelection.parse(cast.clients()));
         var audit = Audit.start(plan, new LogbackSource());
         load.audits.put(cast, audit);
         audit.awaitWarm(step -> stage.tell(cast.cluster() + ": " + step));
@@ -38,7 +38,7 @@ final class DemoLoad implements AutoCloseable {
 
   /** The baseline is over. */
   void eventsBegin() {
-    audits.values().forEach(audit -> audit.enter(Window.EVENT));
+    audits.values().forEach(audit -> audit.enter(AuditPhase.EVENT));
   }
 
   long sent() {
@@ -46,8 +46,8 @@ final class DemoLoad implements AutoCloseable {
   }
 
   /** Ends the load; what each virtual cluster's clients found. */
-  SequencedMap<DemoCast, AuditReport> finish() throws InterruptedException {
-    var reports = new LinkedHashMap<DemoCast, AuditReport>();
+  SequencedMap<DemoClients, AuditReport> finish() throws InterruptedException {
+    var reports = new LinkedHashMap<DemoClients, AuditReport>();
     for (var audit : audits.entrySet()) {
       reports.put(audit.getKey(), audit.getValue().finish());
     }

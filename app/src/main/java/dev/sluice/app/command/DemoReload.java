@@ -1,11 +1,11 @@
 package dev.sluice.app.command;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.sluice.app.configuration.Configuration;
-import dev.sluice.proxy.DrainSpec;
-import dev.sluice.proxy.LimitsSpec;
-import dev.sluice.proxy.ProxySpec;
-import dev.sluice.proxy.VirtualClusterSpec;
+import dev.sluice.app.configuration.ProxyServerConfig;
+import dev.sluice.proxy.DrainConfig;
+import dev.sluice.proxy.LimitsConfig;
+import dev.sluice.proxy.ProxyConfig;
+import dev.sluice.proxy.VirtualClusterConfig;
 import java.time.Duration;
 import java.util.Locale;
 
@@ -13,14 +13,15 @@ import java.util.Locale;
 final class DemoReload {
 
   private static final String CLUSTER = "orders";
-  private static final DrainSpec DRAIN = DrainSpec.within(Duration.ofSeconds(5));
-  private static final LimitsSpec LIMITS =
-      new LimitsSpec(LimitsSpec.DEFAULT_MAX_FRAME_SIZE, 1_000, LimitsSpec.DEFAULT_MAX_IN_FLIGHT);
+  private static final DrainConfig DRAIN = DrainConfig.within(Duration.ofSeconds(5));
+  private static final LimitsConfig LIMITS =
+      new LimitsConfig(
+          LimitsConfig.DEFAULT_MAX_FRAME_SIZE, 1_000, LimitsConfig.DEFAULT_MAX_IN_FLIGHT);
 
   private DemoReload() {}
 
   /** Whether it is applied, in place, and every connection stayed. */
-  static boolean play(DemoStage stage) throws InterruptedException {
+  static boolean play(DemoEnvironment stage) throws InterruptedException {
     var before = stage.configuration();
     var next = changed(before);
     tellChange(stage, of(before), of(next));
@@ -45,7 +46,8 @@ final class DemoReload {
     return asExpected;
   }
 
-  private static void tellChange(DemoStage stage, VirtualClusterSpec from, VirtualClusterSpec to) {
+  private static void tellChange(
+      DemoEnvironment stage, VirtualClusterConfig from, VirtualClusterConfig to) {
     stage.tell(
         String.format(
             Locale.ROOT,
@@ -56,25 +58,25 @@ final class DemoReload {
             to.limits().maxConnections()));
   }
 
-  private static Configuration changed(Configuration running) {
+  private static ProxyServerConfig changed(ProxyServerConfig running) {
     var proxy = running.proxy();
     var clusters =
         proxy.virtualClusters().stream()
             .map(cluster -> cluster.name().equals(CLUSTER) ? changed(cluster) : cluster)
             .toList();
-    return new Configuration(
+    return new ProxyServerConfig(
         running.management(),
-        new ProxySpec(proxy.network(), proxy.onFailure(), proxy.closePortsFirst(), clusters),
+        new ProxyConfig(proxy.network(), proxy.onFailure(), proxy.closePortsFirst(), clusters),
         running.escalation(),
         running.reload());
   }
 
-  private static VirtualClusterSpec changed(VirtualClusterSpec cluster) {
-    return new VirtualClusterSpec(
+  private static VirtualClusterConfig changed(VirtualClusterConfig cluster) {
+    return new VirtualClusterConfig(
         cluster.name(), DRAIN, cluster.bootstrapServers(), cluster.gateways(), LIMITS);
   }
 
-  private static VirtualClusterSpec of(Configuration configuration) {
+  private static VirtualClusterConfig of(ProxyServerConfig configuration) {
     return configuration.proxy().virtualClusters().stream()
         .filter(cluster -> cluster.name().equals(CLUSTER))
         .findFirst()

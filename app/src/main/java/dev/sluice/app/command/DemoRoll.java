@@ -1,22 +1,22 @@
 package dev.sluice.app.command;
 
 import dev.sluice.app.configuration.ConfigurationSchema;
+import dev.sluice.app.configuration.RollConfigLoader;
+import dev.sluice.app.configuration.RollConfigLoader.Outcome.Accepted;
+import dev.sluice.app.configuration.RollConfigLoader.Outcome.Rejected;
 import dev.sluice.app.configuration.RollConfiguration;
-import dev.sluice.app.configuration.RollFile;
-import dev.sluice.app.configuration.RollFile.Outcome.Accepted;
-import dev.sluice.app.configuration.RollFile.Outcome.Rejected;
 import dev.sluice.app.run.Playground;
 import dev.sluice.app.run.PlaygroundRoll;
 import dev.sluice.app.run.RollListeners;
-import dev.sluice.app.run.RunningRoll;
-import dev.sluice.planner.Plan;
-import dev.sluice.planner.reading.Fact.Known;
-import dev.sluice.planner.reading.QuorumReading;
-import dev.sluice.roller.Look;
-import dev.sluice.roller.Outcome;
+import dev.sluice.app.run.RollRunner;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.snapshot.Observed.Known;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollReport;
-import dev.sluice.roller.RollScribe;
+import dev.sluice.roller.RollStatusTracker;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,15 +37,15 @@ final class DemoRoll {
   private DemoRoll() {}
 
   /** Whether every server was restarted once, alone, and the active controller last. */
-  static boolean play(DemoStage stage) throws InterruptedException {
+  static boolean play(DemoEnvironment stage) throws InterruptedException {
     var file = PlaygroundRoll.write(stage.kafka(), STEADY_HOLD);
     stage.tell("$ sluice roll run -c " + file + " --reason '" + REASON + "'");
-    try (var running = RunningRoll.open(configuration(file))) {
-      var scribe = new RollScribe();
+    try (var running = RollRunner.open(configuration(file))) {
+      var scribe = new RollStatusTracker();
       var order = new Order();
       var progress = new RollProgress(stage.terminal());
       var wish =
-          new RunningRoll.Wish(
+          new RollRunner.Wish(
               Optional.of(REASON), Set.of(), Optional.empty(), Optional.empty(), false);
       var outcome =
           running.run(wish, new RollListeners(List.of(scribe, order, progress)), (_, _, _) -> {});
@@ -60,7 +60,8 @@ final class DemoRoll {
     }
   }
 
-  private static boolean judged(DemoStage stage, Outcome outcome, RollReport report, Order order) {
+  private static boolean judged(
+      DemoEnvironment stage, RollOutcome outcome, RollReport report, Order order) {
     boolean once = order.batches.size() == Playground.SERVERS && order.alone();
     if (once && order.activeLast()) {
       stage.tell(
@@ -70,14 +71,15 @@ final class DemoRoll {
       stage.tell(
           "Expected each server once and the active controller last, found " + order.batches);
     }
-    return outcome instanceof Outcome.Finished
+    return outcome instanceof RollOutcome.Finished
         && once
         && order.activeLast()
         && report.starved().isEmpty();
   }
 
   private static RollConfiguration configuration(Path file) {
-    var outcome = new RollFile(ConfigurationSchema.loadRoll(), _ -> Optional.empty()).read(file);
+    var outcome =
+        new RollConfigLoader(ConfigurationSchema.loadRoll(), _ -> Optional.empty()).read(file);
     return switch (outcome) {
       case Accepted(var configuration, _) -> configuration;
       case Rejected(var findings) ->
@@ -100,14 +102,14 @@ final class DemoRoll {
     }
 
     @Override
-    public void decided(Look look, Plan plan) {
-      if (look.view().quorum() instanceof Known<QuorumReading>(var quorum, _)) {
+    public void decided(Observation look, RollDecision plan) {
+      if (look.view().quorum() instanceof Known<QuorumStatus>(var quorum, _)) {
         active = quorum.leader();
       }
     }
 
     @Override
-    public void acting(Plan.Act act) {
+    public void acting(RollDecision.Act act) {
       batches.add(new Batch(Set.copyOf(act.targets().keySet()), active));
     }
 

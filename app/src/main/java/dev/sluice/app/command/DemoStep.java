@@ -17,7 +17,7 @@ record DemoStep(String says, Deed deed) {
 
   /** Whether it came as expected. */
   interface Deed {
-    boolean play(DemoStage stage) throws IOException, InterruptedException;
+    boolean play(DemoEnvironment stage) throws IOException, InterruptedException;
   }
 
   /** What happens to the proxy, in order. */
@@ -52,7 +52,7 @@ record DemoStep(String says, Deed deed) {
             DemoRoll::play));
   }
 
-  private static boolean startWithoutPort(DemoStage stage)
+  private static boolean startWithoutPort(DemoEnvironment stage)
       throws IOException, InterruptedException {
     try (var taken = new ServerSocket()) {
       taken.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), stage.port("payments")));

@@ -153,7 +153,7 @@ final class ManagementClient implements AutoCloseable {
                 + " how far it came.",
             e);
       }
-      var unspoken = CallerTls.inWords(e, base, trustIsTold);
+      var unspoken = ManagementClientTls.inWords(e, base, trustIsTold);
       if (unspoken.isPresent()) {
         throw new CommandFailedException(unspoken.get(), e);
       }

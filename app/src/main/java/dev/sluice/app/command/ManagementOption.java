@@ -47,7 +47,7 @@ final class ManagementOption {
     return new ManagementClient(
         url,
         tokenFile.tokenFor(url, terminal),
-        CallerTls.of(trust, Optional.ofNullable(key)),
+        ManagementClientTls.of(trust, Optional.ofNullable(key)),
         trust.isPresent());
   }
 }

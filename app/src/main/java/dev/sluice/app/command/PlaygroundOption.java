@@ -1,11 +1,11 @@
 package dev.sluice.app.command;
 
-import dev.sluice.app.configuration.Configuration;
+import dev.sluice.app.configuration.ProxyServerConfig;
 import dev.sluice.app.run.Playground;
 import dev.sluice.app.run.PortInUseException;
-import dev.sluice.embedded.ClusterPlan;
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.embedded.KafkaClasspath;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.KafkaClasspath;
+import dev.sluice.localcluster.LocalClusterConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import picocli.CommandLine.Model.CommandSpec;
@@ -37,7 +37,7 @@ final class PlaygroundOption {
 
   /** What is done once the cluster is there. */
   interface Play {
-    int with(EmbeddedCluster kafka, Configuration configuration) throws InterruptedException;
+    int with(EmbeddedCluster kafka, ProxyServerConfig configuration) throws InterruptedException;
   }
 
   /**
@@ -51,7 +51,7 @@ final class PlaygroundOption {
     try {
       PortInUseException.check(playground.ports());
       terminal.err().println("Starting a Kafka cluster of " + Playground.SERVERS + " servers ...");
-      var plan = ClusterPlan.combined(Playground.SERVERS).running(classpath());
+      var plan = LocalClusterConfig.combined(Playground.SERVERS).running(classpath());
       try (var kafka = EmbeddedCluster.start(plan)) {
         return play.with(kafka, playground.configuration(kafka.bootstrapServers()));
       }

@@ -1,14 +1,14 @@
 package dev.sluice.app.command;
 
-import dev.sluice.app.configuration.Configuration;
-import dev.sluice.app.configuration.ConfigurationFile.Outcome;
-import dev.sluice.app.configuration.ConfigurationFile.Outcome.Accepted;
-import dev.sluice.app.configuration.ConfigurationFile.Outcome.Rejected;
-import dev.sluice.app.management.ManagementKeysException;
+import dev.sluice.app.configuration.ProxyConfigLoader.Outcome;
+import dev.sluice.app.configuration.ProxyConfigLoader.Outcome.Accepted;
+import dev.sluice.app.configuration.ProxyConfigLoader.Outcome.Rejected;
+import dev.sluice.app.configuration.ProxyServerConfig;
+import dev.sluice.app.management.ManagementTlsException;
 import dev.sluice.app.reload.FileWatch;
 import dev.sluice.app.reload.ReloadFiles;
 import dev.sluice.app.run.PortInUseException;
-import dev.sluice.app.run.RunningProxy;
+import dev.sluice.app.run.ProxyServer;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -46,7 +46,7 @@ final class ProxyCommand implements Callable<Integer> {
     return run(configuration(outcome), new ReloadFiles(reader.reader(), Optional.of(file), seen));
   }
 
-  private Configuration configuration(Outcome outcome) {
+  private ProxyServerConfig configuration(Outcome outcome) {
     return switch (outcome) {
       case Accepted(var configuration, _) -> configuration;
       case Rejected(_) ->
@@ -57,18 +57,18 @@ final class ProxyCommand implements Callable<Integer> {
     };
   }
 
-  private static int run(Configuration configuration, ReloadFiles files)
+  private static int run(ProxyServerConfig configuration, ReloadFiles files)
       throws InterruptedException {
-    try (var running = RunningProxy.start(configuration, files)) {
+    try (var running = ProxyServer.start(configuration, files)) {
       running.obeySignals();
       return ended(running);
-    } catch (PortInUseException | ManagementKeysException e) {
+    } catch (PortInUseException | ManagementTlsException e) {
       throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     }
   }
 
   /** Waits for the end; the exit status that it means. */
-  static int ended(RunningProxy running) throws InterruptedException {
+  static int ended(ProxyServer running) throws InterruptedException {
     var how = running.awaitEnd();
     return how.isPresent() && !how.get().byPolicy() ? ExitStatus.DONE : ExitStatus.FAILED;
   }

@@ -20,7 +20,7 @@ final class ReloadTable {
     var rows = rows(result);
     if (!rows.isEmpty()) {
       rows.addFirst(HEADINGS);
-      lines.addAll(Columns.aligned(rows));
+      lines.addAll(TableFormatter.aligned(rows));
     }
     lines.add(
         result.has("virtualClusters") ? summary(result, rows) : result.path("detail").asText());

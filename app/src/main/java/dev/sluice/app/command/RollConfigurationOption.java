@@ -1,11 +1,11 @@
 package dev.sluice.app.command;
 
 import dev.sluice.app.configuration.ConfigurationSchema;
+import dev.sluice.app.configuration.RollConfigLoader;
+import dev.sluice.app.configuration.RollConfigLoader.Outcome.Accepted;
+import dev.sluice.app.configuration.RollConfigLoader.Outcome.Rejected;
 import dev.sluice.app.configuration.RollConfiguration;
-import dev.sluice.app.configuration.RollFile;
-import dev.sluice.app.configuration.RollFile.Outcome.Accepted;
-import dev.sluice.app.configuration.RollFile.Outcome.Rejected;
-import dev.sluice.planner.configuration.ConfigApprovals;
+import dev.sluice.planner.config.ConfigApprovals;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
@@ -48,7 +48,7 @@ final class RollConfigurationOption {
 
   /** The configuration; what is wrong with it is told first. */
   RollConfiguration configuration(Terminal terminal) {
-    var outcome = new RollFile(ConfigurationSchema.loadRoll(), environment).read(file);
+    var outcome = new RollConfigLoader(ConfigurationSchema.loadRoll(), environment).read(file);
     outcome.findings().forEach(finding -> terminal.err().println(finding.inFile(file.toString())));
     return switch (outcome) {
       case Accepted(var configuration, _) ->

@@ -1,9 +1,9 @@
 package dev.sluice.app.command;
 
 import dev.sluice.app.management.RollJson;
-import dev.sluice.app.run.RunningRoll;
+import dev.sluice.app.run.RollRunner;
 import dev.sluice.planner.HaltReason;
-import dev.sluice.planner.Plan;
+import dev.sluice.planner.RollDecision;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -35,9 +35,9 @@ final class RollPlanCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     var wish =
-        new RunningRoll.Wish(
+        new RollRunner.Wish(
             roll.reason(), roll.servers(), roll.maxParallel(), Optional.empty(), false);
-    try (var running = RunningRoll.open(roll.configuration(terminal))) {
+    try (var running = RollRunner.open(roll.configuration(terminal))) {
       return told(running, wish, output, terminal);
     } catch (IOException e) {
       throw new CommandFailedException(String.valueOf(e.getMessage()), e);
@@ -45,8 +45,7 @@ final class RollPlanCommand implements Callable<Integer> {
   }
 
   /** Prints what would be done. */
-  static int told(
-      RunningRoll running, RunningRoll.Wish wish, OutputOption output, Terminal terminal)
+  static int told(RollRunner running, RollRunner.Wish wish, OutputOption output, Terminal terminal)
       throws IOException, InterruptedException {
     var forecast = running.forecast(wish);
     if (output.form() == OutputOption.Form.table) {
@@ -55,7 +54,7 @@ final class RollPlanCommand implements Callable<Integer> {
     } else {
       terminal.out().println(output.text(RollJson.of(forecast)));
     }
-    return forecast.next() instanceof Plan.Halt(_, _, var reason)
+    return forecast.next() instanceof RollDecision.Halt(_, _, var reason)
             && (reason instanceof HaltReason.MissingAcls
                 || reason instanceof HaltReason.ConfigRejected)
         ? ExitStatus.HALTED_FOR_SAFETY

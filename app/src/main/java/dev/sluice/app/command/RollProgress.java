@@ -1,14 +1,14 @@
 package dev.sluice.app.command;
 
-import dev.sluice.planner.Assessment;
-import dev.sluice.planner.Assessment.Awaited;
-import dev.sluice.planner.Blocked;
-import dev.sluice.planner.Condition;
-import dev.sluice.planner.HoldReason;
-import dev.sluice.planner.Need;
-import dev.sluice.planner.Plan;
+import dev.sluice.planner.BlockedNode;
+import dev.sluice.planner.NodeAssessment;
+import dev.sluice.planner.NodeAssessment.Awaited;
+import dev.sluice.planner.NodeState;
+import dev.sluice.planner.RequiredAction;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.WaitReason;
 import dev.sluice.roller.Actuator;
-import dev.sluice.roller.Look;
+import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollListener;
 import java.util.HashMap;
 import java.util.List;
@@ -32,7 +32,7 @@ final class RollProgress implements RollListener {
   }
 
   @Override
-  public void decided(Look look, Plan plan) {
+  public void decided(Observation look, RollDecision plan) {
     for (var server : plan.servers()) {
       var now = kind(server.condition());
       var before = conditions.put(server.server(), now);
@@ -40,7 +40,7 @@ final class RollProgress implements RollListener {
         tell(plan, "server " + server.server() + " is " + server.condition().sentence());
       }
     }
-    if (plan instanceof Plan.Hold hold) {
+    if (plan instanceof RollDecision.Hold hold) {
       var now = kind(hold.why());
       if (!now.equals(said)) {
         said = now;
@@ -50,13 +50,13 @@ final class RollProgress implements RollListener {
   }
 
   @Override
-  public void dropped(Plan.Act act, List<Blocked> objections) {
+  public void dropped(RollDecision.Act act, List<BlockedNode> objections) {
     said = "";
     tell(act, "not now, a second look spoke against it: " + objections.getFirst().sentence());
   }
 
   @Override
-  public void acting(Plan.Act act) {
+  public void acting(RollDecision.Act act) {
     said = "";
     terminal.err().println();
     RollTable.of(act.servers()).forEach(terminal.err()::println);
@@ -65,24 +65,25 @@ final class RollProgress implements RollListener {
   }
 
   @Override
-  public void acted(Plan.Act act, List<Actuator.Performed> performed) {
+  public void acted(RollDecision.Act act, List<Actuator.Performed> performed) {
     for (var each : performed) {
       each.failure().ifPresent(why -> tell(act, "server " + each.server() + " could not: " + why));
     }
   }
 
-  private void tell(Plan plan, String what) {
+  private void tell(RollDecision plan, String what) {
     terminal.err().println(RollTable.plainly(plan.at() + " " + bar(plan) + " " + what));
   }
 
   /** How many of the servers that ever needed something need nothing any more. */
-  private String bar(Plan plan) {
+  private String bar(RollDecision plan) {
     int left =
         (int)
             plan.servers().stream()
                 .filter(
                     server ->
-                        !(server.need() instanceof Need.Nothing) || server.awaited() == Awaited.YES)
+                        !(server.need() instanceof RequiredAction.Nothing)
+                            || server.awaited() == Awaited.YES)
                 .count();
     most = Math.max(most, left);
     int done = most == 0 ? BAR_WIDTH : BAR_WIDTH * (most - left) / most;
@@ -96,23 +97,23 @@ final class RollProgress implements RollListener {
   }
 
   /** Of a recovery every log that is done is news; else only another condition is. */
-  private static String kind(Condition condition) {
-    return condition instanceof Condition.Recovering recovering
+  private static String kind(NodeState condition) {
+    return condition instanceof NodeState.Recovering recovering
         ? condition.name() + recovering.logs()
         : condition.name();
   }
 
   /** Conditions that carry times change with every look; only another kind of them is news. */
-  private static String kind(HoldReason why) {
+  private static String kind(WaitReason why) {
     return switch (why) {
-      case HoldReason.AwaitingReturn(var servers) ->
-          servers.stream().map(Assessment::server).toList().toString();
-      case HoldReason.EverythingBlocked(var blocked) ->
+      case WaitReason.AwaitingReturn(var servers) ->
+          servers.stream().map(NodeAssessment::server).toList().toString();
+      case WaitReason.EverythingBlocked(var blocked) ->
           blocked.stream()
               .map(each -> each.server() + each.why().getClass().getSimpleName())
               .toList()
               .toString();
-      case HoldReason.OutOfWindow _, HoldReason.AnotherRoll _ -> why.sentence();
+      case WaitReason.OutOfWindow _, WaitReason.AnotherRoll _ -> why.sentence();
     };
   }
 }

@@ -3,15 +3,15 @@ package dev.sluice.app.command;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.sluice.app.management.MetricsFile;
 import dev.sluice.app.management.RollJson;
-import dev.sluice.app.management.RollMeters;
-import dev.sluice.app.management.RollServer;
+import dev.sluice.app.management.RollMetrics;
+import dev.sluice.app.management.RollStatusServer;
 import dev.sluice.app.run.RollListeners;
-import dev.sluice.app.run.RunningRoll;
-import dev.sluice.roller.Outcome;
+import dev.sluice.app.run.RollRunner;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoop;
+import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollRequest;
-import dev.sluice.roller.RollScribe;
+import dev.sluice.roller.RollStatusTracker;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -96,24 +96,24 @@ final class RollRunCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     var wish =
-        new RunningRoll.Wish(
+        new RollRunner.Wish(
             roll.reason(),
             roll.servers(),
             roll.maxParallel(),
             Optional.ofNullable(until).map(this::nextTime),
             anew);
-    try (var running = RunningRoll.open(roll.configuration(terminal))) {
+    try (var running = RollRunner.open(roll.configuration(terminal))) {
       return dryRun ? RollPlanCommand.told(running, wish, output, terminal) : run(running, wish);
     } catch (IOException | UncheckedIOException e) {
       throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     }
   }
 
-  private int run(RunningRoll running, RunningRoll.Wish wish)
+  private int run(RollRunner running, RollRunner.Wish wish)
       throws IOException, InterruptedException {
-    var scribe = new RollScribe();
+    var scribe = new RollStatusTracker();
     var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    var listeners = new ArrayList<RollListener>(List.of(scribe, new RollMeters(registry)));
+    var listeners = new ArrayList<RollListener>(List.of(scribe, new RollMetrics(registry)));
     if (metricsFile != null) {
       listeners.add(new MetricsFile(metricsFile, registry::scrape));
     }
@@ -124,15 +124,16 @@ final class RollRunCommand implements Callable<Integer> {
     try {
       return told(running.run(wish, new RollListeners(listeners), this::began), scribe);
     } finally {
-      server.ifPresent(RollServer::close);
+      server.ifPresent(RollStatusServer::close);
     }
   }
 
-  private Optional<RollServer> server(RollScribe scribe, PrometheusMeterRegistry registry) {
+  private Optional<RollStatusServer> server(
+      RollStatusTracker scribe, PrometheusMeterRegistry registry) {
     if (port == null) {
       return Optional.empty();
     }
-    var server = RollServer.start(port, tokenFile.validatedFile(), scribe, registry::scrape);
+    var server = RollStatusServer.start(port, tokenFile.validatedFile(), scribe, registry::scrape);
     terminal
         .err()
         .println(
@@ -142,7 +143,7 @@ final class RollRunCommand implements Callable<Integer> {
   }
 
   private void began(RollRequest request, boolean resumed, RollLoop loop) {
-    RunningRoll.obeySignals(loop);
+    RollRunner.obeySignals(loop);
     if (resumed) {
       terminal
           .err()
@@ -153,7 +154,7 @@ final class RollRunCommand implements Callable<Integer> {
     }
   }
 
-  private int told(Outcome outcome, RollScribe scribe) {
+  private int told(RollOutcome outcome, RollStatusTracker scribe) {
     var current = scribe.current();
     if (output.form() == OutputOption.Form.table) {
       current.ifPresent(
@@ -163,7 +164,7 @@ final class RollRunCommand implements Callable<Integer> {
             RollTable.of(last.report()).forEach(terminal.out()::println);
           });
       terminal.out().println(outcome.sentence());
-      if (outcome instanceof Outcome.Halted(_, var lastWords)) {
+      if (outcome instanceof RollOutcome.Halted(_, var lastWords)) {
         lastWords.forEach(
             (id, lines) -> {
               terminal.out().println("the last that server " + id + " said:");
@@ -178,9 +179,9 @@ final class RollRunCommand implements Callable<Integer> {
                   current.map(RollJson::of).orElseGet(JsonNodeFactory.instance::objectNode)));
     }
     return switch (outcome) {
-      case Outcome.Finished _ -> ExitStatus.DONE;
-      case Outcome.Halted _ -> ExitStatus.HALTED_FOR_SAFETY;
-      case Outcome.Stopped _ -> ExitStatus.FAILED;
+      case RollOutcome.Finished _ -> ExitStatus.DONE;
+      case RollOutcome.Halted _ -> ExitStatus.HALTED_FOR_SAFETY;
+      case RollOutcome.Stopped _ -> ExitStatus.FAILED;
     };
   }
 

@@ -1,12 +1,12 @@
 package dev.sluice.app.command;
 
-import dev.sluice.app.management.RollMeters;
-import dev.sluice.app.management.RollServer;
-import dev.sluice.app.management.ServeHealth;
-import dev.sluice.app.run.PatientOpening;
+import dev.sluice.app.management.ControllerHealth;
+import dev.sluice.app.management.RollMetrics;
+import dev.sluice.app.management.RollStatusServer;
+import dev.sluice.app.run.RetryingConnector;
+import dev.sluice.app.run.RollController;
 import dev.sluice.app.run.RollListeners;
-import dev.sluice.app.run.ServingRoll;
-import dev.sluice.roller.RollScribe;
+import dev.sluice.roller.RollStatusTracker;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -76,21 +76,22 @@ final class RollServeCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     var configuration = roll.configuration(terminal);
-    var health = new ServeHealth(Clock.systemUTC());
-    var scribe = new RollScribe();
+    var health = new ControllerHealth(Clock.systemUTC());
+    var scribe = new RollStatusTracker();
     var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     var server =
-        RollServer.start(host, port, tokenFile.validatedFile(), scribe, registry::scrape, health);
+        RollStatusServer.start(
+            host, port, tokenFile.validatedFile(), scribe, registry::scrape, health);
     var listeners =
         new RollListeners(
-            List.of(health, scribe, new RollMeters(registry), new RollProgress(terminal), server));
+            List.of(health, scribe, new RollMetrics(registry), new RollProgress(terminal), server));
     terminal.err().println("http://%s:%d/readyz tells how it is".formatted(host, server.port()));
-    var opening = new PatientOpening(configuration, health, terminal.err()::println);
+    var opening = new RetryingConnector(configuration, health, terminal.err()::println);
     try (server;
         var running = opening.await()) {
       terminal.err().println("Kafka cluster " + running.clusterId() + ", " + running.platform());
       var every = Duration.ofSeconds(Math.max(1, everySeconds));
-      var serving = new ServingRoll(running, listeners, health, every);
+      var serving = new RollController(running, listeners, health, every);
       serving.obeySignals();
       serving.run();
       return ExitStatus.DONE;

@@ -5,10 +5,10 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.configuration.ConfigurationSchema;
-import dev.sluice.app.configuration.RollFile;
-import dev.sluice.app.configuration.RollFile.Outcome.Accepted;
-import dev.sluice.app.configuration.RollFile.Outcome.Rejected;
-import dev.sluice.app.run.RunningRoll;
+import dev.sluice.app.configuration.RollConfigLoader;
+import dev.sluice.app.configuration.RollConfigLoader.Outcome.Accepted;
+import dev.sluice.app.configuration.RollConfigLoader.Outcome.Rejected;
+import dev.sluice.app.run.RollRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -75,7 +75,8 @@ final class RollStatusCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     var token = Optional.ofNullable(from.url).flatMap(url -> tokenFile.tokenFor(url, terminal));
     if (watch) {
-      var shown = terminal.interactive() ? new LiveTable(terminal) : new ChangedLines(terminal);
+      var shown =
+          terminal.interactive() ? new TerminalRenderer(terminal) : new AppendingRenderer(terminal);
       while (true) {
         shown.show(lines(look(token)));
         Thread.sleep(BETWEEN_LOOKS);
@@ -101,7 +102,7 @@ final class RollStatusCommand implements Callable<Integer> {
 
   /** The last roll, as its journal has it. */
   private ObjectNode journal(Path file) throws InterruptedException {
-    var outcome = new RollFile(ConfigurationSchema.loadRoll(), environment).read(file);
+    var outcome = new RollConfigLoader(ConfigurationSchema.loadRoll(), environment).read(file);
     outcome.findings().forEach(finding -> terminal.err().println(finding.inFile(file.toString())));
     var configuration =
         switch (outcome) {
@@ -113,7 +114,7 @@ final class RollStatusCommand implements Callable<Integer> {
                       + ".");
         };
     var last = new ArrayList<JsonNode>();
-    try (var running = RunningRoll.open(configuration)) {
+    try (var running = RollRunner.open(configuration)) {
       running.readJournal(
           line -> {
             if (line.path("kind").asText().equals("asked")) {

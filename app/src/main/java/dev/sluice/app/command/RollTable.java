@@ -1,7 +1,7 @@
 package dev.sluice.app.command;
 
-import dev.sluice.planner.Assessment;
-import dev.sluice.planner.Forecast;
+import dev.sluice.planner.NodeAssessment;
+import dev.sluice.planner.RollPlan;
 import dev.sluice.roller.RollReport;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ final class RollTable {
   }
 
   /** How every server is. */
-  static List<String> of(List<Assessment> servers) {
+  static List<String> of(List<NodeAssessment> servers) {
     var rows = new ArrayList<List<String>>();
     rows.add(List.of("SERVER", "ROLES", "CONDITION", "NEED"));
     for (var server : servers) {
@@ -38,11 +38,11 @@ final class RollTable {
               plainly(server.condition().sentence()),
               plainly(server.need().sentence())));
     }
-    return Columns.aligned(rows);
+    return TableFormatter.aligned(rows);
   }
 
   /** Formats the config changes and drift of all nodes; empty if there are none. */
-  static List<String> configs(List<Assessment> nodes) {
+  static List<String> configs(List<NodeAssessment> nodes) {
     var rows = new ArrayList<List<String>>();
     for (var node : nodes) {
       for (var change : node.configChanges()) {
@@ -65,12 +65,12 @@ final class RollTable {
       return List.of();
     }
     rows.addFirst(List.of("NODE", "CONFIG", "SCOPE", "CURRENT", "DESIRED", "RESULTING", "ACTION"));
-    var lines = new ArrayList<>(Columns.aligned(rows));
+    var lines = new ArrayList<>(TableFormatter.aligned(rows));
     lines.addFirst("");
     return lines;
   }
 
-  static List<String> of(Forecast forecast) {
+  static List<String> of(RollPlan forecast) {
     var lines = new ArrayList<>(of(forecast.next().servers()));
     lines.addAll(configs(forecast.next().servers()));
     lines.add("");
@@ -118,7 +118,7 @@ final class RollTable {
       number++;
     }
     if (!report.batches().isEmpty()) {
-      lines.addAll(Columns.aligned(rows));
+      lines.addAll(TableFormatter.aligned(rows));
     }
     report.waited().forEach((what, time) -> lines.add("waited " + said(time) + " for " + what));
     lines.add(

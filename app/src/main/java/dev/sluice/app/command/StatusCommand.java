@@ -61,7 +61,8 @@ final class StatusCommand implements Callable<Integer> {
 
   /** Ends only by a signal, or when the proxy no longer answers. */
   private void watch(ManagementClient client) throws InterruptedException {
-    var watch = terminal.interactive() ? new LiveTable(terminal) : new ChangedLines(terminal);
+    var watch =
+        terminal.interactive() ? new TerminalRenderer(terminal) : new AppendingRenderer(terminal);
     while (true) {
       watch.show(lines(look(client)));
       Thread.sleep(BETWEEN_LOOKS);
@@ -71,7 +72,7 @@ final class StatusCommand implements Callable<Integer> {
   private JsonNode look(ManagementClient client) throws InterruptedException {
     return client.get(
         Optional.ofNullable(name)
-            .map(n -> "/api/v1/virtual-clusters/" + UrlText.encoded(n))
+            .map(n -> "/api/v1/virtual-clusters/" + PathEncoder.encoded(n))
             .orElse("/api/v1/virtual-clusters"));
   }
 
@@ -86,7 +87,7 @@ final class StatusCommand implements Callable<Integer> {
         new ArrayList<>(
             StatusTable.lines(clusters, Clock.systemUTC().instant(), terminal.interactive()));
     if (name != null) {
-      lines.addAll(TlsText.lines(seen));
+      lines.addAll(TlsFormatter.lines(seen));
     }
     if (seen.has("configuration")) {
       lines.add(origin(seen.get("configuration")));

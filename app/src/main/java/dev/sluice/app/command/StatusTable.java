@@ -30,7 +30,7 @@ final class StatusTable {
     clusters.forEach(cluster -> rows.add(row(cluster, now, live)));
     var lines =
         new ArrayList<>(
-            Columns.aligned(
+            TableFormatter.aligned(
                 rows,
                 (column, cell, padded) ->
                     live && column == STATE ? coloured(cell, padded) : padded));
@@ -39,7 +39,7 @@ final class StatusTable {
           lines.addAll(waits(cluster));
           lines.addAll(lingering(cluster));
           lines.addAll(warnings(cluster));
-          lines.addAll(TlsText.warnings(cluster, now));
+          lines.addAll(TlsFormatter.warnings(cluster, now));
         });
     return lines;
   }
@@ -61,7 +61,7 @@ final class StatusTable {
   private static String reason(JsonNode cluster) {
     var why = cluster.path("reason").path("message").asText();
     var drain = cluster.path("drain");
-    return drain.has("connectionsAtFirst") ? why + " " + DrainText.left(drain) + "." : why;
+    return drain.has("connectionsAtFirst") ? why + " " + DrainFormatter.left(drain) + "." : why;
   }
 
   /** Whom a drain or handover that takes long waits for: a line each. */

@@ -1,11 +1,11 @@
 package dev.sluice.app.command;
 
-import dev.sluice.app.configuration.Configuration;
+import dev.sluice.app.configuration.ProxyServerConfig;
 import dev.sluice.app.reload.ReloadFiles;
+import dev.sluice.app.run.PlaygroundFormatter;
 import dev.sluice.app.run.PlaygroundRoll;
-import dev.sluice.app.run.PlaygroundText;
-import dev.sluice.app.run.RunningProxy;
-import dev.sluice.embedded.EmbeddedCluster;
+import dev.sluice.app.run.ProxyServer;
+import dev.sluice.localcluster.EmbeddedCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,10 +45,11 @@ final class UpCommand implements Callable<Integer> {
     return option.run(terminal, this::run);
   }
 
-  private int run(EmbeddedCluster kafka, Configuration configuration) throws InterruptedException {
+  private int run(EmbeddedCluster kafka, ProxyServerConfig configuration)
+      throws InterruptedException {
     var file = writeConfig(kafka, configuration);
     try (var running =
-        RunningProxy.start(configuration, new ReloadFiles(reader.reader(), Optional.of(file)))) {
+        ProxyServer.start(configuration, new ReloadFiles(reader.reader(), Optional.of(file)))) {
       running.obeySignals();
       terminal.out().println(welcome(kafka, configuration, file, running.managementPort()));
       var status = ProxyCommand.ended(running);
@@ -57,7 +58,8 @@ final class UpCommand implements Callable<Integer> {
     }
   }
 
-  private String welcome(EmbeddedCluster kafka, Configuration configuration, Path file, int port) {
+  private String welcome(
+      EmbeddedCluster kafka, ProxyServerConfig configuration, Path file, int port) {
     var management = "http://127.0.0.1:" + port;
     var orders = bootstrap(configuration, 0);
     var payments = bootstrap(configuration, 1);
@@ -98,16 +100,16 @@ final class UpCommand implements Callable<Integer> {
   }
 
   /** Writes the file that a reload reads to the cluster's directory and returns its path. */
-  static Path writeConfig(EmbeddedCluster kafka, Configuration configuration) {
+  static Path writeConfig(EmbeddedCluster kafka, ProxyServerConfig configuration) {
     var file = kafka.folder().resolve("sluice.yaml");
     try {
-      return Files.writeString(file, PlaygroundText.of(configuration));
+      return Files.writeString(file, PlaygroundFormatter.of(configuration));
     } catch (IOException e) {
       throw new CommandFailedException("Cannot write " + file + ".", e);
     }
   }
 
-  private static String bootstrap(Configuration configuration, int cluster) {
+  private static String bootstrap(ProxyServerConfig configuration, int cluster) {
     var gateways = configuration.proxy().virtualClusters().get(cluster).gateways();
     return gateways.getFirst().bootstrapAddress().toString();
   }

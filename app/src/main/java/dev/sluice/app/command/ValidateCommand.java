@@ -1,9 +1,9 @@
 package dev.sluice.app.command;
 
-import dev.sluice.app.configuration.ConfigurationFile.Outcome.Accepted;
-import dev.sluice.app.configuration.ConfigurationFile.Outcome.Rejected;
-import dev.sluice.app.configuration.Finding;
-import dev.sluice.app.configuration.Finding.Severity;
+import dev.sluice.app.configuration.ConfigIssue;
+import dev.sluice.app.configuration.ConfigIssue.Severity;
+import dev.sluice.app.configuration.ProxyConfigLoader.Outcome.Accepted;
+import dev.sluice.app.configuration.ProxyConfigLoader.Outcome.Rejected;
 import dev.sluice.app.configuration.TlsCheck;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -58,7 +58,7 @@ final class ValidateCommand implements Callable<Integer> {
     };
   }
 
-  private static String warnings(List<Finding> findings) {
+  private static String warnings(List<ConfigIssue> findings) {
     var warnings = findings.stream().filter(f -> f.severity() == Severity.WARNING).count();
     return warnings == 0 ? "" : ", " + count(warnings, "warning");
   }

@@ -131,7 +131,7 @@ public final class ConfigurationSchema {
     holder.path("properties").fieldNames().forEachRemaining(known::add);
     var child = ValuePath.child(path, key);
     var advice =
-        Nearest.to(key, known)
+        SpellingSuggester.to(key, known)
             .map(near -> "; did you mean '" + near + "'?")
             .orElse(known.isEmpty() ? "" : "; known are " + String.join(", ", known));
     document.findings().error(child, document.keyAt(child), "unknown key '" + key + "'" + advice);

@@ -1,6 +1,6 @@
 package dev.sluice.app.configuration;
 
-import dev.sluice.proxy.GatewaySpec.NodeIdRange;
+import dev.sluice.proxy.GatewayConfig.NodeIdRange;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -11,11 +11,11 @@ final class NodeIdRanges {
 
   private NodeIdRanges() {}
 
-  static List<NodeIdRange> of(Entry gateway) {
+  static List<NodeIdRange> of(ConfigNode gateway) {
     return gateway.has("nodeIdRanges") ? ranges(gateway) : DEFAULT;
   }
 
-  private static List<NodeIdRange> ranges(Entry entry) {
+  private static List<NodeIdRange> ranges(ConfigNode entry) {
     var ranges = new ArrayList<NodeIdRange>();
     var names = new UniqueNames("range", false);
     for (var item : entry.entries("nodeIdRanges")) {

@@ -1,10 +1,10 @@
 package dev.sluice.app.configuration;
 
 import dev.sluice.kubernetes.KubernetesSettings;
-import dev.sluice.planner.Policy;
-import dev.sluice.planner.configuration.ConfigApprovals;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.roller.LoopSettings;
-import dev.sluice.roller.ServerSpec;
+import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.platform.CommandPlatform;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,11 +25,11 @@ import java.util.SortedMap;
 public record RollConfiguration(
     Owner platform,
     Kafka kafka,
-    List<ServerSpec> servers,
+    List<NodeConfig> servers,
     SortedMap<Integer, Map<String, String>> values,
     Recovery recovery,
     Compared compared,
-    Policy policy,
+    RollPolicy policy,
     LoopSettings loop,
     Duration observationLimit,
     Path stateFolder) {

@@ -1,7 +1,7 @@
 package dev.sluice.app.configuration;
 
-import dev.sluice.proxy.VirtualClusterSpec;
-import dev.sluice.proxy.tls.TlsMaterial;
+import dev.sluice.proxy.VirtualClusterConfig;
+import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.tls.TlsMaterialException;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,12 +17,13 @@ public final class TlsCheck {
   private TlsCheck() {}
 
   /** What cannot be used, in sentences. Blocks. */
-  public static List<String> objections(Configuration configuration) {
+  public static List<String> objections(ProxyServerConfig configuration) {
     var check = new TlsCheck();
     configuration
         .management()
         .tls()
-        .ifPresent(tls -> check.open("management", () -> TlsMaterial.checkTowardsClients(tls)));
+        .ifPresent(
+            tls -> check.open("management", () -> SslContextLoader.checkTowardsClients(tls)));
     configuration.proxy().virtualClusters().forEach(check::open);
     return List.copyOf(check.objections);
   }
@@ -31,11 +32,11 @@ public final class TlsCheck {
     void open() throws TlsMaterialException;
   }
 
-  private void open(VirtualClusterSpec cluster) {
+  private void open(VirtualClusterConfig cluster) {
     var name = "virtual cluster " + cluster.name();
     cluster
         .upstreamTls()
-        .ifPresent(tls -> open(name + ", target", () -> TlsMaterial.checkTowardsBrokers(tls)));
+        .ifPresent(tls -> open(name + ", target", () -> SslContextLoader.checkTowardsBrokers(tls)));
     for (var gateway : cluster.gateways()) {
       gateway
           .tls()
@@ -43,7 +44,7 @@ public final class TlsCheck {
               tls ->
                   open(
                       name + ", gateway " + gateway.name(),
-                      () -> TlsMaterial.checkTowardsClients(tls)));
+                      () -> SslContextLoader.checkTowardsClients(tls)));
     }
   }
 

@@ -16,7 +16,7 @@ final class UniqueNames {
     this.ignoreCase = ignoreCase;
   }
 
-  void add(Entry entry, String name) {
+  void add(ConfigNode entry, String name) {
     var key = ignoreCase ? name.toLowerCase(Locale.ROOT) : name;
     var first = given.putIfAbsent(key, name);
     if (first != null) {

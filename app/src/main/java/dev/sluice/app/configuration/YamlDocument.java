@@ -2,7 +2,7 @@ package dev.sluice.app.configuration;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import dev.sluice.app.configuration.Findings.Position;
+import dev.sluice.app.configuration.ConfigIssues.Position;
 import java.io.StringReader;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -53,7 +53,7 @@ final class YamlDocument {
   /** Quoted texts that are nothing but a variable, as what they would be without quotes. */
   private final Map<String, JsonNode> unquoted = new HashMap<>();
 
-  private final Findings findings = new Findings(positions);
+  private final ConfigIssues findings = new ConfigIssues(positions);
   private final JsonNode root;
   private int values;
 
@@ -78,7 +78,7 @@ final class YamlDocument {
     return root;
   }
 
-  Findings findings() {
+  ConfigIssues findings() {
     return findings;
   }
 
@@ -168,7 +168,7 @@ final class YamlDocument {
     if (!SCALAR_TAGS.contains(scalar.getTag())) {
       findings.error(path, "expected a value without a tag, found " + scalar.getTag().getValue());
     }
-    var substitution = Substitution.of(scalar.getValue(), environment);
+    var substitution = EnvSubstitution.of(scalar.getValue(), environment);
     if (substitution.replaced() && !variablesAllowed) {
       findings.error(
           path,
@@ -186,7 +186,7 @@ final class YamlDocument {
     if (substitution.replaced()) {
       written.put(path, "'" + scalar.getValue() + "'");
     }
-    if (!scalar.isPlain() && Substitution.isVariable(scalar.getValue())) {
+    if (!scalar.isPlain() && EnvSubstitution.isVariable(scalar.getValue())) {
       unquoted.put(path, plain(substitution.text()));
     }
     return scalar.isPlain() ? plain(substitution.text()) : NODES.textNode(substitution.text());

@@ -1,8 +1,8 @@
 package dev.sluice.app.management;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.sluice.proxy.ClusterView;
 import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.VirtualClusterStatus;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -49,9 +49,9 @@ final class DrainEvents implements AutoCloseable {
     }
   }
 
-  private void look(ClusterView view) {
+  private void look(VirtualClusterStatus view) {
     var name = view.life().name();
-    var drain = view.drain().map(progress -> DrainJson.put(Json.object(), progress));
+    var drain = view.drain().map(progress -> DrainJson.put(VirtualClusterJson.object(), progress));
     if (drain.isEmpty()) {
       told.remove(name);
     } else if (!drain.get().equals(told.put(name, drain.get()))) {
@@ -60,7 +60,7 @@ final class DrainEvents implements AutoCloseable {
     lastOf(view, true);
   }
 
-  private void lastOf(ClusterView view, boolean isNews) {
+  private void lastOf(VirtualClusterStatus view, boolean isNews) {
     var name = view.life().name();
     view.lastDrain()
         .map(DrainJson::of)
@@ -69,7 +69,7 @@ final class DrainEvents implements AutoCloseable {
   }
 
   private void tell(String kind, String name, String key, ObjectNode value) {
-    var event = Json.object().put("virtualCluster", name);
+    var event = VirtualClusterJson.object().put("virtualCluster", name);
     event.set(key, value);
     audience.tell(kind, event);
   }

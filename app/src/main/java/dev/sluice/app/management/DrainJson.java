@@ -1,11 +1,11 @@
 package dev.sluice.app.management;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.lifecycle.quiet.QuietReport;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import dev.sluice.proxy.DrainProgress;
 import dev.sluice.proxy.DrainReport;
-import dev.sluice.proxy.Straggler;
+import dev.sluice.proxy.RemainingConnection;
 import java.util.Locale;
 
 /** How far a drain or handover has come, and what one came to. */
@@ -16,8 +16,8 @@ final class DrainJson {
   /** Adds how far it has come. */
   static ObjectNode put(ObjectNode node, DrainProgress progress) {
     node.put("way", label(progress.way()))
-        .put("since", Json.time(progress.since()))
-        .put("deadline", Json.time(progress.deadline()))
+        .put("since", VirtualClusterJson.time(progress.since()))
+        .put("deadline", VirtualClusterJson.time(progress.deadline()))
         .put("connectionsAtFirst", progress.connectionsAtFirst())
         .put("connectionsLeft", progress.connectionsLeft())
         .put("connectionsGone", progress.connectionsGone());
@@ -28,7 +28,7 @@ final class DrainJson {
     return put(node, progress.counted());
   }
 
-  private static void put(ObjectNode node, Straggler straggler) {
+  private static void put(ObjectNode node, RemainingConnection straggler) {
     node.put("clientId", straggler.clientId())
         .put("address", straggler.address())
         .put("wait", straggler.cause().label())
@@ -40,16 +40,16 @@ final class DrainJson {
 
   static ObjectNode of(DrainReport report) {
     var node =
-        Json.object()
+        VirtualClusterJson.object()
             .put("way", label(report.way()))
             .put("generation", report.generation())
-            .put("since", Json.time(report.since()))
+            .put("since", VirtualClusterJson.time(report.since()))
             .put("tookMillis", report.took().toMillis())
             .put("connections", report.connections());
     return put(node, report.counted());
   }
 
-  private static ObjectNode put(ObjectNode node, QuietReport counted) {
+  private static ObjectNode put(ObjectNode node, QuiesceReport counted) {
     var outcomes = node.putObject("outcomes");
     counted.outcomes().forEach((outcome, count) -> outcomes.put(outcome.label(), count));
     var refused = node.putObject("refused");

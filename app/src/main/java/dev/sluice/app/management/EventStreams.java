@@ -4,9 +4,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.reload.ReloadListener;
 import dev.sluice.app.reload.ReloadResult;
-import dev.sluice.lifecycle.Life;
-import dev.sluice.lifecycle.Step;
-import dev.sluice.proxy.ProxyListener;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.proxy.LifecycleListener;
 import io.javalin.http.Context;
 import io.javalin.http.sse.SseClient;
 import java.time.Duration;
@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  * step, a {@code reload} for each reload that has ended, and what else is told. Safe for use from
  * every thread; {@link #stepped} never waits.
  */
-final class EventStreams implements ProxyListener, ReloadListener, AutoCloseable {
+final class EventStreams implements LifecycleListener, ReloadListener, AutoCloseable {
 
   /** Further clients are refused. */
   static final int MAX_CLIENTS = 100;
@@ -72,7 +72,8 @@ final class EventStreams implements ProxyListener, ReloadListener, AutoCloseable
     try {
       // Listed first, asked then: a step between the two is in both rather than in neither.
       stream.offer(
-          new EventStream.Event(ids.incrementAndGet(), "snapshot", Json.text(snapshot.get())));
+          new EventStream.Event(
+              ids.incrementAndGet(), "snapshot", VirtualClusterJson.text(snapshot.get())));
       stream.write();
     } finally {
       streams.remove(stream);
@@ -80,33 +81,34 @@ final class EventStreams implements ProxyListener, ReloadListener, AutoCloseable
   }
 
   @Override
-  public void stepped(Life before, Life after, Step step) {
+  public void stepped(LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult step) {
     switch (step) {
-      case Step.Moved _ -> send("transition", before, after, step);
-      case Step.Noted _ -> send("note", before, after, step);
-      case Step.Stayed _, Step.Refused _ -> {}
+      case TransitionResult.Moved _ -> send("transition", before, after, step);
+      case TransitionResult.Noted _ -> send("note", before, after, step);
+      case TransitionResult.Stayed _, TransitionResult.Refused _ -> {}
     }
   }
 
   /** Something else has happened. */
   void tell(String kind, ObjectNode node) {
     if (!streams.isEmpty()) {
-      var event = new EventStream.Event(ids.incrementAndGet(), kind, Json.text(node));
+      var event = new EventStream.Event(ids.incrementAndGet(), kind, VirtualClusterJson.text(node));
       streams.forEach(stream -> stream.offer(event));
     }
   }
 
-  private void send(String kind, Life before, Life after, Step step) {
+  private void send(
+      String kind, LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult step) {
     if (streams.isEmpty()) {
       return;
     }
-    var node = Json.object();
+    var node = VirtualClusterJson.object();
     node.put("virtualCluster", after.name());
     node.put("from", before.state().kind().label());
     node.put("to", after.state().kind().label());
-    node.put("since", Json.time(after.since()));
+    node.put("since", VirtualClusterJson.time(after.since()));
     node.put("generation", after.generation());
-    node.set("reason", Json.of(step.reason()));
+    node.set("reason", VirtualClusterJson.of(step.reason()));
     tell(kind, node);
   }
 

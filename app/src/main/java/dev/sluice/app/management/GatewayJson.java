@@ -1,9 +1,9 @@
 package dev.sluice.app.management;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.sluice.proxy.ClusterView;
-import dev.sluice.proxy.GatewaySpec;
-import dev.sluice.proxy.tls.ServingTls;
+import dev.sluice.proxy.GatewayConfig;
+import dev.sluice.proxy.VirtualClusterStatus;
+import dev.sluice.proxy.tls.ServerTlsContext;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -13,15 +13,15 @@ final class GatewayJson {
   private GatewayJson() {}
 
   /** All gateways of one, in the order of the configuration. */
-  static void put(ObjectNode cluster, ClusterView view) {
+  static void put(ObjectNode cluster, VirtualClusterStatus view) {
     var gateways = cluster.putArray("gateways");
     for (var gateway : view.spec().gateways()) {
       gateways.add(of(gateway, Optional.ofNullable(view.gatewayTls().get(gateway.name()))));
     }
   }
 
-  private static ObjectNode of(GatewaySpec gateway, Optional<ServingTls> spoken) {
-    var node = Json.object();
+  private static ObjectNode of(GatewayConfig gateway, Optional<ServerTlsContext> spoken) {
+    var node = VirtualClusterJson.object();
     node.put("name", gateway.name());
     node.put("bootstrapAddress", gateway.bootstrapAddress().toString());
     node.put("proxyProtocol", gateway.proxyProtocol().name().toLowerCase(Locale.ROOT));
@@ -35,14 +35,14 @@ final class GatewayJson {
     return node;
   }
 
-  private static void put(ObjectNode tls, ServingTls made) {
-    tls.set("protocols", Json.array(made.protocols()));
+  private static void put(ObjectNode tls, ServerTlsContext made) {
+    tls.set("protocols", VirtualClusterJson.array(made.protocols()));
     var shown = made.shown();
     tls.putObject("certificate")
         .put("subject", shown.subject())
         .put("issuer", shown.issuer())
-        .put("notBefore", Json.time(shown.notBefore()))
-        .put("notAfter", Json.time(shown.notAfter()))
-        .set("names", Json.array(shown.names()));
+        .put("notBefore", VirtualClusterJson.time(shown.notBefore()))
+        .put("notAfter", VirtualClusterJson.time(shown.notAfter()))
+        .set("names", VirtualClusterJson.array(shown.names()));
   }
 }

@@ -1,7 +1,7 @@
 package dev.sluice.app.management;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.sluice.app.configuration.ManagementSpec;
+import dev.sluice.app.configuration.ManagementConfig;
 import dev.sluice.app.reload.Reloader;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.proxy.Proxy;
@@ -37,7 +37,7 @@ final class ManagementRoutes {
   private final Clock clock;
 
   ManagementRoutes(
-      ManagementSpec spec,
+      ManagementConfig spec,
       Duration shutdownTimeout,
       Proxy proxy,
       Reloader reloader,
@@ -54,12 +54,14 @@ final class ManagementRoutes {
   void addTo(RoutesConfig routes) {
     routes.before(authorizer::authorize);
     routes.before(ManagementRoutes::checkBody);
-    routes.get("/livez", call -> answer(call, Json.object().put("alive", true)));
+    routes.get("/livez", call -> answer(call, VirtualClusterJson.object().put("alive", true)));
     routes.get("/readyz", this::readyz);
     routes.get(CLUSTERS, call -> answer(call, snapshot()));
-    var calls = new ClusterCalls(proxy);
+    var calls = new VirtualClusterRoutes(proxy);
     routes.get(
-        CLUSTER, call -> answer(call, Json.withHistory(calls.cluster(call.pathParam("name")))));
+        CLUSTER,
+        call ->
+            answer(call, VirtualClusterJson.withHistory(calls.cluster(call.pathParam("name")))));
     calls.addTo(routes, CLUSTER);
     routes.post("/api/v1/stop", this::stop);
     new ReloadRoutes(reloader, authorizer).addTo(routes);
@@ -109,9 +111,9 @@ final class ManagementRoutes {
 
   private void readyz(Context call) {
     var readiness = readiness();
-    var node = Json.object().put("ready", readiness.ready());
+    var node = VirtualClusterJson.object().put("ready", readiness.ready());
     if (authorizer.mayReadStatus(call)) {
-      node.set("reasons", Json.array(readiness.reasons()));
+      node.set("reasons", VirtualClusterJson.array(readiness.reasons()));
     }
     call.status(readiness.ready() ? 200 : 503);
     answer(call, node);
@@ -128,7 +130,7 @@ final class ManagementRoutes {
   }
 
   private JsonNode snapshot() {
-    var node = Json.of(proxy, readiness());
+    var node = VirtualClusterJson.of(proxy, readiness());
     node.set("configuration", ReloadJson.of(reloader.origin()));
     return node;
   }
@@ -136,11 +138,11 @@ final class ManagementRoutes {
   private void stop(Context call) {
     proxy.stop("asked through the management API");
     call.status(202);
-    answer(call, Json.object().put("within", shutdownTimeout.toString()));
+    answer(call, VirtualClusterJson.object().put("within", shutdownTimeout.toString()));
   }
 
   static void answer(Context call, JsonNode node) {
-    call.contentType(JSON).result(Json.text(node));
+    call.contentType(JSON).result(VirtualClusterJson.text(node));
   }
 
   private static String openApi() throws IOException {

@@ -47,7 +47,7 @@ public final class ManagementServer implements AutoCloseable {
    * @throws io.javalin.util.JavalinBindException if the address is in use
    */
   public static ManagementServer start(
-      ManagementDoor door,
+      ManagementConnector door,
       Duration shutdownTimeout,
       Proxy proxy,
       Reloader reloader,

@@ -1,10 +1,10 @@
 package dev.sluice.app.management;
 
-import dev.sluice.planner.Plan;
+import dev.sluice.planner.RollDecision;
 import dev.sluice.roller.Actuator;
-import dev.sluice.roller.Look;
-import dev.sluice.roller.Outcome;
+import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollOutcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,17 +36,17 @@ public final class MetricsFile implements RollListener {
   }
 
   @Override
-  public void decided(Look look, Plan plan) {
+  public void decided(Observation look, RollDecision plan) {
     write();
   }
 
   @Override
-  public void acted(Plan.Act act, List<Actuator.Performed> performed) {
+  public void acted(RollDecision.Act act, List<Actuator.Performed> performed) {
     write();
   }
 
   @Override
-  public void ended(Outcome outcome) {
+  public void ended(RollOutcome outcome) {
     write();
   }
 

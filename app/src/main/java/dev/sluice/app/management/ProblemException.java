@@ -36,15 +36,15 @@ final class ProblemException extends RuntimeException {
   String body() {
     var node = node(status, title, String.valueOf(getMessage()));
     further.accept(node);
-    return Json.text(node);
+    return VirtualClusterJson.text(node);
   }
 
   static String body(int status, String title, String detail) {
-    return Json.text(node(status, title, detail));
+    return VirtualClusterJson.text(node(status, title, detail));
   }
 
   private static ObjectNode node(int status, String title, String detail) {
-    var node = Json.object().put("type", "about:blank").put("title", title);
+    var node = VirtualClusterJson.object().put("type", "about:blank").put("title", title);
     return node.put("status", status).put("detail", detail);
   }
 }

@@ -1,17 +1,17 @@
 package dev.sluice.app.management;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.sluice.app.configuration.Finding;
-import dev.sluice.app.reload.Origin;
+import dev.sluice.app.configuration.ConfigIssue;
+import dev.sluice.app.reload.ConfigSource;
 import dev.sluice.app.reload.ReloadResult;
 import dev.sluice.app.reload.ReloadResult.Ending;
 import dev.sluice.app.reload.Reloader;
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.lifecycle.reload.Aspect;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
 import dev.sluice.lifecycle.reload.ClusterChange.Changed;
 import dev.sluice.lifecycle.reload.ClusterOutcome;
 import dev.sluice.lifecycle.reload.ClusterOutcome.RolledBack;
 import dev.sluice.lifecycle.reload.ClusterOutcome.Switched;
+import dev.sluice.lifecycle.reload.ConfigSection;
 import dev.sluice.proxy.DrainReport;
 import dev.sluice.proxy.ReloadReport;
 import dev.sluice.proxy.ReloadReport.ClusterReport;
@@ -25,31 +25,32 @@ final class ReloadJson {
 
   private ReloadJson() {}
 
-  static ObjectNode of(Origin origin) {
-    return Json.object()
+  static ObjectNode of(ConfigSource origin) {
+    return VirtualClusterJson.object()
         .put("source", origin.source())
-        .put("since", Json.time(origin.since()))
+        .put("since", VirtualClusterJson.time(origin.since()))
         .put("reload", origin.reload())
         .put("complete", origin.complete());
   }
 
   static ObjectNode of(ReloadResult result) {
-    var node = Json.object();
+    var node = VirtualClusterJson.object();
     node.put("number", result.number());
     node.put("outcome", result.outcome());
     node.put("askedBy", result.askedBy());
     node.put("source", result.source());
-    node.put("at", Json.time(result.at()));
+    node.put("at", VirtualClusterJson.time(result.at()));
     node.put("millis", result.took().toMillis());
     switch (result.ending()) {
       case Ending.Done(var report, var findings) -> {
-        node.set("warnings", Json.array(report.warnings()));
+        node.set("warnings", VirtualClusterJson.array(report.warnings()));
         addFindings(node, findings);
         var clusters = node.putArray("virtualClusters");
         report.clusters().forEach(cluster -> clusters.add(of(cluster)));
       }
       case Ending.Invalid(var findings) -> addFindings(node, findings);
-      case Ending.Unchangeable(var sections) -> node.set("sections", Json.array(sections));
+      case Ending.Unchangeable(var sections) ->
+          node.set("sections", VirtualClusterJson.array(sections));
     }
     return node;
   }
@@ -115,7 +116,7 @@ final class ReloadJson {
     return errors + (errors == 1 ? " error" : " errors");
   }
 
-  private static void addFindings(ObjectNode node, List<Finding> findings) {
+  private static void addFindings(ObjectNode node, List<ConfigIssue> findings) {
     var array = node.putArray("findings");
     for (var finding : findings) {
       array
@@ -129,15 +130,19 @@ final class ReloadJson {
   }
 
   private static ObjectNode of(ClusterReport cluster) {
-    var node = Json.object();
+    var node = VirtualClusterJson.object();
     node.put("name", cluster.change().name());
     node.put("change", cluster.change().kind());
     if (cluster.change() instanceof Changed changed) {
-      node.set("aspects", Json.array(changed.aspects().stream().map(Aspect::label).toList()));
+      node.set(
+          "aspects",
+          VirtualClusterJson.array(changed.aspects().stream().map(ConfigSection::label).toList()));
     }
     node.put("why", cluster.change().sentence());
     if (!cluster.ways().isEmpty()) {
-      node.set("ways", Json.array(cluster.ways().stream().map(ReloadJson::label).toList()));
+      node.set(
+          "ways",
+          VirtualClusterJson.array(cluster.ways().stream().map(ReloadJson::label).toList()));
     }
     cluster.outcome().ifPresent(outcome -> addOutcome(node, outcome, cluster));
     cluster.departure().ifPresent(departure -> node.set("connections", of(departure)));
@@ -166,7 +171,7 @@ final class ReloadJson {
 
   /** What became of the connections of the former generation: how many ended how. */
   private static ObjectNode of(DrainReport departure) {
-    var node = Json.object();
+    var node = VirtualClusterJson.object();
     node.put("before", departure.connections());
     departure.counted().outcomes().forEach((outcome, count) -> node.put(outcome.label(), count));
     node.put("unanswered", sum(departure));

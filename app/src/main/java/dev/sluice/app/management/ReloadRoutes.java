@@ -1,7 +1,7 @@
 package dev.sluice.app.management;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.sluice.app.configuration.ConfigurationFile;
+import dev.sluice.app.configuration.ProxyConfigLoader;
 import dev.sluice.app.reload.ReloadResult;
 import dev.sluice.app.reload.Reloader;
 import io.javalin.config.RoutesConfig;
@@ -27,7 +27,7 @@ final class ReloadRoutes {
   private static final String RELOADS = "/api/v1/reloads/";
 
   /** A larger body is refused. */
-  static final int MAX_BODY_BYTES = ConfigurationFile.MAX_BYTES;
+  static final int MAX_BODY_BYTES = ProxyConfigLoader.MAX_BYTES;
 
   /** A reload that takes longer is answered with 202, and its number to ask for later. */
   private static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -77,7 +77,7 @@ final class ReloadRoutes {
   }
 
   private static JsonNode running(long number) {
-    return Json.object().put("number", number).put("outcome", "running");
+    return VirtualClusterJson.object().put("number", number).put("outcome", "running");
   }
 
   private Reloader.Asked asked(Context call) {
@@ -180,6 +180,6 @@ final class ReloadRoutes {
   }
 
   private static void answer(Context call, JsonNode node) {
-    call.contentType(JSON).result(Json.text(node));
+    call.contentType(JSON).result(VirtualClusterJson.text(node));
   }
 }

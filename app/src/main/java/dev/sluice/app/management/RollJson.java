@@ -3,15 +3,15 @@ package dev.sluice.app.management;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.sluice.planner.Assessment;
-import dev.sluice.planner.Blocked;
-import dev.sluice.planner.ClusterState;
-import dev.sluice.planner.Forecast;
-import dev.sluice.planner.HoldReason;
-import dev.sluice.planner.Plan;
-import dev.sluice.roller.Outcome;
+import dev.sluice.planner.BlockedNode;
+import dev.sluice.planner.NodeAssessment;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollPlan;
+import dev.sluice.planner.RollState;
+import dev.sluice.planner.WaitReason;
+import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollReport;
-import dev.sluice.roller.RollScribe;
+import dev.sluice.roller.RollStatusTracker;
 import java.util.List;
 import java.util.Locale;
 
@@ -23,7 +23,7 @@ public final class RollJson {
   private RollJson() {}
 
   /** A roll that is under way, or over: then nothing is ahead, and nothing is worked out. */
-  public static ObjectNode of(RollScribe.Current current) {
+  public static ObjectNode of(RollStatusTracker.Current current) {
     var node = NODES.objectNode();
     var plan = current.plan();
     node.put("state", state(plan));
@@ -40,7 +40,7 @@ public final class RollJson {
   }
 
   /** Everything that would be done. */
-  public static ObjectNode of(Forecast forecast) {
+  public static ObjectNode of(RollPlan forecast) {
     var node = NODES.objectNode();
     node.put("state", state(forecast.next()));
     node.put("at", forecast.next().at().toString());
@@ -51,7 +51,7 @@ public final class RollJson {
   }
 
   /** What is still to be done, and who is in none of it. */
-  private static ObjectNode ahead(Forecast forecast) {
+  private static ObjectNode ahead(RollPlan forecast) {
     var node = NODES.objectNode();
     node.put("estimateSeconds", forecast.estimate().toSeconds());
     var steps = node.putArray("steps");
@@ -68,11 +68,11 @@ public final class RollJson {
     return node;
   }
 
-  private static ObjectNode of(Outcome outcome) {
+  private static ObjectNode of(RollOutcome outcome) {
     var node = NODES.objectNode();
     node.put("how", outcome.label());
     node.put("sentence", outcome.sentence());
-    if (outcome instanceof Outcome.Halted(_, var lastWords)) {
+    if (outcome instanceof RollOutcome.Halted(_, var lastWords)) {
       var words = node.putObject("lastWords");
       lastWords.forEach((id, lines) -> lines.forEach(words.putArray(id.toString())::add));
     }
@@ -104,7 +104,7 @@ public final class RollJson {
     return node;
   }
 
-  private static ArrayNode servers(List<Assessment> servers) {
+  private static ArrayNode servers(List<NodeAssessment> servers) {
     var array = NODES.arrayNode();
     for (var server : servers) {
       var node = array.addObject();
@@ -132,7 +132,7 @@ public final class RollJson {
     return array;
   }
 
-  private static ArrayNode blocked(List<Blocked> all) {
+  private static ArrayNode blocked(List<BlockedNode> all) {
     var array = NODES.arrayNode();
     for (var blocked : all) {
       array
@@ -145,17 +145,17 @@ public final class RollJson {
   }
 
   /** Who is blocked, as far as a plan says so. */
-  static List<Blocked> blockedBy(Plan plan) {
+  static List<BlockedNode> blockedBy(RollDecision plan) {
     return switch (plan) {
-      case Plan.Act act -> act.blocked();
-      case Plan.Hold(_, _, HoldReason.EverythingBlocked(var blocked)) -> blocked;
-      case Plan.Done done -> done.leftAlone();
-      case Plan.Hold _, Plan.Halt _ -> List.of();
+      case RollDecision.Act act -> act.blocked();
+      case RollDecision.Hold(_, _, WaitReason.EverythingBlocked(var blocked)) -> blocked;
+      case RollDecision.Done done -> done.leftAlone();
+      case RollDecision.Hold _, RollDecision.Halt _ -> List.of();
     };
   }
 
-  private static String state(Plan plan) {
-    return ClusterState.of(plan).label();
+  private static String state(RollDecision plan) {
+    return RollState.of(plan).label();
   }
 
   private static String label(String name) {

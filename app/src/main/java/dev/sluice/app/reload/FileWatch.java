@@ -1,6 +1,6 @@
 package dev.sluice.app.reload;
 
-import dev.sluice.proxy.tls.NamedFile;
+import dev.sluice.proxy.tls.FileReference;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
@@ -49,7 +49,7 @@ public final class FileWatch implements AutoCloseable {
   /** What files are now: a digest of the content of each. */
   public static SortedMap<Path, String> look(Collection<Path> files) {
     var found = new TreeMap<Path, String>();
-    files.forEach(file -> found.put(file, NamedFile.digestOf(file)));
+    files.forEach(file -> found.put(file, FileReference.digestOf(file)));
     return found;
   }
 

@@ -1,9 +1,9 @@
 package dev.sluice.app.reload;
 
-import dev.sluice.app.configuration.ConfigurationFile;
-import dev.sluice.app.configuration.ConfigurationFile.Outcome.Rejected;
-import dev.sluice.app.configuration.Finding;
-import dev.sluice.app.configuration.Finding.Severity;
+import dev.sluice.app.configuration.ConfigIssue;
+import dev.sluice.app.configuration.ConfigIssue.Severity;
+import dev.sluice.app.configuration.ProxyConfigLoader;
+import dev.sluice.app.configuration.ProxyConfigLoader.Outcome.Rejected;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -18,11 +18,11 @@ import java.util.TreeMap;
  * @param seen what it was before it was read, as {@link FileWatch#look} tells
  */
 public record ReloadFiles(
-    ConfigurationFile reader, Optional<Path> path, SortedMap<Path, String> seen) {
+    ProxyConfigLoader reader, Optional<Path> path, SortedMap<Path, String> seen) {
 
   private static final String BUILT_IN = "built in";
-  private static final Finding NO_FILE =
-      new Finding(
+  private static final ConfigIssue NO_FILE =
+      new ConfigIssue(
           Severity.ERROR,
           "",
           1,
@@ -34,7 +34,7 @@ public record ReloadFiles(
   }
 
   /** Without a file, or with one that nobody watches. */
-  public ReloadFiles(ConfigurationFile reader, Optional<Path> path) {
+  public ReloadFiles(ProxyConfigLoader reader, Optional<Path> path) {
     this(reader, path, Collections.emptySortedMap());
   }
 
@@ -44,12 +44,12 @@ public record ReloadFiles(
   }
 
   /** Reads the file. Blocks. */
-  ConfigurationFile.Outcome read() {
+  ProxyConfigLoader.Outcome read() {
     return path.map(reader::read).orElseGet(() -> new Rejected(List.of(NO_FILE)));
   }
 
   /** Reads a text without a file of its own: paths in it are relative to where the file lies. */
-  ConfigurationFile.Outcome read(String text) {
+  ProxyConfigLoader.Outcome read(String text) {
     return reader.readPosted(
         text,
         path.map(Path::toAbsolutePath)

@@ -1,6 +1,6 @@
 package dev.sluice.app.reload;
 
-import dev.sluice.app.configuration.Finding.Severity;
+import dev.sluice.app.configuration.ConfigIssue.Severity;
 import dev.sluice.app.reload.ReloadResult.Ending;
 import dev.sluice.proxy.ReloadReport;
 import org.slf4j.Logger;

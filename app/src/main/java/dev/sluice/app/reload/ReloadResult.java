@@ -1,6 +1,6 @@
 package dev.sluice.app.reload;
 
-import dev.sluice.app.configuration.Finding;
+import dev.sluice.app.configuration.ConfigIssue;
 import dev.sluice.proxy.ReloadReport;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,14 +25,14 @@ public record ReloadResult(
      *
      * @param warnings of the configuration
      */
-    record Done(ReloadReport report, List<Finding> warnings) implements Ending {
+    record Done(ReloadReport report, List<ConfigIssue> warnings) implements Ending {
       public Done {
         warnings = List.copyOf(warnings);
       }
     }
 
     /** Errors were found: nothing was touched. */
-    record Invalid(List<Finding> findings) implements Ending {
+    record Invalid(List<ConfigIssue> findings) implements Ending {
       public Invalid {
         findings = List.copyOf(findings);
       }

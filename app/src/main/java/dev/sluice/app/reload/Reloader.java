@@ -1,12 +1,12 @@
 package dev.sluice.app.reload;
 
-import dev.sluice.app.configuration.Configuration;
-import dev.sluice.app.configuration.ConfigurationFile;
-import dev.sluice.app.configuration.ConfigurationFile.Outcome.Accepted;
-import dev.sluice.app.configuration.ConfigurationFile.Outcome.Rejected;
-import dev.sluice.app.configuration.Finding;
-import dev.sluice.app.configuration.Finding.Severity;
-import dev.sluice.app.configuration.FixedSections;
+import dev.sluice.app.configuration.ConfigIssue;
+import dev.sluice.app.configuration.ConfigIssue.Severity;
+import dev.sluice.app.configuration.NonReloadableSections;
+import dev.sluice.app.configuration.ProxyConfigLoader;
+import dev.sluice.app.configuration.ProxyConfigLoader.Outcome.Accepted;
+import dev.sluice.app.configuration.ProxyConfigLoader.Outcome.Rejected;
+import dev.sluice.app.configuration.ProxyServerConfig;
 import dev.sluice.app.reload.ReloadResult.Ending;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.ReloadReport;
@@ -39,25 +39,25 @@ public final class Reloader {
   private final Proxy proxy;
   private final ReloadFiles files;
   private final Clock clock;
-  private final OwnKeys ownKeys;
+  private final ManagementTlsReloader ownKeys;
   private final AtomicLong numbers = new AtomicLong();
   private final List<ReloadListener> listeners = new CopyOnWriteArrayList<>();
   private final Object order = new Object();
-  private final ReloadResults results = new ReloadResults();
+  private final ReloadHistory results = new ReloadHistory();
 
   /** What the latest reload that was not refused asked for, or the process began with. */
-  private volatile Configuration asked;
+  private volatile ProxyServerConfig asked;
 
   /** Whose files are looked at: what the file says, or a call that was taken after it. */
-  private volatile Followed followed;
+  private volatile WatchedConfig followed;
 
-  private volatile Origin origin;
+  private volatile ConfigSource origin;
 
   /**
    * @param began what the proxy runs
    */
-  public Reloader(Proxy proxy, ReloadFiles files, Configuration began, Clock clock) {
-    this(proxy, files, began, clock, OwnKeys.NONE);
+  public Reloader(Proxy proxy, ReloadFiles files, ProxyServerConfig began, Clock clock) {
+    this(proxy, files, began, clock, ManagementTlsReloader.NONE);
   }
 
   /**
@@ -65,14 +65,18 @@ public final class Reloader {
    * @param ownKeys opened with every configuration before anything is touched
    */
   public Reloader(
-      Proxy proxy, ReloadFiles files, Configuration began, Clock clock, OwnKeys ownKeys) {
+      Proxy proxy,
+      ReloadFiles files,
+      ProxyServerConfig began,
+      Clock clock,
+      ManagementTlsReloader ownKeys) {
     this.ownKeys = ownKeys;
     this.proxy = proxy;
     this.files = files;
     this.clock = clock;
     this.asked = began;
-    this.followed = new Followed(began, files.source(), files::read);
-    this.origin = new Origin(files.source(), clock.instant(), 0, true);
+    this.followed = new WatchedConfig(began, files.source(), files::read);
+    this.origin = new ConfigSource(files.source(), clock.instant(), 0, true);
   }
 
   /** The file that {@link #reloadFile} reads. */
@@ -86,7 +90,7 @@ public final class Reloader {
   }
 
   /** Where what runs came from. */
-  public Origin origin() {
+  public ConfigSource origin() {
     return origin;
   }
 
@@ -158,17 +162,17 @@ public final class Reloader {
 
   // ---- one reload ----------------------------------------------------------------------------
 
-  private Asking begin(String askedBy, String source) {
+  private PendingReload begin(String askedBy, String source) {
     var asking = asking(numbers.incrementAndGet(), askedBy, source);
     results.began(asking.number());
     return asking;
   }
 
-  private Asking asking(long number, String askedBy, String source) {
-    return new Asking(number, askedBy, source, clock.instant(), System.nanoTime());
+  private PendingReload asking(long number, String askedBy, String source) {
+    return new PendingReload(number, askedBy, source, clock.instant(), System.nanoTime());
   }
 
-  private CompletionStage<ReloadResult> plan(Asking asking, ConfigurationFile.Outcome read) {
+  private CompletionStage<ReloadResult> plan(PendingReload asking, ProxyConfigLoader.Outcome read) {
     return switch (read) {
       case Rejected(var findings) -> ended(asking, new Ending.Invalid(findings));
       case Accepted(var next, var warnings) -> {
@@ -183,7 +187,7 @@ public final class Reloader {
   }
 
   private CompletionStage<ReloadResult> reload(
-      Asking asking, Supplier<ConfigurationFile.Outcome> reading) {
+      PendingReload asking, Supplier<ProxyConfigLoader.Outcome> reading) {
     return switch (reading.get()) {
       case Rejected(var findings) -> ended(asking, new Ending.Invalid(findings));
       case Accepted(var next, var warnings) -> {
@@ -191,7 +195,7 @@ public final class Reloader {
         if (refusal.isPresent() && refusal.get() instanceof Ending.Unchangeable) {
           yield ended(asking, refusal.get());
         }
-        var now = new Followed(next, asking.source(), reading);
+        var now = new WatchedConfig(next, asking.source(), reading);
         if (!asking.source().equals(REQUEST_BODY)) {
           followed = now; // Also if it fails: it is tried again when its files are mended.
         }
@@ -219,27 +223,27 @@ public final class Reloader {
   }
 
   /** Why nothing of it can be done. */
-  private Optional<Ending> refusal(Configuration next) {
-    var fixed = FixedSections.changed(asked, next);
+  private Optional<Ending> refusal(ProxyServerConfig next) {
+    var fixed = NonReloadableSections.changed(asked, next);
     if (!fixed.isEmpty()) {
       return Optional.of(new Ending.Unchangeable(fixed));
     }
     return ownKeys
         .objection(next.management())
-        .map(found -> new Finding(Severity.ERROR, "management.tls", 1, 1, found))
+        .map(found -> new ConfigIssue(Severity.ERROR, "management.tls", 1, 1, found))
         .map(found -> new Ending.Invalid(List.of(found)));
   }
 
-  private static ReloadRequest request(Configuration next) {
+  private static ReloadRequest request(ProxyServerConfig next) {
     return new ReloadRequest(next.proxy().virtualClusters(), next.reload().policy());
   }
 
-  private CompletionStage<ReloadResult> ended(Asking asking, Ending ending) {
+  private CompletionStage<ReloadResult> ended(PendingReload asking, Ending ending) {
     return CompletableFuture.completedFuture(
         asking.onlyPlans() ? asking.result(ending) : told(asking, ending));
   }
 
-  private ReloadResult told(Asking asking, Ending ending) {
+  private ReloadResult told(PendingReload asking, Ending ending) {
     var result = asking.result(ending);
     results.ended(result);
     if (ending instanceof Ending.Done(ReloadReport report, _)) {
@@ -261,15 +265,15 @@ public final class Reloader {
     return verdict == Verdict.APPLIED || verdict == Verdict.UNCHANGED || verdict == Verdict.PARTLY;
   }
 
-  private void remember(Asking asking, Verdict verdict) {
+  private void remember(PendingReload asking, Verdict verdict) {
     boolean complete = verdict == Verdict.APPLIED || verdict == Verdict.UNCHANGED;
     if (isTaken(verdict)) {
-      origin = new Origin(asking.source(), clock.instant(), asking.number(), complete);
+      origin = new ConfigSource(asking.source(), clock.instant(), asking.number(), complete);
     }
   }
 
   /** The errors among findings, for those who show no warnings. */
-  public static List<Finding> errors(List<Finding> findings) {
+  public static List<ConfigIssue> errors(List<ConfigIssue> findings) {
     return findings.stream().filter(one -> one.severity() == Severity.ERROR).toList();
   }
 }

@@ -1,11 +1,11 @@
 package dev.sluice.app.run;
 
-import dev.sluice.app.management.Escalation;
-import dev.sluice.app.management.LifecycleMeters;
-import dev.sluice.app.management.RollMeters;
-import dev.sluice.app.reload.ReloadMeters;
-import dev.sluice.proxy.Metric;
-import dev.sluice.proxy.ProxyMetrics;
+import dev.sluice.app.management.FailureWebhook;
+import dev.sluice.app.management.LifecycleMetrics;
+import dev.sluice.app.management.RollMetrics;
+import dev.sluice.app.reload.ReloadMetrics;
+import dev.sluice.proxy.MetricDefinition;
+import dev.sluice.proxy.ProxyMetricDefinitions;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -15,20 +15,20 @@ public final class ExposedMetrics {
   private ExposedMetrics() {}
 
   /** By a running proxy, in the order in which a person asks. */
-  public static List<Metric> ofProxy() {
+  public static List<MetricDefinition> ofProxy() {
     return Stream.of(
-            LifecycleMeters.METRICS,
-            ProxyMetrics.ALL,
-            ProxyMetrics.SHARED,
-            ReloadMeters.METRICS,
-            Escalation.METRICS,
-            RunningProxy.METRICS)
+            LifecycleMetrics.METRICS,
+            ProxyMetricDefinitions.ALL,
+            ProxyMetricDefinitions.SHARED,
+            ReloadMetrics.METRICS,
+            FailureWebhook.METRICS,
+            ProxyServer.METRICS)
         .flatMap(List::stream)
         .toList();
   }
 
   /** By {@code sluice roll run --serve}. */
-  public static List<Metric> ofRoll() {
-    return RollMeters.METRICS;
+  public static List<MetricDefinition> ofRoll() {
+    return RollMetrics.METRICS;
   }
 }

@@ -1,19 +1,19 @@
 package dev.sluice.app.run;
 
-import dev.sluice.app.configuration.Configuration;
-import dev.sluice.app.configuration.ManagementSpec;
-import dev.sluice.app.configuration.ReloadSpec;
+import dev.sluice.app.configuration.ManagementConfig;
+import dev.sluice.app.configuration.ProxyServerConfig;
+import dev.sluice.app.configuration.ReloadConfig;
 import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.FailurePolicy.Serve;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.DrainSpec;
-import dev.sluice.proxy.GatewaySpec;
-import dev.sluice.proxy.GatewaySpec.NodeIdRange;
-import dev.sluice.proxy.LimitsSpec;
-import dev.sluice.proxy.NetworkSpec;
-import dev.sluice.proxy.ProxySpec;
-import dev.sluice.proxy.VirtualClusterSpec;
+import dev.sluice.proxy.DrainConfig;
+import dev.sluice.proxy.GatewayConfig;
+import dev.sluice.proxy.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.LimitsConfig;
+import dev.sluice.proxy.NetworkConfig;
+import dev.sluice.proxy.ProxyConfig;
+import dev.sluice.proxy.VirtualClusterConfig;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -82,38 +82,38 @@ public record Playground(int basePort, int managementPort) {
   }
 
   /** The configuration of its proxy. */
-  public Configuration configuration(String bootstrapServers) {
+  public ProxyServerConfig configuration(String bootstrapServers) {
     var servers = endpoints(bootstrapServers);
     var clusters =
         IntStream.range(0, NAMES.size())
             .mapToObj(cluster -> virtualCluster(cluster, servers))
             .toList();
     var policy = new FailurePolicy(Serve.REMAINING, Optional.empty());
-    return new Configuration(
-        new ManagementSpec(
+    return new ProxyServerConfig(
+        new ManagementConfig(
             LOOPBACK,
             managementPort,
             Optional.empty(),
             Optional.empty(),
             Readiness.Policy.ALL,
             true),
-        new ProxySpec(NetworkSpec.DEFAULT, policy, clusters),
+        new ProxyConfig(NetworkConfig.DEFAULT, policy, clusters),
         Optional.empty(),
-        new ReloadSpec(false, ReloadSpec.DEFAULT.policy()));
+        new ReloadConfig(false, ReloadConfig.DEFAULT.policy()));
   }
 
-  private VirtualClusterSpec virtualCluster(int cluster, List<Endpoint> servers) {
+  private VirtualClusterConfig virtualCluster(int cluster, List<Endpoint> servers) {
     var bootstrap = new Endpoint(HOST, bootstrapPort(cluster));
     var gateway =
-        new GatewaySpec(
+        new GatewayConfig(
             "local",
             Optional.of(LOOPBACK),
             bootstrap,
             bootstrap.port() + 1,
             List.of(new NodeIdRange("servers", 1, SERVERS)),
             HOST);
-    return new VirtualClusterSpec(
-        NAMES.get(cluster), DrainSpec.DEFAULT, servers, List.of(gateway), LimitsSpec.DEFAULT);
+    return new VirtualClusterConfig(
+        NAMES.get(cluster), DrainConfig.DEFAULT, servers, List.of(gateway), LimitsConfig.DEFAULT);
   }
 
   private int bootstrapPort(int cluster) {

@@ -1,25 +1,25 @@
 package dev.sluice.app.run;
 
-import dev.sluice.lifecycle.ClusterState.Failed;
-import dev.sluice.lifecycle.Life;
-import dev.sluice.lifecycle.Step;
-import dev.sluice.proxy.ProxyListener;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.proxy.LifecycleListener;
 import java.util.List;
 
 /** Several that hear what happens from the first moment on. */
-record ProxyListeners(List<ProxyListener> all) implements ProxyListener {
+record ProxyListeners(List<LifecycleListener> all) implements LifecycleListener {
 
   ProxyListeners {
     all = List.copyOf(all);
   }
 
   @Override
-  public void stepped(Life before, Life after, Step step) {
+  public void stepped(LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult step) {
     all.forEach(one -> one.stepped(before, after, step));
   }
 
   @Override
-  public void failed(Life life, Failed state) {
+  public void failed(LifecycleSnapshot life, Failed state) {
     all.forEach(one -> one.failed(life, state));
   }
 

@@ -1,12 +1,12 @@
 package dev.sluice.app.run;
 
-import dev.sluice.planner.Blocked;
-import dev.sluice.planner.Forecast;
-import dev.sluice.planner.Plan;
+import dev.sluice.planner.BlockedNode;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollPlan;
 import dev.sluice.roller.Actuator;
-import dev.sluice.roller.Look;
-import dev.sluice.roller.Outcome;
+import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollOutcome;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
@@ -28,32 +28,32 @@ public record RollListeners(List<RollListener> each) implements RollListener {
   }
 
   @Override
-  public void foresaw(Supplier<Forecast> ahead) {
+  public void foresaw(Supplier<RollPlan> ahead) {
     each.forEach(listener -> listener.foresaw(ahead));
   }
 
   @Override
-  public void decided(Look look, Plan plan) {
+  public void decided(Observation look, RollDecision plan) {
     each.forEach(listener -> listener.decided(look, plan));
   }
 
   @Override
-  public void dropped(Plan.Act act, List<Blocked> objections) {
+  public void dropped(RollDecision.Act act, List<BlockedNode> objections) {
     each.forEach(listener -> listener.dropped(act, objections));
   }
 
   @Override
-  public void acting(Plan.Act act) {
+  public void acting(RollDecision.Act act) {
     each.forEach(listener -> listener.acting(act));
   }
 
   @Override
-  public void acted(Plan.Act act, List<Actuator.Performed> performed) {
+  public void acted(RollDecision.Act act, List<Actuator.Performed> performed) {
     each.forEach(listener -> listener.acted(act, performed));
   }
 
   @Override
-  public void ended(Outcome outcome) {
+  public void ended(RollOutcome outcome) {
     each.forEach(listener -> listener.ended(outcome));
   }
 }

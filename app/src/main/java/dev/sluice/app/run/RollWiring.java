@@ -5,14 +5,14 @@ import dev.sluice.app.configuration.RollConfiguration.Compared;
 import dev.sluice.app.configuration.RollConfiguration.Owner;
 import dev.sluice.app.configuration.RollConfiguration.Recovery;
 import dev.sluice.kubernetes.KubernetesCluster;
-import dev.sluice.planner.configuration.Desired;
+import dev.sluice.planner.config.DesiredConfig;
+import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RecoveryProbe;
-import dev.sluice.roller.ServerSpec;
+import dev.sluice.roller.cluster.AdminClients;
 import dev.sluice.roller.cluster.ClusterObserver;
-import dev.sluice.roller.cluster.DesiredConfiguration;
-import dev.sluice.roller.cluster.KafkaAccess;
-import dev.sluice.roller.cluster.KafkaKeys;
+import dev.sluice.roller.cluster.ConfigKeyCatalogLoader;
+import dev.sluice.roller.cluster.DesiredConfigSource;
 import dev.sluice.roller.platform.CommandPlatform;
 import dev.sluice.roller.platform.ProcessPlatform;
 import dev.sluice.roller.recovery.HttpAgentProbe;
@@ -45,14 +45,16 @@ final class RollWiring {
     this.pods = pods;
   }
 
-  ClusterObserver.Parts parts(KafkaAccess kafka) throws IOException, InterruptedException {
+  ClusterObserver.Parts parts(AdminClients kafka) throws IOException, InterruptedException {
     return switch (configuration.platform()) {
       case Owner.Processes(var folder, var shutdownLimit) -> {
-        var keys = KafkaKeys.load();
+        var keys = ConfigKeyCatalogLoader.load();
         var compares = configuration.compared().compares();
         var platform =
             new ProcessPlatform(
-                folder, shutdownLimit, key -> compares && KafkaKeys.changesWhileRunning(keys, key));
+                folder,
+                shutdownLimit,
+                key -> compares && ConfigKeyCatalogLoader.changesWhileRunning(keys, key));
         yield parts(kafka, platform, platform.servers(), agentOf(folder), fileOf(folder));
       }
       case Owner.Commanded(var commands) ->
@@ -61,7 +63,7 @@ final class RollWiring {
               new CommandPlatform(commands, configuration.values()),
               configuration.servers(),
               RecoveryProbe.NONE,
-              DesiredConfiguration.NONE);
+              DesiredConfigSource.NONE);
       case Owner.Pods _ -> {
         var cluster = pods.orElseThrow();
         yield parts(
@@ -79,11 +81,11 @@ final class RollWiring {
    * @param file that the platform starts servers from, for the same case
    */
   private ClusterObserver.Parts parts(
-      KafkaAccess kafka,
+      AdminClients kafka,
       Platform platform,
-      List<ServerSpec> servers,
+      List<NodeConfig> servers,
       RecoveryProbe agent,
-      DesiredConfiguration file) {
+      DesiredConfigSource file) {
     return new ClusterObserver.Parts(
         clusterId,
         kafka,
@@ -119,32 +121,32 @@ final class RollWiring {
         configuration.recovery().limit());
   }
 
-  private DesiredConfiguration desired(DesiredConfiguration file) {
+  private DesiredConfigSource desired(DesiredConfigSource file) {
     Compared compared = configuration.compared();
     if (!compared.compares()) {
-      return DesiredConfiguration.NONE;
+      return DesiredConfigSource.NONE;
     }
     return compared
         .file()
-        .<DesiredConfiguration>map(name -> server -> read(Path.of(filled(name, server))))
+        .<DesiredConfigSource>map(name -> server -> read(Path.of(filled(name, server))))
         .orElse(file);
   }
 
-  private DesiredConfiguration fileOf(Path folder) {
+  private DesiredConfigSource fileOf(Path folder) {
     return server -> read(ProcessPlatform.properties(folder, server.id()));
   }
 
-  private Optional<Desired> read(Path file) throws IOException {
+  private Optional<DesiredConfig> read(Path file) throws IOException {
     var properties = new Properties();
     try (var reader = Files.newBufferedReader(file)) {
       properties.load(reader);
     }
     var values = new TreeMap<String, String>();
     properties.forEach((key, value) -> values.put(key.toString(), value.toString()));
-    return Optional.of(new Desired(values, configuration.compared().ignored()));
+    return Optional.of(new DesiredConfig(values, configuration.compared().ignored()));
   }
 
-  private String filled(String text, ServerSpec server) throws IOException {
+  private String filled(String text, NodeConfig server) throws IOException {
     var filled = text.replace("{id}", Integer.toString(server.id()));
     for (var value : configuration.values().getOrDefault(server.id(), Map.of()).entrySet()) {
       filled = filled.replace("{" + value.getKey() + "}", value.getValue());

@@ -3,16 +3,16 @@ package dev.sluice.app.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.app.configuration.Configuration;
-import dev.sluice.app.configuration.ConfigurationFile;
-import dev.sluice.app.configuration.ConfigurationFile.Outcome.Accepted;
 import dev.sluice.app.configuration.ConfigurationSchema;
-import dev.sluice.app.management.ManagementKeysException;
+import dev.sluice.app.configuration.ProxyConfigLoader;
+import dev.sluice.app.configuration.ProxyConfigLoader.Outcome.Accepted;
+import dev.sluice.app.configuration.ProxyServerConfig;
+import dev.sluice.app.management.ManagementTlsException;
 import dev.sluice.app.reload.ReloadFiles;
-import dev.sluice.app.run.RunningProxy;
-import dev.sluice.embedded.Authority;
-import dev.sluice.embedded.FreePorts;
-import dev.sluice.embedded.Issued;
+import dev.sluice.app.run.ProxyServer;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.IssuedCertificate;
+import dev.sluice.localcluster.TestCertificateAuthority;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -52,26 +52,26 @@ class ManagementTlsTest {
   private static final String PASSWORD = "a-secret-of-ours";
 
   @TempDir private static Path made;
-  private static Issued root;
-  private static Issued first;
-  private static Issued second;
-  private static Issued elsewhere;
-  private static Issued stranger;
+  private static IssuedCertificate root;
+  private static IssuedCertificate first;
+  private static IssuedCertificate second;
+  private static IssuedCertificate elsewhere;
+  private static IssuedCertificate stranger;
 
   @TempDir private Path folder;
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
   private final int kafkaPort = FreePorts.inARow(2);
-  private @Nullable RunningProxy running;
+  private @Nullable ProxyServer running;
 
   @BeforeAll
   static void issue() {
-    var authority = Authority.create(made, "ours");
+    var authority = TestCertificateAuthority.create(made, "ours");
     root = authority.root();
     first = authority.issue("first", "ip:127.0.0.1", "dns:localhost");
     second = authority.issue("second", "ip:127.0.0.1", "dns:localhost");
     elsewhere = authority.issue("elsewhere", "dns:elsewhere.example");
-    stranger = Authority.create(made, "stranger").root();
+    stranger = TestCertificateAuthority.create(made, "stranger").root();
   }
 
   @AfterEach
@@ -123,7 +123,7 @@ class ManagementTlsTest {
     var failure = new SSLHandshakeException("no");
     failure.initCause(new CertificateExpiredException("since yesterday"));
 
-    assertThat(CallerTls.inWords(failure, URI.create("https://localhost:1"), true))
+    assertThat(ManagementClientTls.inWords(failure, URI.create("https://localhost:1"), true))
         .hasValueSatisfying(told -> assertThat(told).contains("has expired"));
   }
 
@@ -328,8 +328,8 @@ class ManagementTlsTest {
     write(tls(""));
     var configuration = read();
 
-    assertThatThrownBy(() -> RunningProxy.start(configuration, files()))
-        .isInstanceOf(ManagementKeysException.class)
+    assertThatThrownBy(() -> ProxyServer.start(configuration, files()))
+        .isInstanceOf(ManagementTlsException.class)
         .hasMessageContaining("management: expected tls.key to have the private key of its first");
     assertThat(execute("validate", "-c", file().toString())).isEqualTo(ExitStatus.FAILED);
     assertThat(out.toString()).contains("management: expected tls.key");
@@ -337,21 +337,21 @@ class ManagementTlsTest {
 
   // ---- in the words of the tests -------------------------------------------------------------
 
-  private void start(Issued shown, String more) throws IOException {
+  private void start(IssuedCertificate shown, String more) throws IOException {
     show(shown);
     start(Optional.of(tls(more)));
   }
 
   private void start(Optional<String> tls) throws IOException {
     write(tls.orElse(""));
-    running = RunningProxy.start(read(), files());
+    running = ProxyServer.start(read(), files());
   }
 
-  private RunningProxy running() {
+  private ProxyServer running() {
     return Optional.ofNullable(running).orElseThrow();
   }
 
-  private void show(Issued issued) {
+  private void show(IssuedCertificate issued) {
     issued.certificates(folder.resolve("tls.crt"));
     issued.privateKey(folder.resolve("tls.key"));
     root.certificates(folder.resolve("ca.pem"));
@@ -390,11 +390,11 @@ class ManagementTlsTest {
     return folder.resolve("proxy.yaml");
   }
 
-  private static ConfigurationFile reader() {
-    return new ConfigurationFile(ConfigurationSchema.load(), _ -> Optional.empty());
+  private static ProxyConfigLoader reader() {
+    return new ProxyConfigLoader(ConfigurationSchema.load(), _ -> Optional.empty());
   }
 
-  private Configuration read() {
+  private ProxyServerConfig read() {
     return ((Accepted) reader().read(file())).configuration();
   }
 
@@ -402,7 +402,7 @@ class ManagementTlsTest {
     return new ReloadFiles(reader(), Optional.of(file()));
   }
 
-  private String ca(Issued authority) {
+  private String ca(IssuedCertificate authority) {
     return authority.certificates(folder.resolve("believed.pem")).toString();
   }
 
@@ -420,7 +420,7 @@ class ManagementTlsTest {
   }
 
   private HttpClient client() {
-    var tls = CallerTls.of(Optional.of(Path.of(ca(root))), Optional.empty());
+    var tls = ManagementClientTls.of(Optional.of(Path.of(ca(root))), Optional.empty());
     return HttpClient.newBuilder().sslContext(tls.orElseThrow()).build();
   }
 
@@ -456,7 +456,8 @@ class ManagementTlsTest {
 
   /** The protocol that was agreed upon. */
   private String handshake(String protocol) throws IOException {
-    var tls = CallerTls.of(Optional.of(Path.of(ca(root))), Optional.empty()).orElseThrow();
+    var tls =
+        ManagementClientTls.of(Optional.of(Path.of(ca(root))), Optional.empty()).orElseThrow();
     try (var socket =
         (SSLSocket) tls.getSocketFactory().createSocket("127.0.0.1", running().managementPort())) {
       socket.setEnabledProtocols(new String[] {protocol});

@@ -91,7 +91,8 @@ class StatusTableTest {
         .contains("has expired");
     assertThat(lines(cluster.formatted("1970-03-03T00:00:00Z"))).hasSize(2);
     assertThat(
-            TlsText.lines(new ObjectMapper().readTree(cluster.formatted("1970-03-03T00:00:00Z"))))
+            TlsFormatter.lines(
+                new ObjectMapper().readTree(cluster.formatted("1970-03-03T00:00:00Z"))))
         .containsExactly(
             "orders, gateway tls: TLSv1.3; clients have to show a certificate; shows CN=orders for"
                 + " a.example, b.example, good until 1970-03-03T00:00:00Z");

@@ -2,7 +2,7 @@ package dev.sluice.app.configuration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.app.configuration.Finding.Severity;
+import dev.sluice.app.configuration.ConfigIssue.Severity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,10 +43,10 @@ class ConfigurationFuzzTest {
 
   @TempDir private Path directory;
 
-  private final ConfigurationFile proxies =
-      new ConfigurationFile(ConfigurationSchema.load(), ConfigurationFuzzTest::environment);
-  private final RollFile rolls =
-      new RollFile(ConfigurationSchema.loadRoll(), ConfigurationFuzzTest::environment);
+  private final ProxyConfigLoader proxies =
+      new ProxyConfigLoader(ConfigurationSchema.load(), ConfigurationFuzzTest::environment);
+  private final RollConfigLoader rolls =
+      new RollConfigLoader(ConfigurationSchema.loadRoll(), ConfigurationFuzzTest::environment);
 
   private static Optional<String> environment(String name) {
     return name.equals("SECRET") ? Optional.of(SECRET) : Optional.empty();
@@ -114,16 +114,16 @@ class ConfigurationFuzzTest {
   /** Returns whether it is accepted. */
   private boolean judge(String text, boolean isRoll) {
     long before = System.nanoTime();
-    List<Finding> findings;
+    List<ConfigIssue> findings;
     boolean accepted;
     if (isRoll) {
       var outcome = rolls.read(text, directory);
       findings = outcome.findings();
-      accepted = outcome instanceof RollFile.Outcome.Accepted;
+      accepted = outcome instanceof RollConfigLoader.Outcome.Accepted;
     } else {
       var outcome = proxies.read(text, directory);
       findings = outcome.findings();
-      accepted = outcome instanceof ConfigurationFile.Outcome.Accepted;
+      accepted = outcome instanceof ProxyConfigLoader.Outcome.Accepted;
     }
     assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(LONGEST_CASE);
     boolean anyError = findings.stream().anyMatch(one -> one.severity() == Severity.ERROR);

@@ -2,7 +2,7 @@ package dev.sluice.app.configuration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.app.configuration.Finding.Severity;
+import dev.sluice.app.configuration.ConfigIssue.Severity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -39,7 +39,7 @@ class ExamplesTest {
   @MethodSource("examples")
   void every_example_is_accepted(Example example) throws IOException {
     Files.writeString(directory.resolve("token"), "1");
-    var file = new ConfigurationFile(ConfigurationSchema.load(), _ -> Optional.of("1"));
+    var file = new ProxyConfigLoader(ConfigurationSchema.load(), _ -> Optional.of("1"));
 
     assertThat(file.read(example.text(), directory).findings())
         .filteredOn(finding -> finding.severity() == Severity.ERROR)
@@ -55,7 +55,7 @@ class ExamplesTest {
   @MethodSource("rolls")
   void every_example_of_a_roll_is_accepted(Example example) throws IOException {
     Files.writeString(directory.resolve("client.properties"), "");
-    var file = new RollFile(ConfigurationSchema.loadRoll(), _ -> Optional.of("1"));
+    var file = new RollConfigLoader(ConfigurationSchema.loadRoll(), _ -> Optional.of("1"));
 
     assertThat(file.read(example.text(), directory).findings())
         .extracting(finding -> finding.inFile(example.where()))

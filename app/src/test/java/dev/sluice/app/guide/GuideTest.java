@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.app.command.CommandLines;
 import dev.sluice.app.command.Terminal;
-import dev.sluice.app.configuration.ConfigurationFile;
+import dev.sluice.app.configuration.ConfigIssue;
+import dev.sluice.app.configuration.ConfigIssue.Severity;
 import dev.sluice.app.configuration.ConfigurationSchema;
-import dev.sluice.app.configuration.Finding;
-import dev.sluice.app.configuration.Finding.Severity;
-import dev.sluice.app.configuration.RollFile;
+import dev.sluice.app.configuration.ProxyConfigLoader;
+import dev.sluice.app.configuration.RollConfigLoader;
 import dev.sluice.app.run.ExposedMetrics;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -115,12 +115,12 @@ class GuideTest {
         .isEmpty();
   }
 
-  private List<Finding> findings(String text) {
+  private List<ConfigIssue> findings(String text) {
     if (Pattern.compile("^platform:", Pattern.MULTILINE).matcher(text).find()) {
-      var file = new RollFile(ConfigurationSchema.loadRoll(), _ -> Optional.of("1"));
+      var file = new RollConfigLoader(ConfigurationSchema.loadRoll(), _ -> Optional.of("1"));
       return file.read(text, directory).findings();
     }
-    var file = new ConfigurationFile(ConfigurationSchema.load(), _ -> Optional.of("1"));
+    var file = new ProxyConfigLoader(ConfigurationSchema.load(), _ -> Optional.of("1"));
     var whole = text.contains("virtualClusters:") ? text : text + A_VIRTUAL_CLUSTER;
     return file.read(whole, directory).findings();
   }

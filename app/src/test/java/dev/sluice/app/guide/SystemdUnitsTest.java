@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.sluice.app.command.CommandLines;
 import dev.sluice.app.command.Terminal;
-import dev.sluice.planner.Policy;
-import dev.sluice.proxy.NetworkSpec;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.proxy.NetworkConfig;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -45,7 +45,7 @@ class SystemdUnitsTest {
   @Test
   void a_proxy_is_given_the_time_to_shut_down_gracefully() throws IOException {
     assertThat(Duration.ofSeconds(Long.parseLong(value("sluice-proxy", "TimeoutStopSec"))))
-        .isGreaterThanOrEqualTo(NetworkSpec.DEFAULT.shutdownTimeout().plusSeconds(10));
+        .isGreaterThanOrEqualTo(NetworkConfig.DEFAULT.shutdownTimeout().plusSeconds(10));
   }
 
   @Test
@@ -53,7 +53,7 @@ class SystemdUnitsTest {
     var minutes = value("sluice-roll", "TimeoutStopSec").replace("min", "");
 
     assertThat(Duration.ofMinutes(Long.parseLong(minutes)))
-        .isGreaterThan(Policy.DEFAULT.patience().returnBudget());
+        .isGreaterThan(RollPolicy.DEFAULT.patience().returnBudget());
   }
 
   @Test

@@ -2,26 +2,26 @@ package dev.sluice.app.management;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Plan;
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.Policy;
-import dev.sluice.planner.configuration.Differences;
-import dev.sluice.planner.reading.Fact;
-import dev.sluice.planner.reading.Partitions;
-import dev.sluice.planner.reading.Phase;
-import dev.sluice.planner.reading.PlatformReading;
-import dev.sluice.planner.reading.QuorumReading;
-import dev.sluice.planner.reading.Reassignments;
-import dev.sluice.planner.reading.RecoveryReading;
-import dev.sluice.planner.reading.Role;
-import dev.sluice.planner.reading.ServerReading;
-import dev.sluice.planner.reading.View;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.RecoveryStatus;
+import dev.sluice.planner.snapshot.Role;
 import dev.sluice.roller.Actuator.Performed;
-import dev.sluice.roller.Look;
-import dev.sluice.roller.Outcome;
+import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollListener;
-import dev.sluice.roller.RollScribe;
+import dev.sluice.roller.RollOutcome;
+import dev.sluice.roller.RollStatusTracker;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -46,18 +46,18 @@ class DashboardRollTest {
   private static final int BROKERS = 9;
   private static final int MOST_LOOKS = 100;
   private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(10);
-  private static final Policy POLICY = Policy.DEFAULT.withMaxParallel(3);
+  private static final RollPolicy POLICY = RollPolicy.DEFAULT.withMaxParallel(3);
 
   @TempDir private Path directory;
-  private final RollScribe scribe = new RollScribe();
+  private final RollStatusTracker scribe = new RollStatusTracker();
   private final Map<Integer, Instant> started = new TreeMap<>();
-  private Memory memory = Memory.EMPTY;
+  private RollHistory memory = RollHistory.EMPTY;
   private Instant now = Instant.parse("2026-01-01T10:00:00Z");
 
   @Test
   void batches_are_shown_done_under_way_and_to_come_with_what_keeps_them_small() throws Exception {
     try (var browser = Browser.startFor(DashboardRollTest.class, directory);
-        var server = RollServer.start(0, Optional.empty(), scribe, () -> "")) {
+        var server = RollStatusServer.start(0, Optional.empty(), scribe, () -> "")) {
       browser.open("http://127.0.0.1:" + server.port() + "/");
       browser.awaitText("#roll-body", "It has not looked at the servers yet.");
       browser.awaitText("#live[data-live=yes]", "live");
@@ -82,14 +82,14 @@ class DashboardRollTest {
       browser.resize(390, 1600);
       browser.screenshot(PICTURES.resolve("roll-narrow.png"));
 
-      ended(server, new Outcome.Stopped("time is up"));
+      ended(server, new RollOutcome.Stopped("time is up"));
       browser.awaitText("[data-roll]", "stopped");
       assertThat(browser.text("#roll-body .failure")).contains("time is up");
     }
   }
 
   /** Looks until there is something to do, and has it done. */
-  private List<Integer> act(RollServer server) {
+  private List<Integer> act(RollStatusServer server) {
     var act = awaitAct(server);
     var done = new ArrayList<Performed>();
     act.targets().keySet().forEach(id -> done.add(new Performed(id, Optional.empty())));
@@ -102,21 +102,22 @@ class DashboardRollTest {
     return List.copyOf(act.targets().keySet());
   }
 
-  private Plan.Act awaitAct(RollServer server) {
+  private RollDecision.Act awaitAct(RollStatusServer server) {
     for (int looks = 0; looks < MOST_LOOKS; looks++) {
       switch (decide(server, look(Set.of()))) {
-        case Plan.Act act -> {
+        case RollDecision.Act act -> {
           return act;
         }
-        case Plan.Hold hold -> memory = memory.after(hold);
-        case Plan plan -> throw new AssertionError("Expected an act, found " + plan.sentence());
+        case RollDecision.Hold hold -> memory = memory.after(hold);
+        case RollDecision plan ->
+            throw new AssertionError("Expected an act, found " + plan.sentence());
       }
       now = now.plus(BETWEEN_LOOKS);
     }
     throw new AssertionError("Expected an act, found that it only waits");
   }
 
-  private Plan decide(RollServer server, Look look) {
+  private RollDecision decide(RollStatusServer server, Observation look) {
     var then = memory;
     var plan = Planner.next(look.view(), then, POLICY);
     for (var listener : List.<RollListener>of(scribe, server)) {
@@ -126,48 +127,48 @@ class DashboardRollTest {
     return plan;
   }
 
-  private void ended(RollServer server, Outcome outcome) {
+  private void ended(RollStatusServer server, RollOutcome outcome) {
     List.<RollListener>of(scribe, server).forEach(listener -> listener.ended(outcome));
   }
 
   /**
    * @param away servers that do not answer yet
    */
-  private Look look(Set<Integer> away) {
-    var servers = new TreeMap<Integer, ServerReading>();
+  private Observation look(Set<Integer> away) {
+    var servers = new TreeMap<Integer, NodeStatus>();
     for (int id = 1; id <= BROKERS; id++) {
       servers.put(id, server(id, !away.contains(id)));
     }
-    var quorum = new QuorumReading(OptionalInt.of(99), List.of(), List.of(), Duration.ofSeconds(2));
-    return Look.of(
-        new View(
+    var quorum = new QuorumStatus(OptionalInt.of(99), List.of(), List.of(), Duration.ofSeconds(2));
+    return Observation.of(
+        new ClusterSnapshot(
             now,
             servers,
-            Fact.known(quorum, now),
-            Fact.known(partitions(away), now),
-            Fact.known(Reassignments.NONE, now),
+            Observed.known(quorum, now),
+            Observed.known(partitions(away), now),
+            Observed.known(Reassignments.NONE, now),
             Optional.empty()));
   }
 
   /** Those that were started run what is desired. */
-  private ServerReading server(int id, boolean answers) {
+  private NodeStatus server(int id, boolean answers) {
     boolean anew = started.containsKey(id);
     var since = started.getOrDefault(id, now.minus(Duration.ofDays(3)));
-    return new ServerReading(
+    return new NodeStatus(
         id,
         Set.of(Role.BROKER),
-        Fact.known(
-            new PlatformReading(
-                Phase.RUNNING, since, answers, "", anew ? "b" : "a", "b", List.of()),
+        Observed.known(
+            new PlatformStatus(
+                ProcessState.RUNNING, since, answers, "", anew ? "b" : "a", "b", List.of()),
             now),
-        Fact.known(RecoveryReading.NOT_RECOVERING, now),
-        Fact.known(answers, now),
-        Fact.known(!answers, now),
-        Fact.known(Differences.NONE, now));
+        Observed.known(RecoveryStatus.NOT_RECOVERING, now),
+        Observed.known(answers, now),
+        Observed.known(!answers, now),
+        Observed.known(ConfigDiff.NONE, now));
   }
 
-  private static Partitions partitions(Set<Integer> away) {
-    var all = Partitions.builder().topic("orders", 2);
+  private static PartitionTable partitions(Set<Integer> away) {
+    var all = PartitionTable.builder().topic("orders", 2);
     for (int number = 0; number < 2 * BROKERS; number++) {
       int[] replicas = {
         1 + number % BROKERS,

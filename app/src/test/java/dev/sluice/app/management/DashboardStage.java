@@ -1,8 +1,8 @@
 package dev.sluice.app.management;
 
-import dev.sluice.app.configuration.ConfigurationFile;
-import dev.sluice.app.configuration.ConfigurationFile.Outcome.Accepted;
 import dev.sluice.app.configuration.ConfigurationSchema;
+import dev.sluice.app.configuration.ProxyConfigLoader;
+import dev.sluice.app.configuration.ProxyConfigLoader.Outcome.Accepted;
 import dev.sluice.app.reload.ReloadFiles;
 import dev.sluice.app.reload.Reloader;
 import dev.sluice.proxy.Proxy;
@@ -32,13 +32,13 @@ final class DashboardStage {
     this.file = folder.resolve("proxy.yaml");
     this.ports = Ports.consecutive(6);
     write("10s", ports);
-    var reader = new ConfigurationFile(ConfigurationSchema.load(), _ -> Optional.empty());
+    var reader = new ProxyConfigLoader(ConfigurationSchema.load(), _ -> Optional.empty());
     var began = ((Accepted) reader.read(file)).configuration();
     var registry = new SimpleMeterRegistry();
     proxy = Proxy.start(began.proxy(), registry, Clock.systemUTC(), (_, _, _) -> {});
     server =
         ManagementServer.start(
-            ManagementDoor.of(began.management()),
+            ManagementConnector.of(began.management()),
             Duration.ofSeconds(15),
             proxy,
             new Reloader(

@@ -2,18 +2,18 @@ package dev.sluice.app.management;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.app.configuration.ManagementSpec;
+import dev.sluice.app.configuration.ManagementConfig;
 import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.FailurePolicy.Serve;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.GatewaySpec;
-import dev.sluice.proxy.GatewaySpec.NodeIdRange;
-import dev.sluice.proxy.LimitsSpec;
-import dev.sluice.proxy.NetworkSpec;
+import dev.sluice.proxy.GatewayConfig;
+import dev.sluice.proxy.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.LimitsConfig;
+import dev.sluice.proxy.NetworkConfig;
 import dev.sluice.proxy.Proxy;
-import dev.sluice.proxy.ProxySpec;
-import dev.sluice.proxy.VirtualClusterSpec;
+import dev.sluice.proxy.ProxyConfig;
+import dev.sluice.proxy.VirtualClusterConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -114,7 +114,7 @@ class DashboardTest {
   @Test
   void five_hundred_clusters_are_shown_and_found() throws Exception {
     var port = Ports.consecutive(2);
-    var clusters = new ArrayList<VirtualClusterSpec>();
+    var clusters = new ArrayList<VirtualClusterConfig>();
     for (int i = 0; i < 500; i++) {
       clusters.add(cluster("tenant-%03d".formatted(i), ELSEWHERE, port));
     }
@@ -159,12 +159,12 @@ class DashboardTest {
         .toList();
   }
 
-  private String serve(List<VirtualClusterSpec> clusters) throws Exception {
+  private String serve(List<VirtualClusterConfig> clusters) throws Exception {
     var registry = new SimpleMeterRegistry();
     var proxy =
         Proxy.start(
-            new ProxySpec(
-                NetworkSpec.DEFAULT,
+            new ProxyConfig(
+                NetworkConfig.DEFAULT,
                 new FailurePolicy(Serve.REMAINING, Optional.empty()),
                 clusters),
             registry,
@@ -174,8 +174,8 @@ class DashboardTest {
         () -> proxy.stop("the test is over").toCompletableFuture().get(60, TimeUnit.SECONDS));
     var server =
         ManagementServer.start(
-            ManagementDoor.of(
-                new ManagementSpec(
+            ManagementConnector.of(
+                new ManagementConfig(
                     "127.0.0.1",
                     0,
                     Optional.empty(),
@@ -190,24 +190,24 @@ class DashboardTest {
     return "http://127.0.0.1:" + server.port() + "/";
   }
 
-  private static VirtualClusterSpec cluster(String name, int port) {
+  private static VirtualClusterConfig cluster(String name, int port) {
     return cluster(name, "127.0.0.1", port);
   }
 
-  private static VirtualClusterSpec cluster(String name, String bindAddress, int port) {
+  private static VirtualClusterConfig cluster(String name, String bindAddress, int port) {
     var gateway =
-        new GatewaySpec(
+        new GatewayConfig(
             "local",
             Optional.of(bindAddress),
             new Endpoint("localhost", port),
             port + 1,
             List.of(new NodeIdRange("default", 0, 0)),
             "localhost");
-    return new VirtualClusterSpec(
+    return new VirtualClusterConfig(
         name,
         Duration.ofSeconds(1),
         List.of(new Endpoint("127.0.0.1", 1)),
         List.of(gateway),
-        LimitsSpec.DEFAULT);
+        LimitsConfig.DEFAULT);
   }
 }

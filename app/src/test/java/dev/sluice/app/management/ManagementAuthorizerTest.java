@@ -6,10 +6,10 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import dev.sluice.app.configuration.ConfigurationFile;
-import dev.sluice.app.configuration.ConfigurationFile.Outcome.Accepted;
 import dev.sluice.app.configuration.ConfigurationSchema;
-import dev.sluice.app.configuration.ManagementSpec;
+import dev.sluice.app.configuration.ManagementConfig;
+import dev.sluice.app.configuration.ProxyConfigLoader;
+import dev.sluice.app.configuration.ProxyConfigLoader.Outcome.Accepted;
 import dev.sluice.app.reload.ReloadFiles;
 import dev.sluice.app.reload.Reloader;
 import dev.sluice.lifecycle.Readiness;
@@ -56,7 +56,7 @@ class ManagementAuthorizerTest {
     port = Ports.consecutive(2);
     Files.writeString(directory.resolve("token"), "test-token\n");
     var file = Files.writeString(directory.resolve("proxy.yaml"), config("name: local"));
-    var reader = new ConfigurationFile(ConfigurationSchema.load(), _ -> Optional.of(SECRET));
+    var reader = new ProxyConfigLoader(ConfigurationSchema.load(), _ -> Optional.of(SECRET));
     var config = ((Accepted) reader.read(file)).configuration();
     proxy =
         Proxy.start(config.proxy(), new SimpleMeterRegistry(), Clock.systemUTC(), (_, _, _) -> {});
@@ -214,9 +214,10 @@ class ManagementAuthorizerTest {
 
   private ManagementServer startServer(Optional<Path> tokenFile) {
     var spec =
-        new ManagementSpec("127.0.0.1", 0, Optional.empty(), tokenFile, Readiness.Policy.ALL, true);
+        new ManagementConfig(
+            "127.0.0.1", 0, Optional.empty(), tokenFile, Readiness.Policy.ALL, true);
     return ManagementServer.start(
-        ManagementDoor.of(spec), Duration.ofSeconds(15), proxy, reloader, () -> "");
+        ManagementConnector.of(spec), Duration.ofSeconds(15), proxy, reloader, () -> "");
   }
 
   private String config(String gateway) {

@@ -5,18 +5,18 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.app.configuration.ManagementSpec;
+import dev.sluice.app.configuration.ManagementConfig;
 import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.FailurePolicy.Serve;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.GatewaySpec;
-import dev.sluice.proxy.GatewaySpec.NodeIdRange;
-import dev.sluice.proxy.LimitsSpec;
-import dev.sluice.proxy.NetworkSpec;
+import dev.sluice.proxy.GatewayConfig;
+import dev.sluice.proxy.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.LimitsConfig;
+import dev.sluice.proxy.NetworkConfig;
 import dev.sluice.proxy.Proxy;
-import dev.sluice.proxy.ProxySpec;
-import dev.sluice.proxy.VirtualClusterSpec;
+import dev.sluice.proxy.ProxyConfig;
+import dev.sluice.proxy.VirtualClusterConfig;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -62,11 +62,11 @@ class ManagementServerTest {
   void start() throws IOException {
     var first = Ports.consecutive(4);
     busy = Ports.occupy(first + 2);
-    var meters = new LifecycleMeters(registry);
+    var meters = new LifecycleMetrics(registry);
     proxy =
         Proxy.start(
-            new ProxySpec(
-                NetworkSpec.DEFAULT,
+            new ProxyConfig(
+                NetworkConfig.DEFAULT,
                 new FailurePolicy(Serve.REMAINING, Optional.empty()),
                 List.of(cluster("orders", first), cluster("payments", first + 2))),
             registry,
@@ -75,8 +75,8 @@ class ManagementServerTest {
     meters.show(proxy, Clock.systemUTC());
     server =
         ManagementServer.start(
-            ManagementDoor.of(
-                new ManagementSpec(
+            ManagementConnector.of(
+                new ManagementConfig(
                     "127.0.0.1",
                     0,
                     Optional.empty(),
@@ -382,21 +382,21 @@ class ManagementServerTest {
     return proxy.lives().stream().map(life -> life.state().kind().label()).toList();
   }
 
-  private static VirtualClusterSpec cluster(String name, int port) {
+  private static VirtualClusterConfig cluster(String name, int port) {
     var gateway =
-        new GatewaySpec(
+        new GatewayConfig(
             "local",
             Optional.of("127.0.0.1"),
             new Endpoint("localhost", port),
             port + 1,
             List.of(new NodeIdRange("default", 0, 0)),
             "localhost");
-    return new VirtualClusterSpec(
+    return new VirtualClusterConfig(
         name,
         Duration.ofSeconds(1),
         List.of(new Endpoint("127.0.0.1", 1)),
         List.of(gateway),
-        LimitsSpec.DEFAULT);
+        LimitsConfig.DEFAULT);
   }
 
   private static String next(Iterator<String> lines, String start) {

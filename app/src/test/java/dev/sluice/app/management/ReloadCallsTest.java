@@ -5,11 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.app.configuration.ConfigurationFile;
-import dev.sluice.app.configuration.ConfigurationFile.Outcome.Accepted;
 import dev.sluice.app.configuration.ConfigurationSchema;
+import dev.sluice.app.configuration.ProxyConfigLoader;
+import dev.sluice.app.configuration.ProxyConfigLoader.Outcome.Accepted;
 import dev.sluice.app.reload.ReloadFiles;
-import dev.sluice.app.reload.ReloadMeters;
+import dev.sluice.app.reload.ReloadMetrics;
 import dev.sluice.app.reload.Reloader;
 import dev.sluice.proxy.Proxy;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -55,15 +55,15 @@ class ReloadCallsTest {
     ports = Ports.consecutive(6);
     Files.writeString(directory.resolve("token"), "test-token");
     file = write(cluster("orders", ports, "10s") + cluster("payments", ports + 2, "10s"));
-    var reader = new ConfigurationFile(ConfigurationSchema.load(), _ -> Optional.empty());
+    var reader = new ProxyConfigLoader(ConfigurationSchema.load(), _ -> Optional.empty());
     var began = ((Accepted) reader.read(file)).configuration();
     proxy = Proxy.start(began.proxy(), registry, Clock.systemUTC(), (_, _, _) -> {});
     var files = new ReloadFiles(reader, Optional.of(file));
     var reloader = new Reloader(proxy, files, began, Clock.systemUTC());
-    reloader.listen(new ReloadMeters(registry));
+    reloader.listen(new ReloadMetrics(registry));
     server =
         ManagementServer.start(
-            ManagementDoor.of(began.management()),
+            ManagementConnector.of(began.management()),
             Duration.ofSeconds(15),
             proxy,
             reloader,

@@ -1,7 +1,7 @@
 package dev.sluice.app.run;
 
-import dev.sluice.proxy.Metric;
-import dev.sluice.proxy.Metric.Label;
+import dev.sluice.proxy.MetricDefinition;
+import dev.sluice.proxy.MetricDefinition.Label;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -61,17 +61,17 @@ final class MetricsPage {
         + labels(all());
   }
 
-  private static List<Metric> all() {
+  private static List<MetricDefinition> all() {
     var all = new ArrayList<>(ExposedMetrics.ofProxy());
     all.addAll(ExposedMetrics.ofRoll());
     return all;
   }
 
-  private static String table(List<Metric> metrics) {
+  private static String table(List<MetricDefinition> metrics) {
     return COLUMNS + metrics.stream().map(MetricsPage::row).collect(Collectors.joining());
   }
 
-  private static String row(Metric metric) {
+  private static String row(MetricDefinition metric) {
     return "| `%s` | %s | %s | %s | %s | %s |\n"
         .formatted(
             metric.exposed(),
@@ -84,7 +84,7 @@ final class MetricsPage {
             metric.lookWhen());
   }
 
-  private static String labels(List<Metric> metrics) {
+  private static String labels(List<MetricDefinition> metrics) {
     var rows = new LinkedHashSet<String>();
     for (var metric : metrics) {
       for (var label : metric.labels()) {
@@ -96,7 +96,7 @@ final class MetricsPage {
     return String.join("", rows);
   }
 
-  private static String row(Metric metric, Label label) {
+  private static String row(MetricDefinition metric, Label label) {
     return "| `%s` | `%s` | %s | %s |\n"
         .formatted(
             label.name(),

@@ -3,7 +3,7 @@ package dev.sluice.app.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.GeneratedPage;
-import dev.sluice.proxy.Metric;
+import dev.sluice.proxy.MetricDefinition;
 import java.io.IOException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -20,7 +20,8 @@ class MetricsPageTest {
   void no_two_metrics_have_one_name() {
     assertThat(Stream.of(ExposedMetrics.ofProxy(), ExposedMetrics.ofRoll()))
         .allSatisfy(
-            metrics -> assertThat(metrics).extracting(Metric::exposed).doesNotHaveDuplicates());
+            metrics ->
+                assertThat(metrics).extracting(MetricDefinition::exposed).doesNotHaveDuplicates());
   }
 
   @Test

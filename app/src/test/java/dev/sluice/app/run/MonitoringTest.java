@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.proxy.Metric;
-import dev.sluice.proxy.Metric.Label;
+import dev.sluice.proxy.MetricDefinition;
+import dev.sluice.proxy.MetricDefinition.Label;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +38,7 @@ class MonitoringTest {
 
   record Question(String where, String expression, String shown) {}
 
-  private static List<Metric> metrics() {
+  private static List<MetricDefinition> metrics() {
     return Stream.concat(ExposedMetrics.ofProxy().stream(), ExposedMetrics.ofRoll().stream())
         .toList();
   }
@@ -71,7 +71,7 @@ class MonitoringTest {
     assertThat(metrics())
         .filteredOn(metric -> !metric.name().equals("sluice.build.info"))
         .filteredOn(metric -> !all.contains(metric.exposed()))
-        .extracting(Metric::exposed)
+        .extracting(MetricDefinition::exposed)
         .isEmpty();
   }
 
@@ -134,11 +134,11 @@ class MonitoringTest {
     return wrong;
   }
 
-  private static Optional<Metric> metric(String series) {
+  private static Optional<MetricDefinition> metric(String series) {
     return metrics().stream().filter(metric -> metric.series().contains(series)).findFirst();
   }
 
-  private static boolean isPossible(Metric metric, MatchResult matcher) {
+  private static boolean isPossible(MetricDefinition metric, MatchResult matcher) {
     if (ADDED.contains(matcher.group(1))) {
       return true;
     }

@@ -3,9 +3,9 @@ package dev.sluice.app.run;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.sluice.app.configuration.ConfigurationFile;
-import dev.sluice.app.configuration.ConfigurationFile.Outcome.Accepted;
 import dev.sluice.app.configuration.ConfigurationSchema;
+import dev.sluice.app.configuration.ProxyConfigLoader;
+import dev.sluice.app.configuration.ProxyConfigLoader.Outcome.Accepted;
 import dev.sluice.app.management.Ports;
 import dev.sluice.app.run.PortInUseException.Wanted;
 import java.io.IOException;
@@ -56,8 +56,8 @@ class PlaygroundTest {
     var configuration = new Playground(9192, 0).configuration("127.0.0.1:1,127.0.0.1:2");
 
     var read =
-        new ConfigurationFile(ConfigurationSchema.load(), _ -> Optional.empty())
-            .read(PlaygroundText.of(configuration), Path.of(""));
+        new ProxyConfigLoader(ConfigurationSchema.load(), _ -> Optional.empty())
+            .read(PlaygroundFormatter.of(configuration), Path.of(""));
 
     assertThat(read.findings()).isEmpty();
     assertThat(read)

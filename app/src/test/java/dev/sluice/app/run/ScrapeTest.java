@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.sluice.app.configuration.ConfigurationFile;
-import dev.sluice.app.configuration.ConfigurationFile.Outcome.Accepted;
 import dev.sluice.app.configuration.ConfigurationSchema;
+import dev.sluice.app.configuration.ProxyConfigLoader;
+import dev.sluice.app.configuration.ProxyConfigLoader.Outcome.Accepted;
 import dev.sluice.app.management.Ports;
 import dev.sluice.app.reload.ReloadFiles;
-import dev.sluice.proxy.Metric;
+import dev.sluice.proxy.MetricDefinition;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -67,7 +67,7 @@ class ScrapeTest {
   private final ServerSocket broker = loopback();
   private final ServerSocket busy;
   private final int first = Ports.consecutive(4);
-  private final RunningProxy proxy;
+  private final ProxyServer proxy;
 
   ScrapeTest(@TempDir Path directory) throws IOException {
     tokenFile = Files.writeString(directory.resolve("token"), "test-token");
@@ -81,9 +81,9 @@ class ScrapeTest {
     hook.start();
     Thread.ofVirtual().start(this::accept);
     busy = Ports.occupy(first + 2);
-    var reader = new ConfigurationFile(ConfigurationSchema.load(), _ -> Optional.empty());
+    var reader = new ProxyConfigLoader(ConfigurationSchema.load(), _ -> Optional.empty());
     var accepted = (Accepted) reader.read(configuration("1s"), Path.of("."));
-    proxy = RunningProxy.start(accepted.configuration(), new ReloadFiles(reader, Optional.empty()));
+    proxy = ProxyServer.start(accepted.configuration(), new ReloadFiles(reader, Optional.empty()));
   }
 
   private String configuration(String drainTimeout) {
@@ -172,7 +172,8 @@ class ScrapeTest {
         .toList();
   }
 
-  private static boolean isSample(Metric metric, String name, List<Metric.Label> found) {
+  private static boolean isSample(
+      MetricDefinition metric, String name, List<MetricDefinition.Label> found) {
     return metric.series().contains(name)
         && found.stream()
             .filter(label -> !label.name().equals("le"))
@@ -188,13 +189,13 @@ class ScrapeTest {
             == metric.labels().size();
   }
 
-  private static List<Metric.Label> labels(String text) {
+  private static List<MetricDefinition.Label> labels(String text) {
     return text == null
         ? List.of()
         : LABEL
             .matcher(text)
             .results()
-            .map(m -> new Metric.Label(m.group(1), "", List.of(m.group(2))))
+            .map(m -> new MetricDefinition.Label(m.group(1), "", List.of(m.group(2))))
             .toList();
   }
 

@@ -1,12 +1,12 @@
 package com.example.topiclimit;
 
-import dev.sluice.filter.Answer;
-import dev.sluice.filter.Exchange;
+import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.Filter;
+import dev.sluice.filter.FilterContext;
+import dev.sluice.filter.FilterKafkaClient;
 import dev.sluice.filter.Forward;
-import dev.sluice.filter.Inquirer;
-import dev.sluice.filter.RequestVerdict;
-import dev.sluice.filter.Wanted;
+import dev.sluice.filter.RequestFilterResult;
+import dev.sluice.filter.ShortCircuit;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
@@ -27,17 +27,17 @@ final class TopicLimit implements Filter {
   private static final short METADATA_VERSION = 11;
 
   private final long maxTopics;
-  private final Inquirer inquirer;
+  private final FilterKafkaClient inquirer;
 
-  TopicLimit(long maxTopics, Inquirer inquirer) {
+  TopicLimit(long maxTopics, FilterKafkaClient inquirer) {
     this.maxTopics = maxTopics;
     this.inquirer = inquirer;
   }
 
   /** Nothing else is decoded: it passes this filter as bytes, and costs nothing. */
   @Override
-  public Wanted wanted() {
-    return Wanted.NOTHING.andRequests(ApiKeys.CREATE_TOPICS);
+  public ApiSelector wanted() {
+    return ApiSelector.NOTHING.andRequests(ApiKeys.CREATE_TOPICS);
   }
 
   /**
@@ -45,7 +45,8 @@ final class TopicLimit implements Filter {
    * fails, and with it the client's connection: its request was not judged.
    */
   @Override
-  public CompletionStage<RequestVerdict> onRequest(Exchange exchange, ApiMessage request) {
+  public CompletionStage<RequestFilterResult> onRequest(
+      FilterContext exchange, ApiMessage request) {
     var creation = (CreateTopicsRequestData) request;
     var allTopics = new MetadataRequestData().setTopics(null).setAllowAutoTopicCreation(false);
     return inquirer
@@ -53,10 +54,11 @@ final class TopicLimit implements Filter {
         .thenApply(answer -> verdict(creation, (MetadataResponseData) answer));
   }
 
-  private RequestVerdict verdict(CreateTopicsRequestData creation, MetadataResponseData metadata) {
+  private RequestFilterResult verdict(
+      CreateTopicsRequestData creation, MetadataResponseData metadata) {
     long there = metadata.topics().stream().filter(topic -> !topic.isInternal()).count();
     return there + creation.topics().size() > maxTopics
-        ? new Answer(refusal(creation, there))
+        ? new ShortCircuit(refusal(creation, there))
         : new Forward(creation);
   }
 

@@ -2,7 +2,7 @@ package com.example.topiclimit;
 
 import dev.sluice.filter.Filter;
 import dev.sluice.filter.FilterFactory;
-import dev.sluice.filter.FilterScope;
+import dev.sluice.filter.FilterFactoryContext;
 import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
 import java.util.List;
@@ -28,7 +28,7 @@ public final class TopicLimitFactory implements FilterFactory {
   }
 
   @Override
-  public Filter create(Settings settings, FilterScope scope) {
+  public Filter create(Settings settings, FilterFactoryContext scope) {
     return new TopicLimit(settings.get(MAX_TOPICS), scope.inquirer());
   }
 }

@@ -3,15 +3,15 @@ package com.example.topiclimit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.filter.Answer;
-import dev.sluice.filter.Exchange;
+import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.FilterFactory;
-import dev.sluice.filter.FilterScope;
+import dev.sluice.filter.FilterFactoryContext;
+import dev.sluice.filter.FilterKafkaClient;
 import dev.sluice.filter.Forward;
-import dev.sluice.filter.Inquirer;
+import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.RequestHeader;
-import dev.sluice.filter.RequestVerdict;
 import dev.sluice.filter.Settings;
+import dev.sluice.filter.ShortCircuit;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.ServiceLoader;
@@ -38,7 +38,7 @@ class TopicLimitTest {
 
   @Test
   void what_would_be_too_many_is_refused_by_name() {
-    var answer = (CreateTopicsResponseData) ((Answer) verdictAt(2)).response();
+    var answer = (CreateTopicsResponseData) ((ShortCircuit) verdictAt(2)).response();
     var topic = answer.topics().find("new");
     assertThat(topic.errorCode()).isEqualTo(Errors.POLICY_VIOLATION.code());
     assertThat(topic.errorMessage()).isEqualTo("expected at most 2 topics, found 2");
@@ -46,7 +46,7 @@ class TopicLimitTest {
 
   @Test
   void only_the_creation_of_topics_is_wanted() {
-    var wanted = new TopicLimit(2, Inquirer.NOBODY).wanted();
+    var wanted = new TopicLimit(2, FilterKafkaClient.NOBODY).wanted();
     assertThat(wanted.request(ApiKeys.CREATE_TOPICS.id, VERSION)).isTrue();
     assertThat(wanted.response(ApiKeys.CREATE_TOPICS.id, VERSION)).isFalse();
     assertThat(wanted.request(ApiKeys.PRODUCE.id, VERSION)).isFalse();
@@ -59,12 +59,13 @@ class TopicLimitTest {
   }
 
   /** What becomes of a request for one topic, at most 2 allowed, when so many are there. */
-  private static RequestVerdict verdictAt(int there) {
+  private static RequestFilterResult verdictAt(int there) {
     var settings = Settings.of(FACTORY.settings(), Map.of("maxTopics", 2L));
-    Inquirer cluster = (_, _) -> CompletableFuture.completedStage(metadata(there));
-    try (var filter = FACTORY.create(settings, new FilterScope("limit", "orders", 1, cluster))) {
+    FilterKafkaClient cluster = (_, _) -> CompletableFuture.completedStage(metadata(there));
+    try (var filter =
+        FACTORY.create(settings, new FilterFactoryContext("limit", "orders", 1, cluster))) {
       var exchange =
-          new Exchange(
+          new FilterContext(
               new RequestHeader(ApiKeys.CREATE_TOPICS.id, VERSION, 1, "an-admin"),
               new InetSocketAddress("127.0.0.1", 1));
       var request = new CreateTopicsRequestData();

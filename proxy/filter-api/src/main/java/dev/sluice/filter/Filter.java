@@ -14,7 +14,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 public interface Filter extends AutoCloseable {
 
   /** What it sees. Asked once, after {@link #initialize()}; the answer holds for its life. */
-  Wanted wanted();
+  ApiSelector wanted();
 
   /**
    * Acquires what it needs. May block; runs on a thread of its own and within a time limit. The old
@@ -31,8 +31,9 @@ public interface Filter extends AutoCloseable {
    * <p>An exception, thrown or in the stage, or a stage that takes longer than the time limit, ends
    * the connection: a request that a filter could not judge is not forwarded.
    */
-  default CompletionStage<RequestVerdict> onRequest(Exchange exchange, ApiMessage request) {
-    return RequestVerdict.forward(request);
+  default CompletionStage<RequestFilterResult> onRequest(
+      FilterContext exchange, ApiMessage request) {
+    return RequestFilterResult.forward(request);
   }
 
   /**
@@ -45,8 +46,9 @@ public interface Filter extends AutoCloseable {
    *
    * @param exchange the one that {@link #onRequest} got if the request was wanted too
    */
-  default CompletionStage<ResponseVerdict> onResponse(Exchange exchange, ApiMessage response) {
-    return ResponseVerdict.forward(response);
+  default CompletionStage<ResponseFilterResult> onResponse(
+      FilterContext exchange, ApiMessage response) {
+    return ResponseFilterResult.forward(response);
   }
 
   /** Lets go of everything. Called exactly once. */

@@ -47,5 +47,5 @@ public interface FilterFactory {
    * @throws RuntimeException with a sentence for people if the settings do not go together: the
    *     virtual cluster is not set up
    */
-  Filter create(Settings settings, FilterScope scope);
+  Filter create(Settings settings, FilterFactoryContext scope);
 }

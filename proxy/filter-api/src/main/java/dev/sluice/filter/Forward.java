@@ -7,4 +7,4 @@ import org.apache.kafka.common.protocol.ApiMessage;
  *
  * @param body what goes on: what came, or another message of the same API and direction
  */
-public record Forward(ApiMessage body) implements RequestVerdict, ResponseVerdict {}
+public record Forward(ApiMessage body) implements RequestFilterResult, ResponseFilterResult {}

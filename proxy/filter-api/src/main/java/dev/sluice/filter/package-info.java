@@ -29,7 +29,7 @@
  * which stages complete.
  *
  * <p><b>Questions.</b> What only the Kafka cluster knows, a filter asks it by the {@link
- * dev.sluice.filter.Inquirer} of its scope; no client's connection has to do with that.
+ * dev.sluice.filter.FilterKafkaClient} of its scope; no client's connection has to do with that.
  *
  * <p><b>Chain.</b> Requests pass the filters in the order of the configuration, responses in the
  * opposite one. An answer in the broker's place passes, as a response, the filters that the request

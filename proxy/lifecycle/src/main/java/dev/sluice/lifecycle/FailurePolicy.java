@@ -32,22 +32,25 @@ public record FailurePolicy(Serve serve, Optional<Retry> retry) {
    * @param chance from 0 to below 1; spreads the back-off over its upper half, so that clusters
    *     that failed together do not come back together
    */
-  public Recovery recoveryAfter(int attempt, Instant at, double chance) {
+  public RetryDecision recoveryAfter(int attempt, Instant at, double chance) {
     return retry
         .filter(some -> some.maxRetries() == Retry.UNLIMITED || attempt <= some.maxRetries())
-        .<Recovery>map(some -> new Recovery.RetryAt(at.plus(some.delayAfter(attempt, chance))))
-        .orElseGet(Recovery.Exhausted::new);
+        .<RetryDecision>map(
+            some -> new RetryDecision.RetryAt(at.plus(some.delayAfter(attempt, chance))))
+        .orElseGet(RetryDecision.Exhausted::new);
   }
 
   /**
    * What follows, for others, from a step of one cluster. Only entering {@code failed} has
    * consequences: removal, shutdown and a person's drain never do.
    */
-  public Aftermath after(Step step) {
-    if (!(step instanceof Step.Moved(ClusterState.Failed failed, _, Reason reason))) {
+  public Aftermath after(TransitionResult step) {
+    if (!(step
+        instanceof
+        TransitionResult.Moved(VirtualClusterState.Failed failed, _, TransitionReason reason))) {
       return Aftermath.NOTHING;
     }
-    if (failed.recovery() instanceof Recovery.RetryAt) {
+    if (failed.recovery() instanceof RetryDecision.RetryAt) {
       return new Aftermath(List.of(Escalation.FAILED), false, reason.sentence());
     }
     return new Aftermath(

@@ -1,8 +1,8 @@
 package dev.sluice.lifecycle;
 
-import dev.sluice.lifecycle.ClusterState.Ending;
-import dev.sluice.lifecycle.ClusterState.Kind;
-import dev.sluice.lifecycle.ClusterState.Stopped;
+import dev.sluice.lifecycle.VirtualClusterState.Ending;
+import dev.sluice.lifecycle.VirtualClusterState.Kind;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.util.Collection;
 import java.util.Locale;
 
@@ -22,7 +22,7 @@ public enum ProxyState {
   STOPPED;
 
   /** The state of a proxy with these lives. Removed clusters do not count. */
-  public static ProxyState of(Collection<Life> lives) {
+  public static ProxyState of(Collection<LifecycleSnapshot> lives) {
     var counted = lives.stream().filter(life -> !hasEnded(life, Ending.REMOVED)).toList();
     long serving = count(counted, Kind.SERVING);
     long stopped = count(counted, Kind.STOPPED);
@@ -36,7 +36,8 @@ public enum ProxyState {
         && stopped == counted.size()) {
       return STOPPED;
     }
-    return count(counted, Kind.INITIALIZING) > 0 && counted.stream().noneMatch(Life::hasServed)
+    return count(counted, Kind.INITIALIZING) > 0
+            && counted.stream().noneMatch(LifecycleSnapshot::hasServed)
         ? STARTING
         : UNAVAILABLE;
   }
@@ -46,11 +47,11 @@ public enum ProxyState {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  private static long count(Collection<Life> lives, Kind kind) {
+  private static long count(Collection<LifecycleSnapshot> lives, Kind kind) {
     return lives.stream().filter(life -> life.state().kind() == kind).count();
   }
 
-  private static boolean hasEnded(Life life, Ending ending) {
+  private static boolean hasEnded(LifecycleSnapshot life, Ending ending) {
     return life.state() instanceof Stopped stopped && stopped.ending() == ending;
   }
 }

@@ -1,13 +1,13 @@
 package dev.sluice.lifecycle;
 
-import dev.sluice.lifecycle.ClusterState.Draining;
-import dev.sluice.lifecycle.ClusterState.Ending;
-import dev.sluice.lifecycle.ClusterState.Failed;
-import dev.sluice.lifecycle.ClusterState.Initializing;
-import dev.sluice.lifecycle.ClusterState.Purpose;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.SetUp;
-import dev.sluice.lifecycle.ClusterState.Stopped;
+import dev.sluice.lifecycle.VirtualClusterState.Draining;
+import dev.sluice.lifecycle.VirtualClusterState.Ending;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.Initializing;
+import dev.sluice.lifecycle.VirtualClusterState.Purpose;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.SetUp;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -38,7 +38,7 @@ public record Readiness(boolean ready, List<String> reasons) {
    * asked for; one that drains or is set up for a reload, within its budget, counts as ready. A
    * shutdown under way makes the proxy not ready under both policies.
    */
-  public static Readiness of(Policy policy, Collection<Life> lives, Instant now) {
+  public static Readiness of(Policy policy, Collection<LifecycleSnapshot> lives, Instant now) {
     var asked = lives.stream().filter(life -> isAskedFor(life.state())).toList();
     var reasons = new ArrayList<String>();
     boolean shutsDown = false;
@@ -57,7 +57,7 @@ public record Readiness(boolean ready, List<String> reasons) {
     return new Readiness(enough && !shutsDown, reasons);
   }
 
-  private static boolean isAskedFor(ClusterState state) {
+  private static boolean isAskedFor(VirtualClusterState state) {
     return switch (state) {
       case Stopped stopped -> stopped.ending() == Ending.SHUT_DOWN;
       case Draining draining ->
@@ -67,7 +67,7 @@ public record Readiness(boolean ready, List<String> reasons) {
     };
   }
 
-  private static boolean isShuttingDown(ClusterState state) {
+  private static boolean isShuttingDown(VirtualClusterState state) {
     return switch (state) {
       case Draining draining -> draining.purpose() instanceof Purpose.Shutdown;
       case Stopped stopped -> stopped.ending() == Ending.SHUT_DOWN;
@@ -75,7 +75,7 @@ public record Readiness(boolean ready, List<String> reasons) {
     };
   }
 
-  private static Optional<String> whyNot(Life life, Instant now) {
+  private static Optional<String> whyNot(LifecycleSnapshot life, Instant now) {
     boolean ready =
         switch (life.state()) {
           case Serving _ -> true;

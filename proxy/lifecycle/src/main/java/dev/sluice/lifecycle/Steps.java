@@ -1,6 +1,6 @@
 package dev.sluice.lifecycle;
 
-import dev.sluice.lifecycle.Reason.Code;
+import dev.sluice.lifecycle.TransitionReason.Code;
 import java.util.List;
 
 /** Short words for steps, so that the switches read as a table. */
@@ -8,36 +8,38 @@ final class Steps {
 
   private Steps() {}
 
-  static Step moved(ClusterState next, Reason reason, Action... actions) {
-    return new Step.Moved(next, List.of(actions), reason);
+  static TransitionResult moved(
+      VirtualClusterState next, TransitionReason reason, LifecycleAction... actions) {
+    return new TransitionResult.Moved(next, List.of(actions), reason);
   }
 
-  static Step noted(ClusterState next, Reason reason, Action... actions) {
-    return new Step.Noted(next, List.of(actions), reason);
+  static TransitionResult noted(
+      VirtualClusterState next, TransitionReason reason, LifecycleAction... actions) {
+    return new TransitionResult.Noted(next, List.of(actions), reason);
   }
 
-  static Step stayed(Code code, String sentence) {
-    return new Step.Stayed(new Reason(code, sentence));
+  static TransitionResult stayed(Code code, String sentence) {
+    return new TransitionResult.Stayed(new TransitionReason(code, sentence));
   }
 
-  static Step outdated() {
+  static TransitionResult outdated() {
     return stayed(Code.OUTDATED, "This is about something that is over: nothing to do.");
   }
 
-  static Step refused(Code code, String sentence) {
-    return new Step.Refused(new Reason(code, sentence));
+  static TransitionResult refused(Code code, String sentence) {
+    return new TransitionResult.Refused(new TransitionReason(code, sentence));
   }
 
   /** Refused because of what the state is about, or because of the reload that is under way. */
-  static Step refusedBy(ClusterState now, String sentence) {
+  static TransitionResult refusedBy(VirtualClusterState now, String sentence) {
     return refused(now.isUnderReload() ? Code.UNDER_RELOAD : Code.NOT_POSSIBLE_NOW, sentence);
   }
 
-  static Step refusedNow(String sentence) {
+  static TransitionResult refusedNow(String sentence) {
     return refused(Code.NOT_POSSIBLE_NOW, sentence);
   }
 
-  static Step notNewer(int generation, ClusterState now) {
+  static TransitionResult notNewer(int generation, VirtualClusterState now) {
     return refusedNow(
         "Generation "
             + generation
@@ -46,7 +48,7 @@ final class Steps {
             + ": number it anew.");
   }
 
-  static Reason because(Code code, String sentence) {
-    return new Reason(code, sentence);
+  static TransitionReason because(Code code, String sentence) {
+    return new TransitionReason(code, sentence);
   }
 }

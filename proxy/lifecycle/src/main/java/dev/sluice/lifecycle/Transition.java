@@ -1,6 +1,6 @@
 package dev.sluice.lifecycle;
 
-import dev.sluice.lifecycle.ClusterState.Kind;
+import dev.sluice.lifecycle.VirtualClusterState.Kind;
 import java.time.Instant;
 
 /**
@@ -8,4 +8,4 @@ import java.time.Instant;
  *
  * @param generation the one that the state after it is about
  */
-public record Transition(Instant at, Kind from, Kind to, Reason reason, int generation) {}
+public record Transition(Instant at, Kind from, Kind to, TransitionReason reason, int generation) {}

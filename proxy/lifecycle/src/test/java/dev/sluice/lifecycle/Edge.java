@@ -1,7 +1,7 @@
 package dev.sluice.lifecycle;
 
-import dev.sluice.lifecycle.ClusterState.Draining;
-import dev.sluice.lifecycle.ClusterState.Kind;
+import dev.sluice.lifecycle.VirtualClusterState.Draining;
+import dev.sluice.lifecycle.VirtualClusterState.Kind;
 import java.util.Comparator;
 import java.util.Locale;
 import java.util.NavigableSet;
@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /** One edge of the transition table, with what causes it. Draining counts with its purpose. */
-public record Edge(String from, String to, Reason.Code code) implements Comparable<Edge> {
+public record Edge(String from, String to, TransitionReason.Code code) implements Comparable<Edge> {
 
   private static final Comparator<Edge> ORDER =
       Comparator.<Edge, Kind>comparing(edge -> kind(edge.from))
@@ -23,21 +23,22 @@ public record Edge(String from, String to, Reason.Code code) implements Comparab
     var edges = new TreeSet<Edge>();
     for (var state : Specimens.states().values()) {
       for (var event : Specimens.events().values()) {
-        of(state, Lifecycle.on(state, event)).ifPresent(edges::add);
+        of(state, LifecycleStateMachine.on(state, event)).ifPresent(edges::add);
       }
     }
     return edges;
   }
 
   /** The edge that a step takes, if it takes one. */
-  public static Optional<Edge> of(ClusterState before, Step step) {
-    return step instanceof Step.Moved(ClusterState after, _, Reason reason)
+  public static Optional<Edge> of(VirtualClusterState before, TransitionResult step) {
+    return step
+            instanceof TransitionResult.Moved(VirtualClusterState after, _, TransitionReason reason)
         ? Optional.of(new Edge(label(before), label(after), reason.code()))
         : Optional.empty();
   }
 
   /** The name of a state in tables. */
-  public static String label(ClusterState state) {
+  public static String label(VirtualClusterState state) {
     return state instanceof Draining draining
         ? "draining (" + draining.purpose().label() + ")"
         : state.kind().label();

@@ -23,7 +23,7 @@ class FailurePolicyTest {
   @Test
   void without_retry_recovery_is_exhausted_at_the_first_failure() {
     assertThat(FailurePolicy.DEFAULT.recoveryAfter(1, NOW, 0.5))
-        .isEqualTo(new Recovery.Exhausted());
+        .isEqualTo(new RetryDecision.Exhausted());
   }
 
   @Test
@@ -39,8 +39,8 @@ class FailurePolicyTest {
 
   @Test
   void the_retries_are_exhausted_after_the_last() {
-    assertThat(NONE.recoveryAfter(3, NOW, 0)).isInstanceOf(Recovery.RetryAt.class);
-    assertThat(NONE.recoveryAfter(4, NOW, 0)).isEqualTo(new Recovery.Exhausted());
+    assertThat(NONE.recoveryAfter(3, NOW, 0)).isInstanceOf(RetryDecision.RetryAt.class);
+    assertThat(NONE.recoveryAfter(4, NOW, 0)).isEqualTo(new RetryDecision.Exhausted());
   }
 
   @Test
@@ -76,16 +76,16 @@ class FailurePolicyTest {
   void removal_shutdown_and_a_drain_by_a_person_never_trigger_the_policy() {
     for (var state : Specimens.states().values()) {
       for (String event : new String[] {"removal asked", "shutdown asked", "drain asked"}) {
-        var step = Lifecycle.on(state, Specimens.event(event));
+        var step = LifecycleStateMachine.on(state, Specimens.event(event));
         assertThat(NONE.after(step)).isEqualTo(Aftermath.NOTHING);
       }
     }
   }
 
-  private static Step failing(Recovery recovery) {
-    return Lifecycle.on(
+  private static TransitionResult failing(RetryDecision recovery) {
+    return LifecycleStateMachine.on(
         Specimens.state("initializing"),
-        new ClusterEvent.PrepareFailed(Specimens.failure(2), recovery));
+        new LifecycleEvent.PrepareFailed(Specimens.failure(2), recovery));
   }
 
   private static List<Long> delays(double chance) {

@@ -22,22 +22,24 @@ class MatrixTest {
   @Test
   void there_is_a_specimen_of_every_state_and_of_every_event() {
     assertThat(Specimens.states().values().stream().<Class<?>>map(Object::getClass))
-        .containsAll(kindsOf(ClusterState.class));
+        .containsAll(kindsOf(VirtualClusterState.class));
     assertThat(Specimens.events().values().stream().<Class<?>>map(Object::getClass))
-        .containsAll(kindsOf(ClusterEvent.class));
+        .containsAll(kindsOf(LifecycleEvent.class));
   }
 
   @Test
   void the_same_state_and_event_always_give_the_same_step() {
     forEveryPair(
         (state, event) ->
-            assertThat(Lifecycle.on(state, event)).isEqualTo(Lifecycle.on(state, event)));
+            assertThat(LifecycleStateMachine.on(state, event))
+                .isEqualTo(LifecycleStateMachine.on(state, event)));
   }
 
   @Test
   void every_step_says_why_in_a_sentence() {
     forEveryPair(
-        (state, event) -> assertThat(Lifecycle.on(state, event).reason().sentence()).endsWith("."));
+        (state, event) ->
+            assertThat(LifecycleStateMachine.on(state, event).reason().sentence()).endsWith("."));
   }
 
   @Test
@@ -64,7 +66,7 @@ class MatrixTest {
   }
 
   private interface Pair {
-    void check(ClusterState state, ClusterEvent event);
+    void check(VirtualClusterState state, LifecycleEvent event);
   }
 
   private static void forEveryPair(Pair pair) {
@@ -87,14 +89,14 @@ class MatrixTest {
     return lines;
   }
 
-  private static String answer(ClusterState state, ClusterEvent event) {
-    var step = Lifecycle.on(state, event);
+  private static String answer(VirtualClusterState state, LifecycleEvent event) {
+    var step = LifecycleStateMachine.on(state, event);
     String word =
         switch (step) {
-          case Step.Moved moved -> "-> " + Edge.label(moved.state());
-          case Step.Noted _ -> "noted";
-          case Step.Stayed _ -> "stayed";
-          case Step.Refused _ -> "refused";
+          case TransitionResult.Moved moved -> "-> " + Edge.label(moved.state());
+          case TransitionResult.Noted _ -> "noted";
+          case TransitionResult.Stayed _ -> "stayed";
+          case TransitionResult.Refused _ -> "refused";
         };
     var actions = step.actions().stream().map(action -> action.getClass().getSimpleName()).toList();
     return word + " " + step.reason().code().label() + (actions.isEmpty() ? "" : " " + actions);

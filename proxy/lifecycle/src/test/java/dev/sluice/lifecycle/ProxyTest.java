@@ -5,11 +5,11 @@ import static dev.sluice.lifecycle.Specimens.LATER;
 import static dev.sluice.lifecycle.Specimens.NOW;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.ClusterState.Barrier;
-import dev.sluice.lifecycle.ClusterState.Ending;
-import dev.sluice.lifecycle.ClusterState.Stopped;
 import dev.sluice.lifecycle.FailurePolicy.Serve;
 import dev.sluice.lifecycle.Readiness.Policy;
+import dev.sluice.lifecycle.VirtualClusterState.Barrier;
+import dev.sluice.lifecycle.VirtualClusterState.Ending;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -19,8 +19,10 @@ import org.junit.jupiter.api.Test;
 /** What the proxy as a whole looks like: its state, its readiness, its start-up barrier. */
 class ProxyTest {
 
-  private static final ClusterState REMOVED = new Stopped(1, Ending.REMOVED, Optional.empty());
-  private static final ClusterState SHUT_DOWN = new Stopped(1, Ending.SHUT_DOWN, Optional.empty());
+  private static final VirtualClusterState REMOVED =
+      new Stopped(1, Ending.REMOVED, Optional.empty());
+  private static final VirtualClusterState SHUT_DOWN =
+      new Stopped(1, Ending.SHUT_DOWN, Optional.empty());
 
   @Test
   void it_is_starting_until_one_has_served() {
@@ -95,7 +97,7 @@ class ProxyTest {
 
   @Test
   void where_none_is_served_before_all_the_barrier_opens_when_all_are_prepared() {
-    assertThat(StartUp.barrier(Serve.NONE)).isEqualTo(Barrier.CLOSED);
+    assertThat(StartupBarrier.barrier(Serve.NONE)).isEqualTo(Barrier.CLOSED);
     assertThat(opens("initializing (prepared)", "initializing (prepared)", "stopped")).isTrue();
     assertThat(opens("initializing (prepared)", "initializing (behind the barrier)")).isFalse();
     assertThat(opens("initializing (prepared)", "failed (behind the barrier)")).isFalse();
@@ -103,11 +105,11 @@ class ProxyTest {
 
   @Test
   void where_the_remaining_are_served_there_is_no_barrier() {
-    assertThat(StartUp.barrier(Serve.REMAINING)).isEqualTo(Barrier.OPEN);
+    assertThat(StartupBarrier.barrier(Serve.REMAINING)).isEqualTo(Barrier.OPEN);
   }
 
   private static boolean opens(String... specimens) {
-    return StartUp.opensBarrier(Stream.of(specimens).map(ProxyTest::specimen).toList());
+    return StartupBarrier.opensBarrier(Stream.of(specimens).map(ProxyTest::specimen).toList());
   }
 
   private static ProxyState state(String... specimens) {
@@ -118,18 +120,26 @@ class ProxyTest {
     return Readiness.of(policy, lives(specimens), now);
   }
 
-  private static List<Life> lives(String... specimens) {
+  private static List<LifecycleSnapshot> lives(String... specimens) {
     return Stream.of(specimens).map(name -> life(name, specimen(name))).toList();
   }
 
-  private static ClusterState specimen(String name) {
+  private static VirtualClusterState specimen(String name) {
     return Specimens.state(name);
   }
 
-  private static Life life(String name, ClusterState state) {
-    var reason = new Reason(Reason.Code.PREPARED, "Because.");
-    boolean served = state.kind() == ClusterState.Kind.SERVING;
-    return new Life(
-        name, state, NOW, reason, History.EMPTY, 2, served, Optional.empty(), Optional.empty());
+  private static LifecycleSnapshot life(String name, VirtualClusterState state) {
+    var reason = new TransitionReason(TransitionReason.Code.PREPARED, "Because.");
+    boolean served = state.kind() == VirtualClusterState.Kind.SERVING;
+    return new LifecycleSnapshot(
+        name,
+        state,
+        NOW,
+        reason,
+        TransitionHistory.EMPTY,
+        2,
+        served,
+        Optional.empty(),
+        Optional.empty());
   }
 }

@@ -6,32 +6,32 @@ import static dev.sluice.lifecycle.Specimens.LATER;
 import static dev.sluice.lifecycle.Specimens.RETRY_LATER;
 import static dev.sluice.lifecycle.Specimens.failure;
 
-import dev.sluice.lifecycle.Action.AbandonSetUp;
-import dev.sluice.lifecycle.Action.AdmitClients;
-import dev.sluice.lifecycle.Action.CutConnections;
-import dev.sluice.lifecycle.Action.InstallGeneration;
-import dev.sluice.lifecycle.Action.PrepareGeneration;
-import dev.sluice.lifecycle.Action.Quiesce;
-import dev.sluice.lifecycle.Action.ReleaseEverything;
-import dev.sluice.lifecycle.Action.ReleaseGeneration;
-import dev.sluice.lifecycle.Action.RestoreGeneration;
-import dev.sluice.lifecycle.Action.TakeOver;
-import dev.sluice.lifecycle.ClusterEvent.ConfigurationAccepted;
-import dev.sluice.lifecycle.ClusterEvent.DeadlinePassed;
-import dev.sluice.lifecycle.ClusterEvent.PrepareFailed;
-import dev.sluice.lifecycle.ClusterEvent.Prepared;
-import dev.sluice.lifecycle.ClusterEvent.Quiesced;
-import dev.sluice.lifecycle.ClusterEvent.SwitchAsked;
-import dev.sluice.lifecycle.ClusterState.Barrier;
-import dev.sluice.lifecycle.ClusterState.Change;
-import dev.sluice.lifecycle.ClusterState.Draining;
-import dev.sluice.lifecycle.ClusterState.Failed;
-import dev.sluice.lifecycle.ClusterState.Fallback;
-import dev.sluice.lifecycle.ClusterState.Initializing;
-import dev.sluice.lifecycle.ClusterState.Purpose;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.SetUp;
-import dev.sluice.lifecycle.ClusterState.Way;
+import dev.sluice.lifecycle.LifecycleAction.AbandonSetUp;
+import dev.sluice.lifecycle.LifecycleAction.AdmitClients;
+import dev.sluice.lifecycle.LifecycleAction.CutConnections;
+import dev.sluice.lifecycle.LifecycleAction.InstallGeneration;
+import dev.sluice.lifecycle.LifecycleAction.PrepareGeneration;
+import dev.sluice.lifecycle.LifecycleAction.Quiesce;
+import dev.sluice.lifecycle.LifecycleAction.ReleaseEverything;
+import dev.sluice.lifecycle.LifecycleAction.ReleaseGeneration;
+import dev.sluice.lifecycle.LifecycleAction.RestoreGeneration;
+import dev.sluice.lifecycle.LifecycleAction.TakeOver;
+import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
+import dev.sluice.lifecycle.LifecycleEvent.DeadlinePassed;
+import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
+import dev.sluice.lifecycle.LifecycleEvent.Prepared;
+import dev.sluice.lifecycle.LifecycleEvent.Quiesced;
+import dev.sluice.lifecycle.LifecycleEvent.SwitchAsked;
+import dev.sluice.lifecycle.VirtualClusterState.Barrier;
+import dev.sluice.lifecycle.VirtualClusterState.Change;
+import dev.sluice.lifecycle.VirtualClusterState.Draining;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.Fallback;
+import dev.sluice.lifecycle.VirtualClusterState.Initializing;
+import dev.sluice.lifecycle.VirtualClusterState.Purpose;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.SetUp;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
 import org.junit.jupiter.api.Test;
 
 /** How a reload moves a cluster: edges by name. */
@@ -111,7 +111,7 @@ class ReloadTest {
   void a_roll_back_that_fails_fails_the_cluster() {
     walker
         .when("initializing (rolling back)", new PrepareFailed(failure(2), EXHAUSTED))
-        .becomes(new Failed(failure(2), EXHAUSTED, ClusterState.Barrier.OPEN))
+        .becomes(new Failed(failure(2), EXHAUSTED, VirtualClusterState.Barrier.OPEN))
         .by(new ReleaseEverything());
   }
 
@@ -123,7 +123,7 @@ class ReloadTest {
         .by(new AdmitClients(3), new ReleaseGeneration(2));
   }
 
-  private static ClusterEvent switchAsked(Way way) {
+  private static LifecycleEvent switchAsked(Way way) {
     return new SwitchAsked(3, way, Fallback.ROLL_BACK, DEADLINE);
   }
 }

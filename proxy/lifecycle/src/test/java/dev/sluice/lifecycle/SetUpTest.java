@@ -6,26 +6,26 @@ import static dev.sluice.lifecycle.Specimens.RETRY;
 import static dev.sluice.lifecycle.Specimens.RETRY_LATER;
 import static dev.sluice.lifecycle.Specimens.failure;
 
-import dev.sluice.lifecycle.Action.AbandonSetUp;
-import dev.sluice.lifecycle.Action.AdmitClients;
-import dev.sluice.lifecycle.Action.CancelRetry;
-import dev.sluice.lifecycle.Action.PrepareGeneration;
-import dev.sluice.lifecycle.Action.ReleaseEverything;
-import dev.sluice.lifecycle.Action.ScheduleRetry;
-import dev.sluice.lifecycle.ClusterEvent.BarrierOpened;
-import dev.sluice.lifecycle.ClusterEvent.ConfigurationAccepted;
-import dev.sluice.lifecycle.ClusterEvent.PrepareFailed;
-import dev.sluice.lifecycle.ClusterEvent.Prepared;
-import dev.sluice.lifecycle.ClusterEvent.RemovalAsked;
-import dev.sluice.lifecycle.ClusterEvent.RetryAsked;
-import dev.sluice.lifecycle.ClusterEvent.RetryDue;
-import dev.sluice.lifecycle.ClusterEvent.ShutdownAsked;
-import dev.sluice.lifecycle.ClusterState.Change;
-import dev.sluice.lifecycle.ClusterState.Ending;
-import dev.sluice.lifecycle.ClusterState.Failed;
-import dev.sluice.lifecycle.ClusterState.Initializing;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.Stopped;
+import dev.sluice.lifecycle.LifecycleAction.AbandonSetUp;
+import dev.sluice.lifecycle.LifecycleAction.AdmitClients;
+import dev.sluice.lifecycle.LifecycleAction.CancelRetry;
+import dev.sluice.lifecycle.LifecycleAction.PrepareGeneration;
+import dev.sluice.lifecycle.LifecycleAction.ReleaseEverything;
+import dev.sluice.lifecycle.LifecycleAction.ScheduleRetry;
+import dev.sluice.lifecycle.LifecycleEvent.BarrierOpened;
+import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
+import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
+import dev.sluice.lifecycle.LifecycleEvent.Prepared;
+import dev.sluice.lifecycle.LifecycleEvent.RemovalAsked;
+import dev.sluice.lifecycle.LifecycleEvent.RetryAsked;
+import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
+import dev.sluice.lifecycle.LifecycleEvent.ShutdownAsked;
+import dev.sluice.lifecycle.VirtualClusterState.Change;
+import dev.sluice.lifecycle.VirtualClusterState.Ending;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.Initializing;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -54,7 +54,7 @@ class SetUpTest {
   void a_set_up_that_fails_releases_first_and_is_retried_by_policy() {
     walker
         .when("initializing", new PrepareFailed(failure(2), RETRY_LATER))
-        .becomes(new Failed(failure(2), RETRY_LATER, ClusterState.Barrier.OPEN))
+        .becomes(new Failed(failure(2), RETRY_LATER, VirtualClusterState.Barrier.OPEN))
         .by(new ReleaseEverything(), new ScheduleRetry(RETRY));
   }
 
@@ -62,7 +62,7 @@ class SetUpTest {
   void a_set_up_that_fails_for_the_last_time_keeps_its_cause() {
     walker
         .when("initializing", new PrepareFailed(failure(2), EXHAUSTED))
-        .becomes(new Failed(failure(2), EXHAUSTED, ClusterState.Barrier.OPEN))
+        .becomes(new Failed(failure(2), EXHAUSTED, VirtualClusterState.Barrier.OPEN))
         .by(new ReleaseEverything());
   }
 
@@ -100,7 +100,9 @@ class SetUpTest {
 
   @Test
   void a_retry_that_is_due_is_the_next_attempt() {
-    var second = new Initializing(2, 2, new ClusterState.SetUp.Fresh(), ClusterState.Barrier.OPEN);
+    var second =
+        new Initializing(
+            2, 2, new VirtualClusterState.SetUp.Fresh(), VirtualClusterState.Barrier.OPEN);
     walker
         .when("failed (retry scheduled)", new RetryDue(RETRY))
         .becomes(second)
@@ -133,6 +135,6 @@ class SetUpTest {
 
   private static Initializing fresh(int generation) {
     return new Initializing(
-        generation, 1, new ClusterState.SetUp.Fresh(), ClusterState.Barrier.OPEN);
+        generation, 1, new VirtualClusterState.SetUp.Fresh(), VirtualClusterState.Barrier.OPEN);
   }
 }

@@ -1,17 +1,17 @@
 package dev.sluice.lifecycle;
 
-import dev.sluice.lifecycle.ClusterState.Barrier;
-import dev.sluice.lifecycle.ClusterState.Change;
-import dev.sluice.lifecycle.ClusterState.Draining;
-import dev.sluice.lifecycle.ClusterState.Ending;
-import dev.sluice.lifecycle.ClusterState.Failed;
-import dev.sluice.lifecycle.ClusterState.Fallback;
-import dev.sluice.lifecycle.ClusterState.Initializing;
-import dev.sluice.lifecycle.ClusterState.Purpose;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.SetUp;
-import dev.sluice.lifecycle.ClusterState.Stopped;
-import dev.sluice.lifecycle.ClusterState.Way;
+import dev.sluice.lifecycle.VirtualClusterState.Barrier;
+import dev.sluice.lifecycle.VirtualClusterState.Change;
+import dev.sluice.lifecycle.VirtualClusterState.Draining;
+import dev.sluice.lifecycle.VirtualClusterState.Ending;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.Fallback;
+import dev.sluice.lifecycle.VirtualClusterState.Initializing;
+import dev.sluice.lifecycle.VirtualClusterState.Purpose;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.SetUp;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -31,30 +31,30 @@ public final class Specimens {
   public static final Instant SOONER = NOW.plusSeconds(5);
   public static final Instant DEADLINE = NOW.plusSeconds(10);
   public static final Instant LATER = NOW.plusSeconds(20);
-  public static final Recovery RETRY_LATER = new Recovery.RetryAt(RETRY);
-  public static final Recovery EXHAUSTED = new Recovery.Exhausted();
+  public static final RetryDecision RETRY_LATER = new RetryDecision.RetryAt(RETRY);
+  public static final RetryDecision EXHAUSTED = new RetryDecision.Exhausted();
 
   private static final SetUp FRESH = new SetUp.Fresh();
 
   private Specimens() {}
 
   /** A failure of attempt 1 of a generation. */
-  public static Failure failure(int generation) {
-    return new Failure(NOW, generation, 1, "port-busy", "Port 9192 is taken.");
+  public static InitializationFailure failure(int generation) {
+    return new InitializationFailure(NOW, generation, 1, "port-busy", "Port 9192 is taken.");
   }
 
   /** One of {@link #states} by its name. */
-  public static ClusterState state(String name) {
+  public static VirtualClusterState state(String name) {
     return Objects.requireNonNull(states().get(name), name);
   }
 
   /** One of {@link #events} by its name. */
-  public static ClusterEvent event(String name) {
+  public static LifecycleEvent event(String name) {
     return Objects.requireNonNull(events().get(name), name);
   }
 
-  public static Map<String, ClusterState> states() {
-    var states = new LinkedHashMap<String, ClusterState>();
+  public static Map<String, VirtualClusterState> states() {
+    var states = new LinkedHashMap<String, VirtualClusterState>();
     states.put("initializing", new Initializing(2, 1, FRESH, Barrier.OPEN));
     states.put("initializing (behind the barrier)", new Initializing(2, 1, FRESH, Barrier.CLOSED));
     states.put("initializing (prepared)", new Initializing(2, 1, FRESH, Barrier.REACHED));
@@ -80,43 +80,43 @@ public final class Specimens {
     return Collections.unmodifiableMap(states);
   }
 
-  public static Map<String, ClusterEvent> events() {
-    var events = new LinkedHashMap<String, ClusterEvent>();
-    events.put("configuration accepted (4)", new ClusterEvent.ConfigurationAccepted(4));
-    events.put("configuration accepted (1)", new ClusterEvent.ConfigurationAccepted(1));
-    events.put("prepared (2)", new ClusterEvent.Prepared(2, 1));
-    events.put("prepared (3)", new ClusterEvent.Prepared(3, 1));
-    events.put("prepare failed (2)", new ClusterEvent.PrepareFailed(failure(2), RETRY_LATER));
-    events.put("prepare failed (2, last)", new ClusterEvent.PrepareFailed(failure(2), EXHAUSTED));
-    events.put("prepare failed (3)", new ClusterEvent.PrepareFailed(failure(3), RETRY_LATER));
-    events.put("barrier opened", new ClusterEvent.BarrierOpened());
+  public static Map<String, LifecycleEvent> events() {
+    var events = new LinkedHashMap<String, LifecycleEvent>();
+    events.put("configuration accepted (4)", new LifecycleEvent.ConfigurationAccepted(4));
+    events.put("configuration accepted (1)", new LifecycleEvent.ConfigurationAccepted(1));
+    events.put("prepared (2)", new LifecycleEvent.Prepared(2, 1));
+    events.put("prepared (3)", new LifecycleEvent.Prepared(3, 1));
+    events.put("prepare failed (2)", new LifecycleEvent.PrepareFailed(failure(2), RETRY_LATER));
+    events.put("prepare failed (2, last)", new LifecycleEvent.PrepareFailed(failure(2), EXHAUSTED));
+    events.put("prepare failed (3)", new LifecycleEvent.PrepareFailed(failure(3), RETRY_LATER));
+    events.put("barrier opened", new LifecycleEvent.BarrierOpened());
     events.put("switch asked (in place)", switchAsked(Way.IN_PLACE));
     events.put("switch asked (handover)", switchAsked(Way.HANDOVER));
     events.put("switch asked (drain)", switchAsked(Way.DRAIN));
-    events.put("reload cancelled (3)", new ClusterEvent.ReloadCancelled(3));
-    events.put("retry asked", new ClusterEvent.RetryAsked());
-    events.put("retry due", new ClusterEvent.RetryDue(RETRY));
-    events.put("retry due (a void one)", new ClusterEvent.RetryDue(NOW));
-    events.put("drain asked", new ClusterEvent.DrainAsked(LATER));
-    events.put("removal asked", new ClusterEvent.RemovalAsked(LATER));
-    events.put("shutdown asked", new ClusterEvent.ShutdownAsked(LATER));
-    events.put("shutdown asked (sooner)", new ClusterEvent.ShutdownAsked(SOONER));
-    events.put("quiesced (2)", new ClusterEvent.Quiesced(2));
-    events.put("quiesced (1)", new ClusterEvent.Quiesced(1));
-    events.put("deadline passed", new ClusterEvent.DeadlinePassed(DEADLINE));
-    events.put("deadline passed (a void one)", new ClusterEvent.DeadlinePassed(SOONER));
+    events.put("reload cancelled (3)", new LifecycleEvent.ReloadCancelled(3));
+    events.put("retry asked", new LifecycleEvent.RetryAsked());
+    events.put("retry due", new LifecycleEvent.RetryDue(RETRY));
+    events.put("retry due (a void one)", new LifecycleEvent.RetryDue(NOW));
+    events.put("drain asked", new LifecycleEvent.DrainAsked(LATER));
+    events.put("removal asked", new LifecycleEvent.RemovalAsked(LATER));
+    events.put("shutdown asked", new LifecycleEvent.ShutdownAsked(LATER));
+    events.put("shutdown asked (sooner)", new LifecycleEvent.ShutdownAsked(SOONER));
+    events.put("quiesced (2)", new LifecycleEvent.Quiesced(2));
+    events.put("quiesced (1)", new LifecycleEvent.Quiesced(1));
+    events.put("deadline passed", new LifecycleEvent.DeadlinePassed(DEADLINE));
+    events.put("deadline passed (a void one)", new LifecycleEvent.DeadlinePassed(SOONER));
     return Collections.unmodifiableMap(events);
   }
 
-  private static ClusterState afterDrain(Fallback fallback) {
+  private static VirtualClusterState afterDrain(Fallback fallback) {
     return new Initializing(3, 1, new SetUp.AfterDrain(2, fallback, LATER), Barrier.OPEN);
   }
 
-  private static ClusterState draining(Purpose purpose) {
+  private static VirtualClusterState draining(Purpose purpose) {
     return new Draining(2, purpose, DEADLINE);
   }
 
-  private static ClusterEvent switchAsked(Way way) {
-    return new ClusterEvent.SwitchAsked(3, way, Fallback.ROLL_BACK, DEADLINE);
+  private static LifecycleEvent switchAsked(Way way) {
+    return new LifecycleEvent.SwitchAsked(3, way, Fallback.ROLL_BACK, DEADLINE);
   }
 }

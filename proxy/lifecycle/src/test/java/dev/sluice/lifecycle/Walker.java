@@ -2,8 +2,8 @@ package dev.sluice.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.ClusterState.Initializing;
-import dev.sluice.lifecycle.ClusterState.SetUp.AfterDrain;
+import dev.sluice.lifecycle.VirtualClusterState.Initializing;
+import dev.sluice.lifecycle.VirtualClusterState.SetUp.AfterDrain;
 import java.time.Instant;
 import java.util.List;
 import java.util.NavigableSet;
@@ -14,9 +14,9 @@ final class Walker {
 
   private final NavigableSet<Edge> walked = new TreeSet<>();
 
-  Taken when(String specimen, ClusterEvent event) {
+  Taken when(String specimen, LifecycleEvent event) {
     var before = Specimens.state(specimen);
-    var step = Lifecycle.on(before, event);
+    var step = LifecycleStateMachine.on(before, event);
     Edge.of(before, step).ifPresent(walked::add);
     return new Taken(step);
   }
@@ -26,17 +26,17 @@ final class Walker {
   }
 
   /** A step that was taken. */
-  record Taken(Step step) {
+  record Taken(TransitionResult step) {
 
-    Taken becomes(ClusterState expected) {
+    Taken becomes(VirtualClusterState expected) {
       assertThat(step)
           .isInstanceOfSatisfying(
-              Step.Moved.class, moved -> assertThat(moved.state()).isEqualTo(expected));
+              TransitionResult.Moved.class, moved -> assertThat(moved.state()).isEqualTo(expected));
       return this;
     }
 
     /** The same state, but clients that arrive are held until this time. */
-    Taken becomes(ClusterState expected, Instant until) {
+    Taken becomes(VirtualClusterState expected, Instant until) {
       var other = (Initializing) expected;
       var setUp = (AfterDrain) other.setUp();
       return becomes(
@@ -47,7 +47,7 @@ final class Walker {
               other.barrier()));
     }
 
-    void by(Action... actions) {
+    void by(LifecycleAction... actions) {
       assertThat(step.actions()).isEqualTo(List.of(actions));
     }
   }

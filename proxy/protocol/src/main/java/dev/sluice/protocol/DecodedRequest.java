@@ -24,7 +24,7 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
    * @throws MalformedFrameException if it does not parse to its last byte
    */
   public static DecodedRequest of(ByteBuf frame) throws MalformedFrameException {
-    var content = Messages.content(frame);
+    var content = MessageCodec.content(frame);
     short key = content.getShort(content.readerIndex());
     short version = content.getShort(content.readerIndex() + Short.BYTES);
     var header = new RequestHeaderData();
@@ -32,7 +32,9 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
     int left;
     try {
       var in = new BoundedRequestReader(content.nioBuffer(), key, version, MAX_ELEMENTS);
-      left = Messages.read(in, header, Apis.requestHeaderVersion(key, version), body, version);
+      left =
+          MessageCodec.read(
+              in, header, ApiRegistry.requestHeaderVersion(key, version), body, version);
     } catch (BoundedRequestReader.LimitExceededException e) {
       throw MalformedFrameException.request(
           key, version, "too many array elements or colliding keys", e);
@@ -72,8 +74,8 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
     short key = header.requestApiKey();
     short version = header.requestApiVersion();
     try {
-      return Messages.framed(
-          header, Apis.requestHeaderVersion(key, version), body, version, allocator);
+      return MessageCodec.framed(
+          header, ApiRegistry.requestHeaderVersion(key, version), body, version, allocator);
     } catch (RuntimeException e) {
       throw MalformedFrameException.request(key, version, "what cannot be written", e);
     }

@@ -24,8 +24,8 @@ public record DecodedResponse(ResponseHeaderData header, ApiMessage body) {
   public static DecodedResponse of(short key, short version, ByteBuf frame)
       throws MalformedFrameException {
     var body = ApiMessageType.fromApiKey(key).newResponse();
-    var headerVersion = Apis.responseHeaderVersion(key, version);
-    var header = Messages.read(Messages.content(frame), headerVersion, body, version);
+    var headerVersion = ApiRegistry.responseHeaderVersion(key, version);
+    var header = MessageCodec.read(MessageCodec.content(frame), headerVersion, body, version);
     return new DecodedResponse(header, body);
   }
 
@@ -62,7 +62,7 @@ public record DecodedResponse(ResponseHeaderData header, ApiMessage body) {
    */
   public ByteBuf framed(short key, short version, ByteBufAllocator allocator)
       throws MalformedFrameException {
-    return Messages.reframed(
-        header, Apis.responseHeaderVersion(key, version), body, version, allocator);
+    return MessageCodec.reframed(
+        header, ApiRegistry.responseHeaderVersion(key, version), body, version, allocator);
   }
 }

@@ -27,13 +27,13 @@ public final class MalformedFrameException extends Exception {
       short key, short version, String found, @Nullable Throwable cause) {
     return new MalformedFrameException(
         "expected a request of %s version %d, found %s; check which client sends it"
-            .formatted(Apis.name(key), version, found),
+            .formatted(ApiRegistry.name(key), version, found),
         cause);
   }
 
   private static String message(short key, short version, String found) {
     return "expected a response to "
-        + Apis.name(key)
+        + ApiRegistry.name(key)
         + " version "
         + version
         + ", found "

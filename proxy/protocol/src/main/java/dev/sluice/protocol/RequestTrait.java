@@ -4,10 +4,10 @@ package dev.sluice.protocol;
 public enum RequestTrait {
   /** Nothing of the following. */
   PLAIN,
-  /** Produce with acks=0: there is no response ({@link RequestPeek#answered} is false). */
+  /** Produce with acks=0: there is no response ({@link RequestHeaderParser#answered} is false). */
   UNANSWERED,
   /** InitProducerId for a transactional id. */
   TRANSACTIONAL,
-  /** ShareFetch that acknowledges records ({@link FetchPeek#mayAcknowledge}). */
+  /** ShareFetch that acknowledges records ({@link FetchRequestParser#mayAcknowledge}). */
   ACKNOWLEDGING
 }

@@ -32,7 +32,7 @@ class AllocationTest {
   void a_peek_allocates_nothing() throws MalformedFrameException {
     var body = new ProduceRequestData().setAcks((short) -1).setTransactionalId("tx");
     var frame = untracked(Wire.request(ApiKeys.PRODUCE, (short) 13, "client", body));
-    var peek = new RequestPeek(1 << 20);
+    var peek = new RequestHeaderParser(1 << 20);
     assertThat(allocatedBytes(() -> peek.peek(frame, 0, frame.writerIndex())))
         .isLessThan(TOLERATED_BYTES);
   }
@@ -44,7 +44,7 @@ class AllocationTest {
     var share = untracked(Wire.request(ApiKeys.SHARE_FETCH, (short) 2, "client", body));
     var plain =
         untracked(Wire.request(ApiKeys.FETCH, (short) 18, "client", new FetchRequestData()));
-    var peek = new FetchPeek();
+    var peek = new FetchRequestParser();
     assertThat(
             allocatedBytes(
                 () -> {
@@ -59,11 +59,11 @@ class AllocationTest {
     assertThat(
             allocatedBytes(
                 () -> {
-                  Apis.known((short) 1, (short) 16);
-                  Apis.responseTreatment((short) 1, (short) 16);
-                  Apis.requestHeaderVersion((short) 1, (short) 16);
-                  Apis.name((short) 1);
-                  Apis.name((short) 4);
+                  ApiRegistry.known((short) 1, (short) 16);
+                  ApiRegistry.responseTreatment((short) 1, (short) 16);
+                  ApiRegistry.requestHeaderVersion((short) 1, (short) 16);
+                  ApiRegistry.name((short) 1);
+                  ApiRegistry.name((short) 4);
                 }))
         .isLessThan(TOLERATED_BYTES);
   }
@@ -75,7 +75,7 @@ class AllocationTest {
       var message = new Skimmed(new SplittableRandom(7), 1_000).response(key, version, List.of());
       var frame = untracked(Wire.response(key, version, message));
       var skim =
-          new EndpointSkim(
+          new NodeEndpointsRewriter(
               id -> null, (id, host, port, rack) -> {}, UnpooledByteBufAllocator.DEFAULT);
       var middle = frame.writerIndex() / 2;
       Work work =
@@ -94,7 +94,7 @@ class AllocationTest {
     var message =
         new Skimmed(new SplittableRandom(7), 10).response(ApiKeys.PRODUCE, version, List.of());
     var frame = untracked(Wire.response(ApiKeys.PRODUCE, version, message));
-    var stamp = new ThrottleStamp();
+    var stamp = new ThrottleTimeWriter();
     Work work =
         () -> {
           stamp.begin(ApiKeys.PRODUCE.id, version, frame.writerIndex() - 4, 100);
@@ -105,8 +105,8 @@ class AllocationTest {
     assertThat(
             allocatedBytes(
                 () -> {
-                  Throttle.carried((short) 1, (short) 16);
-                  Throttle.honoured((short) 1, (short) 16);
+                  ThrottleSupport.carried((short) 1, (short) 16);
+                  ThrottleSupport.honoured((short) 1, (short) 16);
                 }))
         .isLessThan(TOLERATED_BYTES);
   }

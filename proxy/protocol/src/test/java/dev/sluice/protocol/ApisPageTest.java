@@ -44,7 +44,7 @@ class ApisPageTest {
     offered().forEach(key -> page.append(row(key)));
     page.append("\n## Addresses that are left\n\n");
     page.append("These responses carry a host and a port, and are opaque all the same.\n\n");
-    ApisTest.LEFT.entrySet().stream()
+    ApiRegistryTest.LEFT.entrySet().stream()
         .sorted((a, b) -> a.getKey().compareTo(b.getKey()))
         .forEach(
             left ->
@@ -61,34 +61,34 @@ class ApisPageTest {
                 key ->
                     key.hasValidVersion()
                         && key.inScope(ListenerType.BROKER)
-                        && !Apis.offered(key.id))
+                        && !ApiRegistry.offered(key.id))
             .map(key -> key.name)
             .collect(Collectors.joining(", ")));
     return page.append(".\n").toString();
   }
 
   private static Stream<ApiKeys> offered() {
-    return Stream.of(ApiKeys.values()).filter(key -> Apis.offered(key.id));
+    return Stream.of(ApiKeys.values()).filter(key -> ApiRegistry.offered(key.id));
   }
 
   private static String row(ApiKeys key) {
     return "| %s | %s | %s | %s | %s |%n"
         .formatted(
             key.id,
-            Apis.name(key.id),
-            range(Apis.oldest(key.id), Apis.newest(key.id)),
-            treatments(key, Apis::requestTreatment),
-            treatments(key, Apis::responseTreatment))
+            ApiRegistry.name(key.id),
+            range(ApiRegistry.oldest(key.id), ApiRegistry.newest(key.id)),
+            treatments(key, ApiRegistry::requestTreatment),
+            treatments(key, ApiRegistry::responseTreatment))
         .replace(System.lineSeparator(), "\n");
   }
 
   private interface Treatment {
-    ApiTreatment of(short key, short version);
+    DecodeMode of(short key, short version);
   }
 
   private static String treatments(ApiKeys key, Treatment treatment) {
-    var oldest = Apis.oldest(key.id);
-    var newest = Apis.newest(key.id);
+    var oldest = ApiRegistry.oldest(key.id);
+    var newest = ApiRegistry.newest(key.id);
     var said = new ArrayList<String>();
     for (var from = oldest; from <= newest; ) {
       var which = treatment.of(key.id, from);
@@ -96,7 +96,7 @@ class ApisPageTest {
       while (to < newest && treatment.of(key.id, (short) (to + 1)) == which) {
         to++;
       }
-      if (which != ApiTreatment.OPAQUE) {
+      if (which != DecodeMode.OPAQUE) {
         var name = which.name().toLowerCase(Locale.ROOT);
         said.add(from == oldest && to == newest ? name : name + " " + range(from, to));
       }

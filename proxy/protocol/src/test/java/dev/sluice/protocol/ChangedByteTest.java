@@ -91,7 +91,7 @@ class ChangedByteTest {
     System.out.println("ChangedByteTest: seed " + SEED);
     for (var key : ApiKeys.clientApis()) {
       for (var version : key.allVersions()) {
-        if (Apis.known(key.id, version)) {
+        if (ApiRegistry.known(key.id, version)) {
           for (int i = 0; i < messages; i++) {
             one.with(key, version);
           }

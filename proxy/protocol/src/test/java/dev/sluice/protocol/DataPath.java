@@ -17,12 +17,13 @@ final class DataPath {
   private static final int PAUSE_MILLIS = 100;
 
   private final CountedBuffers buffers = new CountedBuffers();
-  private final RequestPeek peek = new RequestPeek(MAX_FRAME_BYTES);
-  private final FetchPeek fetchPeek = new FetchPeek();
-  private final ThrottleStamp stamp = new ThrottleStamp();
-  private final EndpointSkim skim =
-      new EndpointSkim(DataPath::advertised, (_, _, _, _) -> {}, buffers.allocator);
-  private final Addresses addresses = new Addresses(DataPath::advertised, (_, _, _, _) -> {});
+  private final RequestHeaderParser peek = new RequestHeaderParser(MAX_FRAME_BYTES);
+  private final FetchRequestParser fetchPeek = new FetchRequestParser();
+  private final ThrottleTimeWriter stamp = new ThrottleTimeWriter();
+  private final NodeEndpointsRewriter skim =
+      new NodeEndpointsRewriter(DataPath::advertised, (_, _, _, _) -> {}, buffers.allocator);
+  private final BrokerAddressRewriter addresses =
+      new BrokerAddressRewriter(DataPath::advertised, (_, _, _, _) -> {});
   private final RandomGenerator random;
 
   private long read;
@@ -56,19 +57,19 @@ final class DataPath {
   /** As a client sends it. */
   void request(ByteBuf frame) {
     int arrived = 0;
-    var outcome = RequestPeek.Outcome.MORE;
-    while (outcome == RequestPeek.Outcome.MORE && arrived < frame.writerIndex()) {
+    var outcome = RequestHeaderParser.Outcome.MORE;
+    while (outcome == RequestHeaderParser.Outcome.MORE && arrived < frame.writerIndex()) {
       arrived = Math.min(frame.writerIndex(), arrived + 1 + random.nextInt(16));
       outcome = peek.peek(frame, 0, arrived);
     }
-    if (outcome != RequestPeek.Outcome.PEEKED) {
-      assertThat(FrameCheck.unlikeRequest(frame, 0, arrived, MAX_FRAME_BYTES)).isNotBlank();
+    if (outcome != RequestHeaderParser.Outcome.PEEKED) {
+      assertThat(FrameValidator.unlikeRequest(frame, 0, arrived, MAX_FRAME_BYTES)).isNotBlank();
       refused++;
       return;
     }
-    ClientHello.clientId(frame, 0, arrived);
-    ClientHello.software(frame, 0, arrived);
-    if (!Apis.known(peek.apiKey(), peek.apiVersion())) {
+    ClientIdentityParser.clientId(frame, 0, arrived);
+    ClientIdentityParser.software(frame, 0, arrived);
+    if (!ApiRegistry.known(peek.apiKey(), peek.apiVersion())) {
       read++;
       return;
     }
@@ -80,7 +81,7 @@ final class DataPath {
       read++;
       return;
     }
-    var answer = Refusals.answer(frame, PAUSE_MILLIS, buffers.allocator);
+    var answer = RejectionResponses.answer(frame, PAUSE_MILLIS, buffers.allocator);
     if (answer != null) {
       answer.release();
     }
@@ -94,15 +95,15 @@ final class DataPath {
 
   /** As the broker answers a request of this API and version. */
   void response(short key, short version, ByteBuf frame) {
-    int from = FrameCheck.LENGTH_BYTES;
+    int from = FrameValidator.LENGTH_BYTES;
     int bytes = frame.writerIndex() - from;
     try {
-      if (Throttle.carried(key, version)) {
+      if (ThrottleSupport.carried(key, version)) {
         stamp.begin(key, version, bytes, PAUSE_MILLIS);
         // Of a copy: what it writes is no change that is tried here.
         stamp.feed(frame.copy(), from, frame.writerIndex());
       }
-      switch (Apis.responseTreatment(key, version)) {
+      switch (ApiRegistry.responseTreatment(key, version)) {
         case OPAQUE -> {}
         case SKIMMED -> skimmed(key, version, frame, from, bytes);
         case DECODED -> decoded(key, version, frame.slice(from, bytes)).release();
@@ -118,7 +119,7 @@ final class DataPath {
 
   /** Who decodes has collected a whole frame: its length is what it says. */
   private static boolean isWhole(ByteBuf frame) {
-    return frame.getInt(0) == frame.writerIndex() - FrameCheck.LENGTH_BYTES;
+    return frame.getInt(0) == frame.writerIndex() - FrameValidator.LENGTH_BYTES;
   }
 
   private void refused(MalformedFrameException e) {
@@ -141,8 +142,8 @@ final class DataPath {
   }
 
   private ByteBuf decoded(short key, short version, ByteBuf body) throws MalformedFrameException {
-    return key == ApiVersions.API_KEY
-        ? ApiVersions.narrowed(version, body, buffers.allocator)
+    return key == ApiVersionsRewriter.API_KEY
+        ? ApiVersionsRewriter.narrowed(version, body, buffers.allocator)
         : addresses.rewrite(key, version, body, buffers.allocator);
   }
 }

@@ -111,11 +111,12 @@ class FrameFuzzTest {
 
   private static Case made(SplittableRandom random) {
     var api = any(random);
-    short version = (short) random.nextInt(Apis.oldest(api.id), Apis.newest(api.id) + 1);
+    short version =
+        (short) random.nextInt(ApiRegistry.oldest(api.id), ApiRegistry.newest(api.id) + 1);
     boolean isRequest = random.nextBoolean();
     var frame = frame(api, version, isRequest, random);
     var foreign = any(random);
-    var other = frame(foreign, Apis.newest(foreign.id), isRequest, random);
+    var other = frame(foreign, ApiRegistry.newest(foreign.id), isRequest, random);
     return new Case(isRequest, api.id, version, new Mutations(random).changed(frame, other));
   }
 
@@ -137,7 +138,8 @@ class FrameFuzzTest {
       var frame = Unpooled.wrappedBuffer(one.frame);
       if (one.isRequest) {
         path.request(frame);
-      } else if (one.frame.length >= FrameCheck.LENGTH_BYTES + FrameCheck.SHORTEST_RESPONSE) {
+      } else if (one.frame.length
+          >= FrameValidator.LENGTH_BYTES + FrameValidator.SHORTEST_RESPONSE) {
         path.response(one.key, one.version, frame);
       }
       path.allIsBack();

@@ -12,7 +12,7 @@ public final class RandomFrames {
 
   /** Every API that clients may use. */
   public static final List<ApiKeys> APIS =
-      ApiKeys.clientApis().stream().filter(api -> Apis.offered(api.id)).toList();
+      ApiKeys.clientApis().stream().filter(api -> ApiRegistry.offered(api.id)).toList();
 
   private static final int CORRELATION_ID_OF_REQUEST_AT = 8;
   private static final int CORRELATION_ID_OF_RESPONSE_AT = 4;

@@ -2,10 +2,10 @@ package dev.sluice.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.protocol.Refusal.AnswerError;
-import dev.sluice.protocol.Refusal.AnswerNothing;
-import dev.sluice.protocol.Refusal.ForwardElseClose;
-import dev.sluice.protocol.Refusal.ForwardElseError;
+import dev.sluice.protocol.RejectionPolicy.AnswerError;
+import dev.sluice.protocol.RejectionPolicy.AnswerNothing;
+import dev.sluice.protocol.RejectionPolicy.ForwardElseClose;
+import dev.sluice.protocol.RejectionPolicy.ForwardElseError;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,12 +42,12 @@ class RefusalsPageTest {
     page.append("long as it tells them to (KIP-219).\n\n");
     page.append("| API | versions | which | what is done | because | pause |\n");
     page.append("| --- | --- | --- | --- | --- | --- |\n");
-    var table = new RefusalTable();
+    var table = new RejectionPolicies();
     for (var key : ApiKeys.values()) {
-      if (Apis.offered(key.id)) {
-        var oldest = Apis.oldest(key.id);
+      if (ApiRegistry.offered(key.id)) {
+        var oldest = ApiRegistry.oldest(key.id);
         for (var row : table.rows(key)) {
-          var newest = (short) Math.min(row.newest(), Apis.newest(key.id));
+          var newest = (short) Math.min(row.newest(), ApiRegistry.newest(key.id));
           page.append(row(key, oldest, newest, row));
           oldest = row.trait() == null ? (short) (newest + 1) : oldest;
         }
@@ -56,7 +56,7 @@ class RefusalsPageTest {
     return page.toString();
   }
 
-  private static String row(ApiKeys key, short oldest, short newest, RefusalTable.Row row) {
+  private static String row(ApiKeys key, short oldest, short newest, RejectionPolicies.Row row) {
     return Stream.of(
             key.name,
             oldest == newest ? Short.toString(oldest) : oldest + "-" + newest,
@@ -85,7 +85,7 @@ class RefusalsPageTest {
     };
   }
 
-  private static String done(Refusal refusal) {
+  private static String done(RejectionPolicy refusal) {
     return switch (refusal) {
       case AnswerError(var code, _) -> "answer " + error(code);
       case AnswerNothing _ -> "answer without an error, empty";
@@ -100,11 +100,13 @@ class RefusalsPageTest {
 
   private static String pause(ApiKeys key) {
     var carried = false;
-    for (var version = Apis.oldest(key.id); version <= Apis.newest(key.id); version++) {
-      if (Throttle.honoured(key.id, version)) {
+    for (var version = ApiRegistry.oldest(key.id);
+        version <= ApiRegistry.newest(key.id);
+        version++) {
+      if (ThrottleSupport.honoured(key.id, version)) {
         return version + "+";
       }
-      carried |= Throttle.carried(key.id, version);
+      carried |= ThrottleSupport.carried(key.id, version);
     }
     return carried ? "Java 4.4 and later only" : "no";
   }

@@ -100,7 +100,7 @@ class RefusedAnswersTest {
             closed.add(listed.key());
             for (var i = 0; i < TIMES; i++) {
               var frame = frame(listed.key(), version, request(listed, version));
-              assertThat(Refusals.answer(frame, THROTTLE, buffers.allocator)).isNull();
+              assertThat(RejectionResponses.answer(frame, THROTTLE, buffers.allocator)).isNull();
             }
           }
         });
@@ -134,17 +134,17 @@ class RefusedAnswersTest {
           for (var i = 0; i < TIMES; i++) {
             var end = random.nextInt(whole.writerIndex());
             var cut = whole.copy(0, end);
-            assertThat(Refusals.answer(cut, THROTTLE, buffers.allocator)).isNull();
+            assertThat(RejectionResponses.answer(cut, THROTTLE, buffers.allocator)).isNull();
             var told = end < 4 ? cut : cut.setInt(0, end - 4);
-            assertThat(Refusals.answer(told, THROTTLE, buffers.allocator))
+            assertThat(RejectionResponses.answer(told, THROTTLE, buffers.allocator))
                 .as("%s v%s cut at %s", listed.key(), version, end)
                 .isNull();
           }
           var more = whole.copy().writeByte(0).setInt(0, whole.writerIndex() - 3);
-          assertThat(Refusals.answer(more, THROTTLE, buffers.allocator)).isNull();
+          assertThat(RejectionResponses.answer(more, THROTTLE, buffers.allocator)).isNull();
         });
     var unknown = Unpooled.buffer().writeInt(8).writeShort(4).writeShort(0).writeInt(1);
-    assertThat(Refusals.answer(unknown, THROTTLE, buffers.allocator)).isNull();
+    assertThat(RejectionResponses.answer(unknown, THROTTLE, buffers.allocator)).isNull();
   }
 
   @Test
@@ -170,7 +170,7 @@ class RefusedAnswersTest {
         .filteredOn(code -> code != 0)
         .hasSize(listed.places(request))
         .containsOnly(listed.places(request) == 0 ? new Short[0] : new Short[] {listed.code()});
-    if (Throttle.carried(key.id, version)) {
+    if (ThrottleSupport.carried(key.id, version)) {
       assertThat(answer.getInt("throttle_time_ms")).isEqualTo(THROTTLE);
     }
   }
@@ -186,7 +186,7 @@ class RefusedAnswersTest {
   }
 
   private ByteBuf answered(ByteBuf request) {
-    var answer = Refusals.answer(request, THROTTLE, buffers.allocator);
+    var answer = RejectionResponses.answer(request, THROTTLE, buffers.allocator);
     if (answer == null) {
       throw new AssertionError("expected an answer, found none");
     }

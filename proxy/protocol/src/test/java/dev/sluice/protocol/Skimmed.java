@@ -36,7 +36,7 @@ final class Skimmed {
 
   static List<Short> versions(ApiKeys key) {
     return key.allVersions().stream()
-        .filter(version -> Apis.responseTreatment(key.id, version) == ApiTreatment.SKIMMED)
+        .filter(version -> ApiRegistry.responseTreatment(key.id, version) == DecodeMode.SKIMMED)
         .toList();
   }
 

@@ -40,9 +40,9 @@ final class Wire {
         MessageUtil.toByteBufferAccessor(body, version).buffer());
   }
 
-  /** A response without its length, as {@link Addresses} takes it. */
+  /** A response without its length, as {@link BrokerAddressRewriter} takes it. */
   static ByteBuf responseBody(ApiKeys key, short version, ApiMessage body) {
-    return response(key, version, body).skipBytes(FrameCheck.LENGTH_BYTES);
+    return response(key, version, body).skipBytes(FrameValidator.LENGTH_BYTES);
   }
 
   /** Reads what {@link #response} wrote; fails unless every byte is used. */

@@ -1,7 +1,7 @@
 package dev.sluice.proxy;
 
 import dev.sluice.protocol.MalformedFrameException;
-import dev.sluice.protocol.ThrottleStamp;
+import dev.sluice.protocol.ThrottleTimeWriter;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -17,7 +17,7 @@ final class AnswersInPlace {
   private record Due(long position, int throttleMillis) {}
 
   private final ClientConnection connection;
-  private final InFlight inFlight;
+  private final InFlightRequests inFlight;
   private final OwnAnswers ownAnswers;
 
   /** At most as many as are in flight. */
@@ -82,7 +82,7 @@ final class AnswersInPlace {
   /** A filter does not know of the pause that the client is to be asked for. */
   private ByteBuf stamped(ByteBuf answer, Due turn) {
     if (turn.throttleMillis() > 0) {
-      var stamp = new ThrottleStamp();
+      var stamp = new ThrottleTimeWriter();
       int body = answer.readerIndex() + Integer.BYTES;
       short key = inFlight.apiKey(turn.position());
       short version = inFlight.version(turn.position());

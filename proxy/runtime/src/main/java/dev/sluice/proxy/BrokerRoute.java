@@ -1,8 +1,8 @@
 package dev.sluice.proxy;
 
-import dev.sluice.protocol.ApiVersions;
-import dev.sluice.protocol.BrokerQuestion;
+import dev.sluice.protocol.ApiVersionsRewriter;
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.MetadataProbe;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
 import java.util.Map;
@@ -114,11 +114,12 @@ final class BrokerRoute {
    *     require it
    */
   Action actionFor(short apiKey, short apiVersion, boolean metadataAllowed) {
-    boolean apiVersions = apiKey == ApiVersions.API_KEY;
-    boolean handshake = Requests.isAuthentication(apiKey) || (apiVersions && !metadataAllowed);
+    boolean apiVersions = apiKey == ApiVersionsRewriter.API_KEY;
+    boolean handshake =
+        RequestClassifier.isAuthentication(apiKey) || (apiVersions && !metadataAllowed);
     // These let a client that knows only an offline broker find the others.
     boolean bootstrap =
-        apiKey == BrokerQuestion.API_KEY || (apiVersions && apiVersion < API_VERSIONS_WITH_NODE_ID);
+        apiKey == MetadataProbe.API_KEY || (apiVersions && apiVersion < API_VERSIONS_WITH_NODE_ID);
     return switch (state) {
       case VERIFIED -> Action.FORWARD;
       case UNVERIFIED -> handshake ? Action.FORWARD : Action.VERIFY;

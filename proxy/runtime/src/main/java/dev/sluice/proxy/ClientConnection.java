@@ -1,8 +1,8 @@
 package dev.sluice.proxy;
 
-import dev.sluice.lifecycle.quiet.Terms;
-import dev.sluice.protocol.Apis;
-import dev.sluice.proxy.Straggler.Wait;
+import dev.sluice.lifecycle.quiesce.QuiesceOptions;
+import dev.sluice.protocol.ApiRegistry;
+import dev.sluice.proxy.RemainingConnection.Wait;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.Future;
@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * and so does everything here that is not said to be safe from elsewhere.
  *
  * <p>This is what its parts share: which generation serves it, and whether the client is read.
- * {@link BrokerSide} leads to the broker, {@link ClientSide} back to the client, {@link GoingQuiet}
- * is there when it is to make room, and {@link Parting} brings it to its end.
+ * {@link BrokerConnection} leads to the broker, {@link ResponseWriter} back to the client, {@link
+ * GenerationSwitch} is there when it is to make room, and {@link ConnectionCloser} brings it to its
+ * end.
  */
 final class ClientConnection {
 
@@ -39,18 +40,18 @@ final class ClientConnection {
 
   private final OptionalInt node;
   private final SocketChannel client;
-  private final InFlight inFlight = new InFlight();
+  private final InFlightRequests inFlight = new InFlightRequests();
   private final HalfFrame asking = new HalfFrame();
   private final HalfFrame answering = new HalfFrame();
-  private final Introduction introduction;
-  private final ClientSide clientSide;
-  private final BrokerSide brokerSide;
-  private final Parting parting;
-  private final GoingQuiet quiet;
-  private final Filtering filtering;
+  private final ClientInfo introduction;
+  private final ResponseWriter clientSide;
+  private final BrokerConnection brokerSide;
+  private final ConnectionCloser parting;
+  private final GenerationSwitch quiet;
+  private final ConnectionFilters filtering;
   private final RequestHandler requests;
 
-  private NodePorts gateway;
+  private NodeAddressMapping gateway;
   private volatile InetSocketAddress from;
   private int pauses;
 
@@ -60,21 +61,21 @@ final class ClientConnection {
   private volatile Generation generation;
   private volatile long movedAt = System.nanoTime();
 
-  ClientConnection(Generation generation, Entrance entrance, Arrival arrival) {
+  ClientConnection(Generation generation, GatewayEndpoint entrance, AcceptedConnection arrival) {
     this.generation = generation;
     this.gateway = entrance.gateway();
     this.node = entrance.node(arrival);
     this.client = arrival.client();
     this.from = arrival.from();
-    this.introduction = new Introduction(node);
-    this.filtering = new Filtering(this);
-    this.clientSide = new ClientSide(this);
-    this.brokerSide = new BrokerSide(this);
-    this.parting = new Parting(this);
-    this.quiet = new GoingQuiet(this);
+    this.introduction = new ClientInfo(node);
+    this.filtering = new ConnectionFilters(this);
+    this.clientSide = new ResponseWriter(this);
+    this.brokerSide = new BrokerConnection(this);
+    this.parting = new ConnectionCloser(this);
+    this.quiet = new GenerationSwitch(this);
     this.requests = new RequestHandler(this, generation.limits());
     if (entrance.names().isEmpty()) {
-      ProxyHeader.read(client, gateway.proxyProtocol(), this::camePast, this::refuse);
+      ProxyProtocolDetector.read(client, gateway.proxyProtocol(), this::camePast, this::refuse);
     }
     generation.encryption().speakWith(client, gateway, generation.engine());
     client.pipeline().addLast(requests);
@@ -85,7 +86,7 @@ final class ClientConnection {
     return generation;
   }
 
-  NodePorts gateway() {
+  NodeAddressMapping gateway() {
     return gateway;
   }
 
@@ -111,7 +112,7 @@ final class ClientConnection {
     end(DisconnectCause.BAD_REQUEST, why);
   }
 
-  InFlight inFlight() {
+  InFlightRequests inFlight() {
     return inFlight;
   }
 
@@ -126,27 +127,27 @@ final class ClientConnection {
   }
 
   /** Who is at the other end. */
-  Introduction introduction() {
+  ClientInfo introduction() {
     return introduction;
   }
 
-  ClientSide clientSide() {
+  ResponseWriter clientSide() {
     return clientSide;
   }
 
-  BrokerSide brokerSide() {
+  BrokerConnection brokerSide() {
     return brokerSide;
   }
 
-  Parting parting() {
+  ConnectionCloser parting() {
     return parting;
   }
 
-  GoingQuiet quiet() {
+  GenerationSwitch quiet() {
     return quiet;
   }
 
-  Filtering filtering() {
+  ConnectionFilters filtering() {
     return filtering;
   }
 
@@ -160,12 +161,13 @@ final class ClientConnection {
   }
 
   /** What keeps it from going, at this moment. On its event loop. */
-  Straggler straggler(long now) {
+  RemainingConnection straggler(long now) {
     boolean answerDue = inFlight.awaitsAnswer();
     long position = answerDue ? inFlight.answeredPosition() : inFlight.writtenPosition();
     boolean asks = !inFlight.isEmpty();
     var since = Duration.ofNanos(now - (asks ? inFlight.askedAt(position) : movedAt));
-    var api = asks ? Optional.of(Apis.name(inFlight.apiKey(position))) : Optional.<String>empty();
+    var api =
+        asks ? Optional.of(ApiRegistry.name(inFlight.apiKey(position))) : Optional.<String>empty();
     Wait wait;
     if (brokerSide.isDialling()) {
       wait = Wait.BROKER;
@@ -174,7 +176,7 @@ final class ClientConnection {
     } else {
       wait = parting.hasSaidEnd() ? Wait.CLIENT : Wait.TURN;
     }
-    return new Straggler(introduction.clientId(), from, wait, api, since, unanswered());
+    return new RemainingConnection(introduction.clientId(), from, wait, api, since, unanswered());
   }
 
   /** Requests that were read and whose answers have not left. */
@@ -185,12 +187,12 @@ final class ClientConnection {
   // ---- asked from everywhere -----------------------------------------------------------------
 
   /** It is to go quiet, and to end; sooner, if it does already. Safe from every thread. */
-  void mark(Terms terms) {
+  void mark(QuiesceOptions terms) {
     client.eventLoop().execute(() -> quiet.mark(terms));
   }
 
   /** If it is going quiet, that is to be sooner. Safe from every thread. */
-  void tighten(Terms terms) {
+  void tighten(QuiesceOptions terms) {
     client.eventLoop().execute(() -> quiet.tighten(terms));
   }
 
@@ -210,7 +212,7 @@ final class ClientConnection {
    *
    * @param terms by when; their way does not matter
    */
-  void switchTo(Generation next, Terms terms) {
+  void switchTo(Generation next, QuiesceOptions terms) {
     client.eventLoop().execute(() -> quiet.switchTo(next, terms));
   }
 
@@ -230,13 +232,13 @@ final class ClientConnection {
   }
 
   /** Closes the connection if nothing has moved for too long. Safe from every thread. */
-  void checkIdle(long now, NetworkSpec network) {
+  void checkIdle(long now, NetworkConfig network) {
     if (parting.mayBeIdle(now, network)) {
       client.eventLoop().execute(() -> parting.endIfIdle(now, network));
     }
   }
 
-  /** As {@link Parting#end}. */
+  /** As {@link ConnectionCloser#end}. */
   void end(DisconnectCause cause, @Nullable String why) {
     parting.end(cause, why);
   }
@@ -339,7 +341,7 @@ final class ClientConnection {
    *
    * @param fresh what takes the place of the upstream connection; null keeps it
    */
-  void belongTo(Generation next, NodePorts gateway, @Nullable SocketChannel fresh) {
+  void belongTo(Generation next, NodeAddressMapping gateway, @Nullable SocketChannel fresh) {
     this.generation = next;
     this.gateway = gateway;
     next.connections().joined(this);

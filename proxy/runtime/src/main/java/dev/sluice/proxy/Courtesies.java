@@ -1,6 +1,6 @@
 package dev.sluice.proxy;
 
-import dev.sluice.lifecycle.quiet.Client.Courtesy;
+import dev.sluice.lifecycle.quiesce.ClientTraits.Courtesy;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

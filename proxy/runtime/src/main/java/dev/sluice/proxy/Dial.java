@@ -39,9 +39,9 @@ final class Dial {
         protected void initChannel(SocketChannel channel) {}
       };
 
-  private final Dialler way;
-  private final Engine engine;
-  private final Encryption encryption;
+  private final BrokerConnector way;
+  private final NetworkContext engine;
+  private final TlsContexts encryption;
   private final int connectTimeoutMillis;
   private final EventLoop loop;
   private final Queue<Endpoint> endpoints;
@@ -52,7 +52,7 @@ final class Dial {
   /** Whether somebody was reached with whom TLS could not be agreed upon. */
   private boolean distrusted;
 
-  private Dial(Dialler way, EventLoop loop, List<Endpoint> endpoints) {
+  private Dial(BrokerConnector way, EventLoop loop, List<Endpoint> endpoints) {
     this.way = way;
     this.engine = way.engine();
     this.encryption = way.encryption();
@@ -69,9 +69,9 @@ final class Dial {
    * @param endpoints in the order of trying, not empty
    * @return a connected channel without handlers that does not read until told to; fails with a
    *     {@link ConnectException} that names every address tried, which is a {@link
-   *     DistrustException} if TLS was in the way somewhere
+   *     UpstreamTlsException} if TLS was in the way somewhere
    */
-  static Future<Channel> to(List<Endpoint> endpoints, EventLoop loop, Dialler way) {
+  static Future<Channel> to(List<Endpoint> endpoints, EventLoop loop, BrokerConnector way) {
     var dial = new Dial(way, loop, endpoints);
     dial.next();
     return dial.promise;
@@ -87,7 +87,7 @@ final class Dial {
     if (endpoint == null) {
       promise.setFailure(
           distrusted
-              ? new DistrustException(failures.toString())
+              ? new UpstreamTlsException(failures.toString())
               : new ConnectException(failures.toString()));
       return;
     }
@@ -95,7 +95,7 @@ final class Dial {
   }
 
   private void resolve(Endpoint endpoint) {
-    Resolver.resolve(endpoint.host(), loop)
+    HostResolver.resolve(endpoint.host(), loop)
         .addListener(
             (Future<List<InetAddress>> resolved) -> {
               if (resolved.isSuccess()) {
@@ -118,8 +118,8 @@ final class Dial {
         .option(ChannelOption.ALLOW_HALF_CLOSURE, true)
         .option(ChannelOption.SO_KEEPALIVE, true)
         .option(ChannelOption.TCP_NODELAY, true)
-        .option(ChannelOption.RECVBUF_ALLOCATOR, Sockets.readSizes())
-        .option(ChannelOption.WRITE_BUFFER_WATER_MARK, Sockets.waterMark())
+        .option(ChannelOption.RECVBUF_ALLOCATOR, SocketDefaults.readSizes())
+        .option(ChannelOption.WRITE_BUFFER_WATER_MARK, SocketDefaults.waterMark())
         .handler(NOTHING_YET)
         .connect(place.address())
         .addListener(
@@ -128,7 +128,7 @@ final class Dial {
                 agree(place, (SocketChannel) connected.channel());
               } else {
                 if (connected.cause() instanceof ConnectTimeoutException) {
-                  way.reached(Limit.CONNECT);
+                  way.reached(LimitType.CONNECT);
                 }
                 failures.add(connected.cause().getMessage());
                 next();
@@ -140,7 +140,7 @@ final class Dial {
   private void agree(Place place, SocketChannel channel) {
     BrokerRoute.attach(channel, place.endpoint());
     encryption.speakWith(channel, place.endpoint(), engine);
-    var tls = Handshakes.of(channel);
+    var tls = TlsChannels.of(channel);
     if (tls == null) {
       promise.setSuccess(channel);
       return;
@@ -156,11 +156,11 @@ final class Dial {
                 channel.pipeline().remove(silent);
                 promise.setSuccess(channel);
               } else {
-                distrusted |= Handshakes.isNegotiationFailure(agreed.cause());
+                distrusted |= TlsChannels.isNegotiationFailure(agreed.cause());
                 if (agreed.cause() instanceof SslHandshakeTimeoutException) {
-                  way.reached(Limit.TLS_HANDSHAKE);
+                  way.reached(LimitType.TLS_HANDSHAKE);
                 }
-                failures.add(place.endpoint() + ": " + Handshakes.inWords(agreed.cause()));
+                failures.add(place.endpoint() + ": " + TlsChannels.inWords(agreed.cause()));
                 channel.close();
                 next();
               }
@@ -171,13 +171,13 @@ final class Dial {
   private static final class Silent extends ChannelInboundHandlerAdapter {
     @Override
     public void exceptionCaught(ChannelHandlerContext channel, Throwable failure) {
-      Handshakes.cut((SocketChannel) channel.channel());
+      TlsChannels.cut((SocketChannel) channel.channel());
     }
 
     @Override
     public void userEventTriggered(ChannelHandlerContext channel, Object event) {
-      if (Handshakes.isEnd(event)) {
-        Handshakes.cut((SocketChannel) channel.channel());
+      if (TlsChannels.isEnd(event)) {
+        TlsChannels.cut((SocketChannel) channel.channel());
       }
     }
   }

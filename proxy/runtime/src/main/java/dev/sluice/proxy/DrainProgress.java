@@ -1,7 +1,7 @@
 package dev.sluice.proxy;
 
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.lifecycle.quiet.QuietReport;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import java.time.Instant;
 import java.util.List;
 
@@ -21,8 +21,8 @@ public record DrainProgress(
     Instant deadline,
     int connectionsAtFirst,
     int connectionsLeft,
-    List<Straggler> waitsFor,
-    QuietReport counted) {
+    List<RemainingConnection> waitsFor,
+    QuiesceReport counted) {
 
   public DrainProgress {
     waitsFor = List.copyOf(waitsFor);

@@ -1,7 +1,7 @@
 package dev.sluice.proxy;
 
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.lifecycle.quiet.QuietReport;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import java.time.Duration;
 import java.time.Instant;
 
@@ -14,4 +14,9 @@ import java.time.Instant;
  * @param counted what became of them; what was cut included
  */
 public record DrainReport(
-    Way way, int generation, Instant since, Duration took, int connections, QuietReport counted) {}
+    Way way,
+    int generation,
+    Instant since,
+    Duration took,
+    int connections,
+    QuiesceReport counted) {}

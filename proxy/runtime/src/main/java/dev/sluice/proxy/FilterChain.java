@@ -1,7 +1,7 @@
 package dev.sluice.proxy;
 
+import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.Filter;
-import dev.sluice.filter.Wanted;
 import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -19,10 +19,11 @@ final class FilterChain {
   private static final Logger LOG = LoggerFactory.getLogger(FilterChain.class);
 
   /** One filter, what it wants, and what it asks. */
-  record Link(FilterSpec spec, Filter filter, Wanted wanted, Inquiries inquiries) {}
+  record Link(
+      FilterConfig spec, Filter filter, ApiSelector wanted, DefaultFilterKafkaClient inquiries) {}
 
   private final List<Link> links;
-  private final Wanted wanted;
+  private final ApiSelector wanted;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   private final ThreadPoolExecutor executor;
@@ -44,7 +45,7 @@ final class FilterChain {
             Thread.ofPlatform().daemon().name("filter-" + virtualCluster + "-", 0).factory());
     executor.allowCoreThreadTimeOut(true);
     this.links = List.copyOf(links);
-    this.wanted = links.stream().map(Link::wanted).reduce(Wanted.NOTHING, Wanted::or);
+    this.wanted = links.stream().map(Link::wanted).reduce(ApiSelector.NOTHING, ApiSelector::or);
   }
 
   /** A chain without filters. */
@@ -85,7 +86,7 @@ final class FilterChain {
   }
 
   /** Closes a filter whatever it throws. */
-  static void close(FilterSpec spec, Filter filter, Inquiries inquiries) {
+  static void close(FilterConfig spec, Filter filter, DefaultFilterKafkaClient inquiries) {
     try {
       filter.close();
     } catch (Exception e) {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 final class FilterException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  FilterException(FilterSpec filter, String problem, @Nullable Throwable cause) {
+  FilterException(FilterConfig filter, String problem, @Nullable Throwable cause) {
     this("filter '" + filter.name() + "' " + problem, cause);
   }
 

@@ -1,7 +1,7 @@
 package dev.sluice.proxy;
 
-import dev.sluice.filter.Inquirer;
-import dev.sluice.protocol.FrameCheck;
+import dev.sluice.filter.FilterKafkaClient;
+import dev.sluice.protocol.FrameValidator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -60,11 +60,11 @@ final class FilterRequestHandler extends ChannelInboundHandlerAdapter {
       future.completeExceptionally(new IOException(CLOSED));
       return;
     }
-    if (unsent.size() + sent.size() >= Inquirer.MAX_OPEN) {
+    if (unsent.size() + sent.size() >= FilterKafkaClient.MAX_OPEN) {
       future.completeExceptionally(
           new IOException(
               "Filters already have "
-                  + Inquirer.MAX_OPEN
+                  + FilterKafkaClient.MAX_OPEN
                   + " requests in flight on this connection"));
       return;
     }
@@ -93,7 +93,7 @@ final class FilterRequestHandler extends ChannelInboundHandlerAdapter {
       int correlationId = unusedCorrelationId();
       sent.add(new SentRequest(correlationId, request.response()));
       channel.writeAndFlush(
-          request.frame().setInt(Inquiries.CORRELATION_ID_AT, correlationId),
+          request.frame().setInt(DefaultFilterKafkaClient.CORRELATION_ID_AT, correlationId),
           channel.voidPromise());
     }
   }
@@ -202,7 +202,8 @@ final class FilterRequestHandler extends ChannelInboundHandlerAdapter {
       var next = sent.peek();
       if (next != null
           && next.correlationId() == correlationId
-          && FrameCheck.responseLength(length, connection.generation().limits().maxFrameSize())) {
+          && FrameValidator.responseLength(
+              length, connection.generation().limits().maxFrameSize())) {
         response = frame;
       } else {
         context.fireChannelRead(frame);
@@ -212,7 +213,7 @@ final class FilterRequestHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    if (Handshakes.isEnd(event)) {
+    if (TlsChannels.isEnd(event)) {
       // ResponseHandler defers closing while a filter has a response, so that filter must not wait.
       inputClosed = true;
       failAll(CLOSED);

@@ -1,12 +1,12 @@
 package dev.sluice.proxy;
 
-import dev.sluice.lifecycle.doors.Doorway;
-import dev.sluice.protocol.Addresses;
-import dev.sluice.protocol.ApiVersions;
-import dev.sluice.protocol.EndpointSkim;
-import dev.sluice.protocol.FrameCheck;
+import dev.sluice.lifecycle.doors.ListenerKey;
+import dev.sluice.protocol.ApiVersionsRewriter;
+import dev.sluice.protocol.BrokerAddressListener;
+import dev.sluice.protocol.BrokerAddressRewriter;
+import dev.sluice.protocol.FrameValidator;
 import dev.sluice.protocol.MalformedFrameException;
-import dev.sluice.protocol.NodesSeen;
+import dev.sluice.protocol.NodeEndpointsRewriter;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
@@ -27,32 +27,32 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Everything that one accepted configuration of a virtual cluster holds: the doors at which it
- * wants its clients, the brokers known behind it, its client {@link Connections}. Acquired by
- * {@link GenerationSetUp} as a whole or not at all; released exactly once.
+ * wants its clients, the brokers known behind it, its client {@link ConnectionRegistry}. Acquired
+ * by {@link GenerationFactory} as a whole or not at all; released exactly once.
  */
 final class Generation {
 
   private final int number;
-  private final VirtualClusterSpec spec;
-  private final Engine engine;
-  private final ClusterMeters meters;
-  private final SparseLog<DisconnectCause> log;
-  private final List<NodePorts> gateways;
-  private final Map<NodePorts, Addresses> addresses;
-  private final Upstream upstream;
-  private final Connections connections;
+  private final VirtualClusterConfig spec;
+  private final NetworkContext engine;
+  private final ClusterMetrics meters;
+  private final LogRateLimiter<DisconnectCause> log;
+  private final List<NodeAddressMapping> gateways;
+  private final Map<NodeAddressMapping, BrokerAddressRewriter> addresses;
+  private final UpstreamCluster upstream;
+  private final ConnectionRegistry connections;
 
-  private @Nullable Entrances entrances;
-  private Set<Doorway> doors = Set.of();
+  private @Nullable GatewayEndpoints entrances;
+  private Set<ListenerKey> doors = Set.of();
 
   /** What it speaks TLS with; made before anybody is served. */
-  private volatile Encryption encryption = Encryption.NONE;
+  private volatile TlsContexts encryption = TlsContexts.NONE;
 
   /** Its own; made before anybody is served. */
   private volatile FilterChain filters = FilterChain.empty();
 
   /** Set on the control thread, before anybody is switched to it. */
-  private volatile Upstreams upstreams = Upstreams.AS_NEEDED;
+  private volatile UpstreamReconnectPolicy upstreams = UpstreamReconnectPolicy.AS_NEEDED;
 
   /**
    * @param log of its virtual cluster, about connections that are closed
@@ -60,25 +60,25 @@ final class Generation {
    */
   Generation(
       int number,
-      VirtualClusterSpec spec,
-      Engine engine,
-      ClusterMeters meters,
-      SparseLog<DisconnectCause> log,
+      VirtualClusterConfig spec,
+      NetworkContext engine,
+      ClusterMetrics meters,
+      LogRateLimiter<DisconnectCause> log,
       AtomicInteger connectionCount) {
     this.number = number;
     this.spec = spec;
     this.engine = engine;
     this.meters = meters;
     this.log = log;
-    this.connections = new Connections(this, connectionCount);
-    this.gateways = spec.gateways().stream().map(NodePorts::new).toList();
-    this.upstream = new Upstream(spec, gateways, engine, meters::reached);
+    this.connections = new ConnectionRegistry(this, connectionCount);
+    this.gateways = spec.gateways().stream().map(NodeAddressMapping::new).toList();
+    this.upstream = new UpstreamCluster(spec, gateways, engine, meters::reached);
     this.addresses =
         gateways.stream()
             .collect(
                 Collectors.toMap(
                     gateway -> gateway,
-                    gateway -> new Addresses(gateway::advertised, nodesSeen())));
+                    gateway -> new BrokerAddressRewriter(gateway::advertised, nodesSeen())));
   }
 
   int number() {
@@ -89,15 +89,15 @@ final class Generation {
     return spec.name();
   }
 
-  VirtualClusterSpec spec() {
+  VirtualClusterConfig spec() {
     return spec;
   }
 
-  List<NodePorts> gateways() {
+  List<NodeAddressMapping> gateways() {
     return gateways;
   }
 
-  Upstream upstream() {
+  UpstreamCluster upstream() {
     return upstream;
   }
 
@@ -105,25 +105,25 @@ final class Generation {
     return filters;
   }
 
-  LimitsSpec limits() {
+  LimitsConfig limits() {
     return spec.limits();
   }
 
-  Engine engine() {
+  NetworkContext engine() {
     return engine;
   }
 
-  ClusterMeters meters() {
+  ClusterMetrics meters() {
     return meters;
   }
 
   /** Whether a line may be written about a connection that is closed for a cause. */
-  SparseLog<DisconnectCause> log() {
+  LogRateLimiter<DisconnectCause> log() {
     return log;
   }
 
   /** Who is here. */
-  Connections connections() {
+  ConnectionRegistry connections() {
     return connections;
   }
 
@@ -134,12 +134,12 @@ final class Generation {
   // ---- where clients arrive ------------------------------------------------------------------
 
   /** It has got its keys and certificates. */
-  void holds(Encryption way) {
+  void holds(TlsContexts way) {
     encryption = way;
     upstream.speak(way);
   }
 
-  Encryption encryption() {
+  TlsContexts encryption() {
     return encryption;
   }
 
@@ -149,50 +149,50 @@ final class Generation {
   }
 
   /** It has got its doors. */
-  void holds(Entrances entrances, Set<Doorway> doors) {
+  void holds(GatewayEndpoints entrances, Set<ListenerKey> doors) {
     this.entrances = entrances;
     this.doors = Set.copyOf(doors);
   }
 
   /** The names of its gateways by the doors that they want. */
-  SortedMap<Doorway, String> gatewayNames() {
+  SortedMap<ListenerKey, String> gatewayNames() {
     return entrances == null ? Collections.emptySortedMap() : entrances.gatewayNames();
   }
 
   /** What somebody meets here who arrives where another generation wanted its clients to. */
-  Entrance entrance(Entrance other) {
+  GatewayEndpoint entrance(GatewayEndpoint other) {
     return entrances == null ? other : entrances.inPlaceOf(other);
   }
 
   // ---- what is behind ------------------------------------------------------------------------
 
   /** This generation's gateway of the same name; null where there is none. */
-  @Nullable NodePorts gatewayAs(NodePorts other) {
+  @Nullable NodeAddressMapping gatewayAs(NodeAddressMapping other) {
     return gateways.stream().filter(each -> each.isNamedAs(other)).findFirst().orElse(null);
   }
 
   /** Which upstream connections are made anew for who is switched to it. */
-  void makes(Upstreams which) {
+  void makes(UpstreamReconnectPolicy which) {
     upstreams = which;
   }
 
-  Upstreams upstreams() {
+  UpstreamReconnectPolicy upstreams() {
     return upstreams;
   }
 
   /** Whether brokers are reached as the other generation reaches them. */
   boolean reachesAs(Generation other) {
     return spec.bootstrapServers().equals(other.spec.bootstrapServers())
-        && Blueprints.reach(spec).equals(Blueprints.reach(other.spec));
+        && ConfigFingerprinter.reach(spec).equals(ConfigFingerprinter.reach(other.spec));
   }
 
-  NodesSeen nodesSeen() {
+  BrokerAddressListener nodesSeen() {
     return upstream.nodesSeen();
   }
 
   /** Replaces the end points in responses that pass by at a gateway. */
-  EndpointSkim skim(NodePorts gateway, ByteBufAllocator allocator) {
-    return new EndpointSkim(gateway::advertised, nodesSeen(), allocator);
+  NodeEndpointsRewriter skim(NodeAddressMapping gateway, ByteBufAllocator allocator) {
+    return new NodeEndpointsRewriter(gateway::advertised, nodesSeen(), allocator);
   }
 
   /**
@@ -201,14 +201,14 @@ final class Generation {
    *
    * @param frame with its length; stays the caller's
    */
-  ByteBuf rewrite(NodePorts gateway, short key, short version, ByteBuf frame)
+  ByteBuf rewrite(NodeAddressMapping gateway, short key, short version, ByteBuf frame)
       throws MalformedFrameException {
     var body =
         frame.slice(
-            frame.readerIndex() + FrameCheck.LENGTH_BYTES,
-            frame.readableBytes() - FrameCheck.LENGTH_BYTES);
-    return key == ApiVersions.API_KEY
-        ? ApiVersions.narrowed(version, body, frame.alloc())
+            frame.readerIndex() + FrameValidator.LENGTH_BYTES,
+            frame.readableBytes() - FrameValidator.LENGTH_BYTES);
+    return key == ApiVersionsRewriter.API_KEY
+        ? ApiVersionsRewriter.narrowed(version, body, frame.alloc())
         : Objects.requireNonNull(addresses.get(gateway)).rewrite(key, version, body, frame.alloc());
   }
 
@@ -226,7 +226,7 @@ final class Generation {
    *
    * @return the doors that it named, to be forgotten
    */
-  Set<Doorway> release() {
+  Set<ListenerKey> release() {
     connections.release();
     filters.close();
     return doors;

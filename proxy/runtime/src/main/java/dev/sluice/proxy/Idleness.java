@@ -17,7 +17,7 @@ enum Idleness {
    * @param age since it was opened, in nanoseconds
    * @param still since anything moved, in nanoseconds
    */
-  static Idleness of(boolean served, boolean waiting, long age, long still, NetworkSpec network) {
+  static Idleness of(boolean served, boolean waiting, long age, long still, NetworkConfig network) {
     if (waiting) {
       return NONE;
     }

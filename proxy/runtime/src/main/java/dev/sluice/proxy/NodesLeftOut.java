@@ -17,10 +17,10 @@ final class NodesLeftOut {
   /** Nodes that are told at most; who leaves out more has seen enough of it. */
   static final int MOST_TOLD = 20;
 
-  private final List<NodePorts> gateways;
+  private final List<NodeAddressMapping> gateways;
   private final Set<Integer> told = ConcurrentHashMap.newKeySet();
 
-  NodesLeftOut(List<NodePorts> gateways) {
+  NodesLeftOut(List<NodeAddressMapping> gateways) {
     this.gateways = List.copyOf(gateways);
   }
 
@@ -39,7 +39,7 @@ final class NodesLeftOut {
         "Clients wait in vain for what broker "
             + node
             + " leads: expected its id within nodeIdRanges, found it in none of "
-            + Listed.of(without)
+            + ListFormat.of(without)
             + "; take it in");
   }
 }

@@ -1,8 +1,8 @@
 package dev.sluice.proxy;
 
-import dev.sluice.protocol.EmptyFetch;
-import dev.sluice.protocol.GroupWait;
-import dev.sluice.protocol.Refusals;
+import dev.sluice.protocol.EmptyFetchResponses;
+import dev.sluice.protocol.NotCoordinatorResponses;
+import dev.sluice.protocol.RejectionResponses;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.Map;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OwnAnswers {
 
-  private final InFlight inFlight;
+  private final InFlightRequests inFlight;
   private final ByteBufAllocator allocator;
   private final Map<Long, ByteBuf> ready = new TreeMap<>();
   private final Map<Long, ByteBuf> held = new TreeMap<>();
@@ -24,7 +24,7 @@ final class OwnAnswers {
   /** What filters answer to requests whose turn is said by somebody. */
   private final Map<Long, ByteBuf> heldAnswers = new TreeMap<>();
 
-  OwnAnswers(InFlight inFlight, ByteBufAllocator allocator) {
+  OwnAnswers(InFlightRequests inFlight, ByteBufAllocator allocator) {
     this.inFlight = inFlight;
     this.allocator = allocator;
   }
@@ -64,7 +64,7 @@ final class OwnAnswers {
     var frame = held.remove(position);
     if (frame != null) {
       try {
-        return Refusals.answer(frame, throttleMillis, allocator);
+        return RejectionResponses.answer(frame, throttleMillis, allocator);
       } finally {
         frame.release();
       }
@@ -72,10 +72,10 @@ final class OwnAnswers {
     short key = inFlight.apiKey(position);
     short version = inFlight.version(position);
     int correlationId = inFlight.correlationId(position);
-    return key == Requests.FETCH
-        ? EmptyFetch.answer(
+    return key == RequestClassifier.FETCH
+        ? EmptyFetchResponses.answer(
             version, correlationId, throttleMillis, inFlight.sessionId(position), allocator)
-        : GroupWait.answer(key, version, correlationId, throttleMillis, allocator);
+        : NotCoordinatorResponses.answer(key, version, correlationId, throttleMillis, allocator);
   }
 
   /** Nothing of it will be given any more. */

@@ -1,6 +1,6 @@
 package dev.sluice.proxy;
 
-import dev.sluice.lifecycle.quiet.Terms.Way;
+import dev.sluice.lifecycle.quiesce.QuiesceOptions.Way;
 import io.netty.channel.socket.SocketChannel;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param fresh that one, connected; null if there is none, or none was reached
  */
 record PlannedSwitch(
-    Generation next, NodePorts gateway, boolean renews, @Nullable SocketChannel fresh) {
+    Generation next, NodeAddressMapping gateway, boolean renews, @Nullable SocketChannel fresh) {
 
   /**
    * The longest that a broker may sit on a poll whose answer will not be used, where the same
@@ -61,10 +61,10 @@ record PlannedSwitch(
       return true;
     }
     return !introduction.hasAuthenticated()
-        && (next.upstreams() == Upstreams.ANEW || isBlocked(connection.inFlight()));
+        && (next.upstreams() == UpstreamReconnectPolicy.ANEW || isBlocked(connection.inFlight()));
   }
 
-  private static boolean isBlocked(InFlight inFlight) {
+  private static boolean isBlocked(InFlightRequests inFlight) {
     for (long at = inFlight.writtenPosition(); at < inFlight.nextPosition(); at++) {
       if (inFlight.maxWaitMillis(at) > LONGEST_BLOCKING_POLL_MILLIS) {
         return true;

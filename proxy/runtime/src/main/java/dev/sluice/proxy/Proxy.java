@@ -1,9 +1,9 @@
 package dev.sluice.proxy;
 
-import dev.sluice.lifecycle.ClusterEvent;
-import dev.sluice.lifecycle.Life;
+import dev.sluice.lifecycle.LifecycleEvent;
+import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.ProxyState;
-import dev.sluice.lifecycle.Step;
+import dev.sluice.lifecycle.TransitionResult;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -34,40 +34,40 @@ public final class Proxy {
   /** The longest that the event loops take to end, once nothing is left to do. */
   private static final Duration LOOP_END = Duration.ofSeconds(2);
 
-  private final Engine engine;
+  private final NetworkContext engine;
   private final EventLoopGroup loops;
-  private final ControlLoop controlLoop;
+  private final ControlExecutor controlLoop;
   private final Control control;
-  private final ProxyHost host;
+  private final VirtualClusterManager host;
   private final Reconfiguration reconfiguration;
-  private final CompletableFuture<Ended> ended = new CompletableFuture<>();
+  private final CompletableFuture<ShutdownResult> ended = new CompletableFuture<>();
 
   private boolean endedAlready;
 
-  private Proxy(ProxySpec spec, MeterRegistry registry, Clock clock, ProxyListener listener) {
+  private Proxy(ProxyConfig spec, MeterRegistry registry, Clock clock, LifecycleListener listener) {
     var transport = Transport.best();
     this.loops =
         new MultiThreadIoEventLoopGroup(
             spec.network().workerThreads(),
             new DefaultThreadFactory("sluice-worker"),
             transport.ioHandler());
-    this.controlLoop = new ControlLoop(new DefaultThreadFactory("sluice-control"));
+    this.controlLoop = new ControlExecutor(new DefaultThreadFactory("sluice-control"));
     this.engine =
-        new Engine(
+        new NetworkContext(
             transport,
             loops,
             task -> Thread.ofVirtual().name("tls-task").start(task),
-            new SharedPorts(controlLoop),
-            new Lingerers(controlLoop),
+            new SniPortRegistry(controlLoop),
+            new RetiredListenerRegistry(controlLoop),
             controlLoop,
             spec.network(),
             spec.closePortsFirst(),
-            new PortHolders(),
+            new PortOwnerLookup(),
             registry,
-            new ProxyMeters(registry, spec.network()),
+            new ProxyMetrics(registry, spec.network()),
             clock);
     this.control = new Control(engine.control());
-    this.host = new ProxyHost(spec, engine, listener, this::end);
+    this.host = new VirtualClusterManager(spec, engine, listener, this::end);
     this.reconfiguration = new Reconfiguration(host, control);
     LOG.atDebug().addKeyValue("transport", transport.name()).log("Proxy made");
   }
@@ -79,12 +79,12 @@ public final class Proxy {
    * @param listener hears of everything from the first step on
    */
   public static Proxy start(
-      ProxySpec spec, MeterRegistry registry, Clock clock, ProxyListener listener) {
+      ProxyConfig spec, MeterRegistry registry, Clock clock, LifecycleListener listener) {
     var proxy = new Proxy(spec, registry, clock, listener);
     var executor = proxy.engine.control();
     executor.execute(proxy.host::begin);
     executor.scheduleAtFixedRate(
-        () -> ControlLoop.runGuarded(proxy::lookAround),
+        () -> ControlExecutor.runGuarded(proxy::lookAround),
         LOOK_AROUND.toMillis(),
         LOOK_AROUND.toMillis(),
         TimeUnit.MILLISECONDS);
@@ -92,29 +92,31 @@ public final class Proxy {
   }
 
   private void lookAround() {
-    host.hosts().values().forEach(cluster -> ControlLoop.runGuarded(cluster::lookAfterConnections));
+    host.hosts()
+        .values()
+        .forEach(cluster -> ControlExecutor.runGuarded(cluster::lookAfterConnections));
     engine.sharedPorts().tellLeftOut();
   }
 
   // ---- what can be seen ----------------------------------------------------------------------
 
-  ProxyHost host() {
+  VirtualClusterManager host() {
     return host;
   }
 
   /** All virtual clusters, in the order of the configuration. */
-  public List<ClusterView> virtualClusters() {
-    return host.hosts().values().stream().map(VirtualClusterHost::view).toList();
+  public List<VirtualClusterStatus> virtualClusters() {
+    return host.hosts().values().stream().map(VirtualCluster::view).toList();
   }
 
   /** One of them; empty where there is none of that name. */
-  public Optional<ClusterView> virtualCluster(String name) {
-    return host.host(name).map(VirtualClusterHost::view);
+  public Optional<VirtualClusterStatus> virtualCluster(String name) {
+    return host.host(name).map(VirtualCluster::view);
   }
 
   /** The lives of all virtual clusters. */
-  public List<Life> lives() {
-    return host.hosts().values().stream().map(VirtualClusterHost::life).toList();
+  public List<LifecycleSnapshot> lives() {
+    return host.hosts().values().stream().map(VirtualCluster::life).toList();
   }
 
   /** What the proxy as a whole does: derived from its clusters. */
@@ -123,7 +125,7 @@ public final class Proxy {
   }
 
   /** Adds somebody who hears of every step from now on; the result takes them out again. */
-  public AutoCloseable listen(ProxyListener listener) {
+  public AutoCloseable listen(LifecycleListener listener) {
     host.listeners().add(listener);
     return () -> host.listeners().remove(listener);
   }
@@ -136,8 +138,8 @@ public final class Proxy {
    * @return the step that it took, refused where there is nothing to retry; empty where there is no
    *     cluster of that name; fails once the proxy has ended
    */
-  public Optional<CompletionStage<Step>> retry(String name) {
-    return asked(name, one -> control.supply(() -> one.tell(new ClusterEvent.RetryAsked())));
+  public Optional<CompletionStage<TransitionResult>> retry(String name) {
+    return asked(name, one -> control.supply(() -> one.tell(new LifecycleEvent.RetryAsked())));
   }
 
   /**
@@ -145,10 +147,10 @@ public final class Proxy {
    *
    * @return as {@link #retry} does; refused while it is under reload
    */
-  public Optional<CompletionStage<Step>> drain(String name) {
+  public Optional<CompletionStage<TransitionResult>> drain(String name) {
     return asked(
         name,
-        one -> control.supply(() -> one.tell(new ClusterEvent.DrainAsked(host.deadline(one)))));
+        one -> control.supply(() -> one.tell(new LifecycleEvent.DrainAsked(host.deadline(one)))));
   }
 
   /**
@@ -156,7 +158,7 @@ public final class Proxy {
    *
    * @return as {@link #retry} does; refused where it is not stopped
    */
-  public Optional<CompletionStage<Step>> start(String name) {
+  public Optional<CompletionStage<TransitionResult>> start(String name) {
     return asked(name, one -> control.supply(() -> host.add(one.spec())));
   }
 
@@ -168,21 +170,22 @@ public final class Proxy {
    * @return the step by which the next generation took over; what was noted, if it could not be
    *     prepared; else as {@link #retry} does, refused where it does not serve or is under reload
    */
-  public Optional<CompletionStage<Step>> restart(String name, ClientConnections clients) {
+  public Optional<CompletionStage<TransitionResult>> restart(String name, RestartMode clients) {
     return asked(
-        name, one -> control.compose(() -> new Restart(one, clients, engine.clock()).begin()));
+        name,
+        one -> control.compose(() -> new RestartOperation(one, clients, engine.clock()).begin()));
   }
 
   /** A person waits while a reload does something to a cluster. */
-  private Optional<CompletionStage<Step>> asked(
-      String name, Function<VirtualClusterHost, CompletionStage<Step>> what) {
+  private Optional<CompletionStage<TransitionResult>> asked(
+      String name, Function<VirtualCluster, CompletionStage<TransitionResult>> what) {
     return host.host(name)
         .map(
             one ->
                 control.compose(
                     () ->
                         host.reloads().concerns(name)
-                            ? CompletableFuture.completedFuture(Refusals.underReload())
+                            ? CompletableFuture.completedFuture(CommandRejections.underReload())
                             : what.apply(one)));
   }
 
@@ -217,9 +220,9 @@ public final class Proxy {
    *
    * @param why a sentence, for the log
    */
-  public CompletionStage<Ended> stop(String why) {
+  public CompletionStage<ShutdownResult> stop(String why) {
     try {
-      engine.control().execute(() -> host.shutDown(new Ended(false, why)));
+      engine.control().execute(() -> host.shutDown(new ShutdownResult(false, why)));
     } catch (RejectedExecutionException _) {
       // The control thread is no more: it has ended already.
     }
@@ -227,7 +230,7 @@ public final class Proxy {
   }
 
   /** Completes when everything has ended, by {@link #stop} or by policy. */
-  public CompletionStage<Ended> ended() {
+  public CompletionStage<ShutdownResult> ended() {
     return ended;
   }
 
@@ -250,7 +253,7 @@ public final class Proxy {
                     .addListener(_ -> host.ending().ifPresent(this::ended)));
   }
 
-  private void ended(Ended how) {
+  private void ended(ShutdownResult how) {
     LOG.atInfo().addKeyValue("reason", how.why()).log("Ended");
     ended.complete(how);
   }

@@ -1,10 +1,10 @@
 package dev.sluice.proxy;
 
-import dev.sluice.lifecycle.ClusterEvent;
-import dev.sluice.lifecycle.ClusterState.Fallback;
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.lifecycle.Life;
-import dev.sluice.lifecycle.Step;
+import dev.sluice.lifecycle.LifecycleEvent;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.Fallback;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
@@ -16,7 +16,7 @@ import java.util.function.Predicate;
  * <p>The usual course: {@link #accept}; {@link #until} the life is no longer preparing that
  * generation; if it is {@code Change.Ready}, {@link #upstreamClusterId} of both generations and
  * {@link #switchTo}, else the life's {@code lastFailure} says why not; {@link #until} the life is
- * no longer under reload. Then {@link ClusterView#lastDrain} tells what it came to.
+ * no longer under reload. Then {@link VirtualClusterStatus#lastDrain} tells what it came to.
  *
  * <p>Safe for use from every thread; never blocks. Stages complete on the control thread: what
  * depends on them must return at once. Optionals are empty where there is no cluster of that name.
@@ -24,10 +24,10 @@ import java.util.function.Predicate;
  */
 public final class Reconfiguration {
 
-  private final ProxyHost host;
+  private final VirtualClusterManager host;
   private final Control control;
 
-  Reconfiguration(ProxyHost host, Control control) {
+  Reconfiguration(VirtualClusterManager host, Control control) {
     this.host = host;
     this.control = control;
   }
@@ -39,14 +39,14 @@ public final class Reconfiguration {
    *
    * @param spec with the name of the cluster that it is for
    */
-  public Optional<CompletionStage<Accepted>> accept(VirtualClusterSpec spec) {
+  public Optional<CompletionStage<ConfigSubmission>> accept(VirtualClusterConfig spec) {
     return host.host(spec.name()).map(one -> control.supply(() -> one.accept(spec)));
   }
 
   /** Gives up a generation that was accepted and has not taken over. */
-  public Optional<CompletionStage<Step>> cancel(String name, int generation) {
+  public Optional<CompletionStage<TransitionResult>> cancel(String name, int generation) {
     return host.host(name)
-        .map(one -> control.supply(() -> one.tell(new ClusterEvent.ReloadCancelled(generation))));
+        .map(one -> control.supply(() -> one.tell(new LifecycleEvent.ReloadCancelled(generation))));
   }
 
   /**
@@ -55,7 +55,7 @@ public final class Reconfiguration {
    *
    * @param fallback what to do if it cannot be installed after a drain
    */
-  public Optional<CompletionStage<Step>> switchTo(
+  public Optional<CompletionStage<TransitionResult>> switchTo(
       String name, int generation, Way way, Fallback fallback) {
     return host.host(name)
         .map(
@@ -63,7 +63,7 @@ public final class Reconfiguration {
                 control.supply(
                     () ->
                         one.tell(
-                            new ClusterEvent.SwitchAsked(
+                            new LifecycleEvent.SwitchAsked(
                                 generation, way, fallback, host.deadline(one)))));
   }
 
@@ -73,12 +73,12 @@ public final class Reconfiguration {
    *
    * @return refused where there is one that is not stopped
    */
-  public CompletionStage<Step> add(VirtualClusterSpec spec) {
+  public CompletionStage<TransitionResult> add(VirtualClusterConfig spec) {
     return control.supply(() -> host.add(spec));
   }
 
   /** Removes a virtual cluster: it is drained, and forgotten once it is stopped. */
-  public Optional<CompletionStage<Step>> remove(String name) {
+  public Optional<CompletionStage<TransitionResult>> remove(String name) {
     return host.host(name).map(one -> control.supply(() -> host.remove(one)));
   }
 
@@ -88,7 +88,8 @@ public final class Reconfiguration {
    *
    * @param wanted asked on the control thread, after every step
    */
-  public Optional<CompletionStage<Life>> until(String name, Predicate<Life> wanted) {
+  public Optional<CompletionStage<LifecycleSnapshot>> until(
+      String name, Predicate<LifecycleSnapshot> wanted) {
     return host.host(name).map(one -> control.compose(() -> one.until(wanted)));
   }
 

@@ -1,12 +1,12 @@
 package dev.sluice.proxy;
 
-import dev.sluice.lifecycle.ClusterState.Way;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
 import dev.sluice.lifecycle.reload.ClusterChange;
 import dev.sluice.lifecycle.reload.ClusterChange.Changed;
 import dev.sluice.lifecycle.reload.ClusterOutcome;
 import dev.sluice.lifecycle.reload.ReloadPlan;
-import dev.sluice.lifecycle.reload.Strategy;
-import dev.sluice.lifecycle.reload.WayChoice;
+import dev.sluice.lifecycle.reload.ReloadStrategy;
+import dev.sluice.lifecycle.reload.SwitchDecision;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,17 +65,17 @@ public record ReloadReport(
       ways = List.copyOf(ways);
     }
 
-    private static ClusterReport planned(ClusterChange change, Strategy strategy) {
+    private static ClusterReport planned(ClusterChange change, ReloadStrategy strategy) {
       List<Way> ways =
           change instanceof Changed changed && changed.beside()
-              ? WayChoice.possible(changed.aspects(), strategy)
+              ? SwitchDecision.possible(changed.aspects(), strategy)
               : List.of();
       return new ClusterReport(change, Optional.empty(), Duration.ZERO, Optional.empty(), ways);
     }
   }
 
   /** Nothing was done. */
-  static ReloadReport planned(ReloadPlan plan, Strategy strategy) {
+  static ReloadReport planned(ReloadPlan plan, ReloadStrategy strategy) {
     var clusters =
         plan.changes().stream().map(change -> ClusterReport.planned(change, strategy)).toList();
     var warnings = new ArrayList<>(plan.warnings());

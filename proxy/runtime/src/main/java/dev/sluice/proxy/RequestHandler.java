@@ -1,7 +1,7 @@
 package dev.sluice.proxy;
 
-import dev.sluice.protocol.FrameCheck;
-import dev.sluice.protocol.RequestPeek;
+import dev.sluice.protocol.FrameValidator;
+import dev.sluice.protocol.RequestHeaderParser;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 final class RequestHandler extends ChannelInboundHandlerAdapter {
 
   private final ClientConnection connection;
-  private LimitsSpec limits;
-  private final IncomingRequest request;
+  private LimitsConfig limits;
+  private final RequestFrameReader request;
   private final Queue<ByteBuf> parked = new ArrayDeque<>(2);
 
   /** The beginning of a header that is not complete. */
@@ -35,14 +35,14 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   /** Whether a chunk is being walked: a write may fail at once and end the connection within. */
   private boolean consuming;
 
-  RequestHandler(ClientConnection connection, LimitsSpec limits) {
+  RequestHandler(ClientConnection connection, LimitsConfig limits) {
     this.connection = connection;
     this.limits = limits;
-    this.request = new IncomingRequest(connection, limits.maxFrameSize());
+    this.request = new RequestFrameReader(connection, limits.maxFrameSize());
   }
 
   /** Other bounds hold from here on. */
-  void limit(LimitsSpec bounds) {
+  void limit(LimitsConfig bounds) {
     limits = bounds;
     request.limit(bounds.maxFrameSize());
   }
@@ -74,7 +74,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext channel, Object event) {
-    if (Handshakes.isEnd(event)) {
+    if (TlsChannels.isEnd(event)) {
       connection.parting().clientEnded();
     } else if (event instanceof SslHandshakeCompletionEvent done && !done.isSuccess()) {
       connection.parting().handshakeFailed(done.cause());
@@ -88,7 +88,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext channel, Throwable failure) {
-    connection.parting().clientFailed(Handshakes.cause(failure));
+    connection.parting().clientFailed(TlsChannels.cause(failure));
   }
 
   /** Whether something was read and not yet forwarded. */
@@ -166,7 +166,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         break;
       }
       var outcome = request.peek(chunk, at);
-      if (outcome != RequestPeek.Outcome.PEEKED) {
+      if (outcome != RequestHeaderParser.Outcome.PEEKED) {
         forward(chunk, from, at);
         return stopAt(outcome, chunk);
       }
@@ -183,8 +183,8 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     return at == end;
   }
 
-  private boolean stopAt(RequestPeek.Outcome outcome, ByteBuf chunk) {
-    if (outcome == RequestPeek.Outcome.MORE) {
+  private boolean stopAt(RequestHeaderParser.Outcome outcome, ByteBuf chunk) {
+    if (outcome == RequestHeaderParser.Outcome.MORE) {
       cutHeader = chunk.alloc().buffer(Math.max(request.bytesNeeded(), chunk.readableBytes()));
       cutHeader.writeBytes(chunk);
       return true;
@@ -197,7 +197,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   private boolean completeHeader(ByteBuf header, ByteBuf chunk) {
     headerLacksBytes = false;
     var outcome = request.peek(header, header.readerIndex());
-    while (outcome == RequestPeek.Outcome.MORE) {
+    while (outcome == RequestHeaderParser.Outcome.MORE) {
       int lacking = Math.max(1, request.bytesNeeded() - header.readableBytes());
       if (!chunk.isReadable()) {
         headerLacksBytes = true;
@@ -206,7 +206,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
       header.writeBytes(chunk, Math.min(lacking, chunk.readableBytes()));
       outcome = request.peek(header, header.readerIndex());
     }
-    if (outcome == RequestPeek.Outcome.MALFORMED) {
+    if (outcome == RequestHeaderParser.Outcome.MALFORMED) {
       malformed(header);
       return false;
     }
@@ -235,13 +235,14 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
       return false; // It ends if a filter could not read the request before, say.
     }
     if (connection.inFlight().size() >= limits.maxInFlight()) {
-      connection.generation().meters().reached(Limit.MAX_IN_FLIGHT);
+      connection.generation().meters().reached(LimitType.MAX_IN_FLIGHT);
       connection.pause(ClientConnection.Pause.IN_FLIGHT_FULL);
       return false;
     }
     int there = in.writerIndex() - at;
     return !connection.isQuiescing()
-        || (there >= FrameCheck.LENGTH_BYTES && in.getInt(at) <= there - FrameCheck.LENGTH_BYTES);
+        || (there >= FrameValidator.LENGTH_BYTES
+            && in.getInt(at) <= there - FrameValidator.LENGTH_BYTES);
   }
 
   private boolean mayForward() {
@@ -258,12 +259,12 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
 
   private void malformed(ByteBuf in) {
     int at = in.readerIndex();
-    if (FrameCheck.isRequestOverBound(in, at, in.writerIndex(), limits.maxFrameSize())) {
-      connection.generation().meters().reached(Limit.MAX_FRAME_SIZE);
+    if (FrameValidator.isRequestOverBound(in, at, in.writerIndex(), limits.maxFrameSize())) {
+      connection.generation().meters().reached(LimitType.MAX_FRAME_SIZE);
     }
     connection.end(
         DisconnectCause.BAD_REQUEST,
-        FrameCheck.unlikeRequest(in, at, in.writerIndex(), limits.maxFrameSize()));
+        FrameValidator.unlikeRequest(in, at, in.writerIndex(), limits.maxFrameSize()));
   }
 
   private void releaseCutHeader() {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
   private final ClientConnection connection;
-  private final DueResponse response;
+  private final ResponseFrameReader response;
 
   /** The beginning of a header that is not complete. */
   private @Nullable ByteBuf cutHeader;
@@ -35,10 +35,10 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
   ResponseHandler(ClientConnection connection, Generation generation) {
     this.connection = connection;
-    this.response = new DueResponse(connection, generation);
+    this.response = new ResponseFrameReader(connection, generation);
   }
 
-  /** As {@link DueResponse#serve}. */
+  /** As {@link ResponseFrameReader#serve}. */
   void serve(Generation next) {
     response.serve(next);
   }
@@ -100,7 +100,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext channel, Object event) {
-    if (Handshakes.isEnd(event) && !connection.brokerSide().settled()) {
+    if (TlsChannels.isEnd(event) && !connection.brokerSide().settled()) {
       endParked = isHeldUp();
       if (!endParked) {
         connection.parting().upstreamEnded();
@@ -130,7 +130,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext channel, Throwable failure) {
-    connection.parting().upstreamFailed(Handshakes.cause(failure));
+    connection.parting().upstreamFailed(TlsChannels.cause(failure));
   }
 
   private void consume(ByteBuf chunk) throws MalformedFrameException {
@@ -173,7 +173,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
           return;
         }
       }
-      if (end - at < DueResponse.HEADER_BYTES) {
+      if (end - at < ResponseFrameReader.HEADER_BYTES) {
         break;
       }
       if (!begun(chunk, from, at)) {
@@ -183,7 +183,8 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
       }
     }
     if (at < end) {
-      cutHeader = chunk.alloc().buffer(DueResponse.HEADER_BYTES).writeBytes(chunk, at, end - at);
+      cutHeader =
+          chunk.alloc().buffer(ResponseFrameReader.HEADER_BYTES).writeBytes(chunk, at, end - at);
     }
     forward(chunk, from, at);
   }
@@ -218,9 +219,9 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
   /** Returns whether the header, of which a chunk's end had cut off a part, is whole. */
   private boolean completeHeader(ByteBuf header, ByteBuf chunk) throws MalformedFrameException {
-    int lacking = DueResponse.HEADER_BYTES - header.readableBytes();
+    int lacking = ResponseFrameReader.HEADER_BYTES - header.readableBytes();
     header.writeBytes(chunk, Math.min(lacking, chunk.readableBytes()));
-    if (header.readableBytes() < DueResponse.HEADER_BYTES) {
+    if (header.readableBytes() < ResponseFrameReader.HEADER_BYTES) {
       return false;
     }
     cutHeader = null;
@@ -229,7 +230,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
         refuse(header, 0);
         return false;
       }
-      int plain = response.take(header, 0, DueResponse.HEADER_BYTES);
+      int plain = response.take(header, 0, ResponseFrameReader.HEADER_BYTES);
       if (response.left() == 0) {
         response.end();
       }

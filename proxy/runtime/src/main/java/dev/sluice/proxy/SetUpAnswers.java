@@ -1,33 +1,33 @@
 package dev.sluice.proxy;
 
-import dev.sluice.lifecycle.ClusterEvent;
-import dev.sluice.lifecycle.Failure;
-import dev.sluice.lifecycle.Recovery;
+import dev.sluice.lifecycle.InitializationFailure;
+import dev.sluice.lifecycle.LifecycleEvent;
+import dev.sluice.lifecycle.RetryDecision;
 import java.time.Instant;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What becomes of set-ups, as a life wants to hear it. On the control thread. */
-final class SetUpAnswers implements Generations.Answers {
+final class SetUpAnswers implements GenerationManager.Answers {
 
   private static final Logger LOG = LoggerFactory.getLogger(SetUpAnswers.class);
 
   /** Decides what follows if a set-up that failed makes the cluster fail. */
   interface RecoveryDecision {
-    Recovery decide(int attempt, Instant now);
+    RetryDecision decide(int attempt, Instant now);
   }
 
   private final String virtualCluster;
-  private final Engine engine;
+  private final NetworkContext engine;
   private final RecoveryDecision recovery;
-  private final Consumer<ClusterEvent> life;
+  private final Consumer<LifecycleEvent> life;
 
   SetUpAnswers(
       String virtualCluster,
-      Engine engine,
+      NetworkContext engine,
       RecoveryDecision recovery,
-      Consumer<ClusterEvent> life) {
+      Consumer<LifecycleEvent> life) {
     this.virtualCluster = virtualCluster;
     this.engine = engine;
     this.recovery = recovery;
@@ -36,24 +36,24 @@ final class SetUpAnswers implements Generations.Answers {
 
   @Override
   public void prepared(int generation, int attempt) {
-    life.accept(new ClusterEvent.Prepared(generation, attempt));
+    life.accept(new LifecycleEvent.Prepared(generation, attempt));
   }
 
   @Override
   public void failed(int generation, int attempt, Throwable cause) {
     var failure = failure(generation, attempt, cause);
-    life.accept(new ClusterEvent.PrepareFailed(failure, recovery.decide(attempt, failure.at())));
+    life.accept(new LifecycleEvent.PrepareFailed(failure, recovery.decide(attempt, failure.at())));
   }
 
-  private Failure failure(int generation, int attempt, Throwable cause) {
+  private InitializationFailure failure(int generation, int attempt, Throwable cause) {
     var at = engine.clock().instant();
-    if (cause instanceof SetUpException known) {
-      return new Failure(at, generation, attempt, known.code(), known.sentence());
+    if (cause instanceof InitializationException known) {
+      return new InitializationFailure(at, generation, attempt, known.code(), known.sentence());
     }
     LOG.atError()
         .addKeyValue("virtualCluster", virtualCluster)
         .setCause(cause)
         .log("Set-up failed unexpectedly");
-    return new Failure(at, generation, attempt, "unexpected", cause.toString());
+    return new InitializationFailure(at, generation, attempt, "unexpected", cause.toString());
   }
 }

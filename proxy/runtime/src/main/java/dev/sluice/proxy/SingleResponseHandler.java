@@ -1,6 +1,6 @@
 package dev.sluice.proxy;
 
-import dev.sluice.protocol.FrameCheck;
+import dev.sluice.protocol.FrameValidator;
 import dev.sluice.protocol.MalformedFrameException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -36,7 +36,7 @@ final class SingleResponseHandler<T> extends LengthFieldBasedFrameDecoder {
   private final Promise<T> result;
 
   private SingleResponseHandler(Parser<T> parser, Promise<T> result) {
-    super(MAX_RESPONSE_BYTES, 0, FrameCheck.LENGTH_BYTES, 0, FrameCheck.LENGTH_BYTES);
+    super(MAX_RESPONSE_BYTES, 0, FrameValidator.LENGTH_BYTES, 0, FrameValidator.LENGTH_BYTES);
     this.parser = parser;
     this.result = result;
   }
@@ -93,7 +93,7 @@ final class SingleResponseHandler<T> extends LengthFieldBasedFrameDecoder {
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) throws Exception {
     super.userEventTriggered(context, event);
-    if (Handshakes.isEnd(event)) {
+    if (TlsChannels.isEnd(event)) {
       onEndOfInput();
     }
   }
@@ -106,7 +106,7 @@ final class SingleResponseHandler<T> extends LengthFieldBasedFrameDecoder {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    result.tryFailure(Handshakes.cause(cause));
+    result.tryFailure(TlsChannels.cause(cause));
   }
 
   private void onEndOfInput() {

@@ -35,7 +35,7 @@ record Transport(
     return Epoll.isAvailable()
         ? new Transport(
             "epoll",
-            new SteadyEpoll(),
+            new EpollRegistrationWorkaround(),
             EpollServerSocketChannel.class,
             EpollSocketChannel.class,
             EpollChannelOption.SO_REUSEPORT)

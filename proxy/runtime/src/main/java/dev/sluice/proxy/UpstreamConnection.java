@@ -11,7 +11,7 @@ record UpstreamConnection(
     BrokerRoute route,
     FilterRequestHandler filterRequests,
     ResponseHandler responses,
-    Farewell farewell) {
+    GracefulChannelCloser farewell) {
 
   /** Puts a connected channel behind a client's connection. */
   static UpstreamConnection serving(ClientConnection connection, SocketChannel channel) {
@@ -24,7 +24,8 @@ record UpstreamConnection(
         BrokerRoute.of(channel),
         filterRequests,
         responses,
-        new Farewell(channel, generation.idleTimeout(), connection.parting()::leaveIfOver));
+        new GracefulChannelCloser(
+            channel, generation.idleTimeout(), connection.parting()::leaveIfOver));
   }
 
   /** Closes it politely, for another one serves the client. What it still answers is not heard. */
@@ -34,9 +35,9 @@ record UpstreamConnection(
   }
 
   private static final class Unheard extends ChannelInboundHandlerAdapter {
-    private final Farewell farewell;
+    private final GracefulChannelCloser farewell;
 
-    Unheard(Farewell farewell) {
+    Unheard(GracefulChannelCloser farewell) {
       this.farewell = farewell;
     }
 
@@ -47,7 +48,7 @@ record UpstreamConnection(
 
     @Override
     public void userEventTriggered(ChannelHandlerContext channel, Object event) {
-      if (Handshakes.isEnd(event)) {
+      if (TlsChannels.isEnd(event)) {
         farewell.peerEnded();
       }
     }

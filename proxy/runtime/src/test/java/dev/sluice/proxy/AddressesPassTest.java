@@ -3,7 +3,7 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.protocol.BrokerQuestion;
+import dev.sluice.protocol.MetadataProbe;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -140,7 +140,7 @@ class AddressesPassTest {
                 asking ->
                     asking.write(
                         Frames.response(
-                            ApiKeys.METADATA, BrokerQuestion.VERSION, 0, brokers(2, second))));
+                            ApiKeys.METADATA, MetadataProbe.VERSION, 0, brokers(2, second))));
         var proxy = ProxyUnderTest.inFrontOf(first);
         var client = Peer.connect(proxy.node(2))) {
       client.write(Frames.heartbeat(1));
@@ -162,7 +162,7 @@ class AddressesPassTest {
                   int port = asked.incrementAndGet() == 1 ? gone : second.endpoint().port();
                   asking.write(
                       Frames.response(
-                          ApiKeys.METADATA, BrokerQuestion.VERSION, 0, brokers(2, port)));
+                          ApiKeys.METADATA, MetadataProbe.VERSION, 0, brokers(2, port)));
                 });
         var proxy =
             ProxyUnderTest.inFrontOf(List.of(first.endpoint()), Wishes.connectTimeout(500))) {

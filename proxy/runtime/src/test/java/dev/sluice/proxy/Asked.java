@@ -1,11 +1,11 @@
 package dev.sluice.proxy;
 
-import dev.sluice.lifecycle.ClusterState.Change;
-import dev.sluice.lifecycle.ClusterState.Fallback;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.lifecycle.Life;
-import dev.sluice.lifecycle.Step;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.Change;
+import dev.sluice.lifecycle.VirtualClusterState.Fallback;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -34,7 +34,7 @@ final class Asked {
   }
 
   /** Nothing of a reload is under way any more. */
-  static Life untilSettled(ProxyUnderTest proxy) {
+  static LifecycleSnapshot untilSettled(ProxyUnderTest proxy) {
     return of(
         proxy
             .proxy()
@@ -51,7 +51,7 @@ final class Asked {
   }
 
   /** This generation is prepared, or could not be. */
-  static Life untilPrepared(ProxyUnderTest proxy, int generation) {
+  static LifecycleSnapshot untilPrepared(ProxyUnderTest proxy, int generation) {
     return of(
         proxy
             .proxy()
@@ -64,7 +64,7 @@ final class Asked {
   }
 
   /** A configuration is accepted, prepared, and told to take over. */
-  static Step switched(ProxyUnderTest proxy, VirtualClusterSpec next, Way way) {
+  static TransitionResult switched(ProxyUnderTest proxy, VirtualClusterConfig next, Way way) {
     var accepted = of(proxy.proxy().reconfiguration().accept(next));
     untilPrepared(proxy, accepted.generation());
     return of(

@@ -2,10 +2,10 @@ package dev.sluice.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.filter.Wanted;
-import dev.sluice.lifecycle.ClusterState.Serving;
+import dev.sluice.filter.ApiSelector;
 import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.protocol.Apis;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.Mutations;
 import dev.sluice.protocol.RandomFrames;
@@ -147,8 +147,8 @@ class BrokenFramesTest {
     }
   }
 
-  private static Wanted everything() {
-    var wanted = Wanted.NOTHING;
+  private static ApiSelector everything() {
+    var wanted = ApiSelector.NOTHING;
     for (var api : RandomFrames.APIS) {
       wanted = wanted.andRequests(api).andResponses(api);
     }
@@ -158,7 +158,9 @@ class BrokenFramesTest {
   private static List<Place> places() {
     var places = new ArrayList<Place>();
     for (var api : RandomFrames.APIS) {
-      for (int version = Apis.oldest(api.id); version <= Apis.newest(api.id); version++) {
+      for (int version = ApiRegistry.oldest(api.id);
+          version <= ApiRegistry.newest(api.id);
+          version++) {
         places.add(new Place(api, (short) version));
       }
     }
@@ -204,14 +206,14 @@ class BrokenFramesTest {
     private int played;
 
     Stage() throws IOException {
-      var limits = new LimitsSpec(MOST_FRAME_BYTES, 100, 100);
+      var limits = new LimitsConfig(MOST_FRAME_BYTES, 100, 100);
       var one = cluster(ProxyUnderTest.NAME, broker, limits);
       var two = cluster(OTHER, wellBroker, limits);
       var three =
           ScriptedFilter.on(cluster(DECODING, broker, limits), new ScriptedFilter(everything()));
       proxy =
           ProxyUnderTest.start(
-              NetworkSpec.DEFAULT, FailurePolicy.DEFAULT, List.of(one, two, three));
+              NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(one, two, three));
       proxy.awaitState(ProxyUnderTest.NAME, Serving.class);
       proxy.awaitState(OTHER, Serving.class);
       proxy.awaitState(DECODING, Serving.class);
@@ -221,13 +223,14 @@ class BrokenFramesTest {
       look(); // Who has never asked is not kept for long.
     }
 
-    private static VirtualClusterSpec cluster(String name, StubBroker broker, LimitsSpec limits) {
+    private static VirtualClusterConfig cluster(
+        String name, StubBroker broker, LimitsConfig limits) {
       return ProxyUnderTest.cluster(
           name,
           List.of(broker.endpoint()),
           FreePorts.inARow(ProxyUnderTest.NODES + 1),
           limits,
-          DrainSpec.DEFAULT_TIMEOUT);
+          DrainConfig.DEFAULT_TIMEOUT);
     }
 
     void play(long number, Way way, byte[] request, byte[] response) {

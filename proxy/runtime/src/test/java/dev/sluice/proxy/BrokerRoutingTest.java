@@ -3,10 +3,10 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.protocol.BrokerQuestion;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.GatewaySpec.NodeIdRange;
+import dev.sluice.protocol.MetadataProbe;
+import dev.sluice.proxy.GatewayConfig.NodeIdRange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -38,7 +38,7 @@ class BrokerRoutingTest {
   private static final byte[] LOGIN =
       Frames.request(ApiKeys.SASL_AUTHENTICATE, 2, 1, new SaslAuthenticateRequestData());
   private static final byte[] METADATA =
-      Frames.request(ApiKeys.METADATA, BrokerQuestion.VERSION, 2, new MetadataRequestData());
+      Frames.request(ApiKeys.METADATA, MetadataProbe.VERSION, 2, new MetadataRequestData());
 
   private final Map<Integer, Endpoint> advertised = new ConcurrentHashMap<>();
   private final Queue<ApiKeys> bootstrapReceived = new ConcurrentLinkedQueue<>();
@@ -118,7 +118,7 @@ class BrokerRoutingTest {
   void shouldServeOnlyMetadataOnOldPortOfBrokerThatIsNoLongerExposed() throws Exception {
     try (var proxy = ProxyUnderTest.inFrontOf(bootstrap)) {
       var gateway =
-          new GatewaySpec(
+          new GatewayConfig(
               "local",
               Optional.of("127.0.0.1"),
               proxy.bootstrap(),
@@ -236,7 +236,7 @@ class BrokerRoutingTest {
             peer.write(Frames.response(api, 0, correlationId, new ApiVersionsResponseData()));
         case SASL_AUTHENTICATE -> peer.write(Frames.echoed(frame));
         case METADATA ->
-            peer.write(Frames.response(api, BrokerQuestion.VERSION, correlationId, metadata()));
+            peer.write(Frames.response(api, MetadataProbe.VERSION, correlationId, metadata()));
         case HEARTBEAT -> {
           received.add(api);
           peer.write(Frames.echoed(frame));

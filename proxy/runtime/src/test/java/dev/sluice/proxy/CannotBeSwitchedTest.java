@@ -3,8 +3,8 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.lifecycle.quiet.Outcome;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
 import java.time.Duration;
@@ -77,7 +77,7 @@ class CannotBeSwitchedTest {
       assertThat(atTwo.readToEnd()).isEmpty();
       atTwo.leave();
       Asked.untilSettled(proxy);
-      assertThat(Asked.lastDrain(proxy).counted().count(Outcome.QUIESCED)).isEqualTo(2);
+      assertThat(Asked.lastDrain(proxy).counted().count(QuiesceOutcome.QUIESCED)).isEqualTo(2);
     }
   }
 

@@ -3,10 +3,10 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.ClusterState;
-import dev.sluice.lifecycle.ClusterState.Kind;
 import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.lifecycle.quiet.Outcome;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.lifecycle.VirtualClusterState.Kind;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
@@ -85,7 +85,7 @@ class DrainTest {
       await().until(written::get, bytes -> bytes > 0);
       proxy.stop();
       assertThat(Asked.lastDrain(proxy).took())
-          .isBetween(Duration.ofMillis(500), DrainSpec.DEFAULT_TIMEOUT);
+          .isBetween(Duration.ofMillis(500), DrainConfig.DEFAULT_TIMEOUT);
       assertThat(proxy.disconnects(DisconnectCause.FORCED)).isEqualTo(1);
       assertThatForced(proxy);
     }
@@ -94,7 +94,7 @@ class DrainTest {
   /** What was cut is counted by API, whoever hears of it first. */
   private static void assertThatForced(ProxyUnderTest proxy) {
     var counted = proxy.view().lastDrain().orElseThrow().counted();
-    assertThat(counted.count(Outcome.FORCED)).isEqualTo(1);
+    assertThat(counted.count(QuiesceOutcome.FORCED)).isEqualTo(1);
     assertThat(counted.unanswered()).isEqualTo(Map.of("Heartbeat", 1));
     assertThat(proxy.registry().get("sluice.drain.unanswered.requests").counter().count())
         .isEqualTo(1);
@@ -125,7 +125,7 @@ class DrainTest {
       stopped.get();
       await().untilAsserted(() -> assertThat(received).hasValue(sent.get()));
       var counted = Asked.lastDrain(proxy).counted();
-      assertThat(counted.count(Outcome.FORCED)).as("ended by the deadline").isZero();
+      assertThat(counted.count(QuiesceOutcome.FORCED)).as("ended by the deadline").isZero();
       assertThat(counted.oneWaysLost()).isZero();
     }
   }
@@ -176,7 +176,7 @@ class DrainTest {
       client.write(Frames.heartbeat(1));
       await().until(broker::served, served -> served == 1);
       var _ = proxy.proxy().stop("now");
-      proxy.awaitState(ProxyUnderTest.NAME, ClusterState.Draining.class);
+      proxy.awaitState(ProxyUnderTest.NAME, VirtualClusterState.Draining.class);
       assertThat(idle.readToEnd()).isEmpty();
       client.write(Frames.heartbeat(2));
       mayAnswer.countDown();
@@ -218,7 +218,7 @@ class DrainTest {
       client.write(request, 0, 10_000);
       await().until(() -> proxy.view().requestsInFlight(), inFlight -> inFlight == 1);
       var _ = proxy.proxy().stop("now");
-      proxy.awaitState(ProxyUnderTest.NAME, ClusterState.Draining.class);
+      proxy.awaitState(ProxyUnderTest.NAME, VirtualClusterState.Draining.class);
       client.write(request, 10_000, request.length);
       assertThat(client.readToEnd()).isEqualTo(Frames.echoed(request));
       client.leave();
@@ -242,7 +242,7 @@ class DrainTest {
       client.write(Frames.heartbeat(1));
       await().until(broker::served, served -> served == 1);
       var _ = proxy.proxy().stop("now");
-      proxy.awaitState(ProxyUnderTest.NAME, ClusterState.Draining.class);
+      proxy.awaitState(ProxyUnderTest.NAME, VirtualClusterState.Draining.class);
       try (var late = proxy.connect()) {
         late.write(Frames.heartbeat(9));
         await().during(Duration.ofMillis(200)).until(() -> broker.served() == 1);
@@ -274,19 +274,19 @@ class DrainTest {
                           name,
                           List.of(broker.endpoint()),
                           FreePorts.inARow(3),
-                          LimitsSpec.DEFAULT,
+                          LimitsConfig.DEFAULT,
                           Duration.ofMillis(800)))
               .toList();
       Queue<Kind> states = new ConcurrentLinkedQueue<>();
-      ProxyListener listener =
+      LifecycleListener listener =
           (before, after, _) -> {
             if (before.state().kind() != after.state().kind()) {
               states.add(after.state().kind());
             }
           };
       try (var proxy =
-          ProxyUnderTest.start(NetworkSpec.DEFAULT, FailurePolicy.DEFAULT, clusters, listener)) {
-        clusters.forEach(one -> proxy.awaitState(one.name(), ClusterState.Serving.class));
+          ProxyUnderTest.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, clusters, listener)) {
+        clusters.forEach(one -> proxy.awaitState(one.name(), VirtualClusterState.Serving.class));
         for (var cluster : clusters) {
           Peer.connect(cluster.gateways().getFirst().bootstrapAddress()).write(Frames.heartbeat(1));
         }
@@ -301,7 +301,7 @@ class DrainTest {
             .allSatisfy(
                 drain ->
                     assertThat(drain.took())
-                        .isBetween(Duration.ofMillis(700), DrainSpec.DEFAULT_TIMEOUT));
+                        .isBetween(Duration.ofMillis(700), DrainConfig.DEFAULT_TIMEOUT));
       }
     }
   }
@@ -316,7 +316,7 @@ class DrainTest {
       client.write(Frames.heartbeat(1));
       await().until(() -> proxy.view().requestsInFlight(), inFlight -> inFlight == 1);
       proxy.stop();
-      assertThat(Asked.lastDrain(proxy).took()).isLessThan(DrainSpec.DEFAULT_TIMEOUT);
+      assertThat(Asked.lastDrain(proxy).took()).isLessThan(DrainConfig.DEFAULT_TIMEOUT);
       assertThatForced(proxy);
     }
   }
@@ -333,7 +333,7 @@ class DrainTest {
       client.write(Frames.heartbeat(1));
       await().until(() -> proxy.view().requestsInFlight(), inFlight -> inFlight == 1);
       proxy.stop();
-      assertThat(Asked.lastDrain(proxy).took()).isLessThan(NetworkSpec.DEFAULT_SHUTDOWN_TIMEOUT);
+      assertThat(Asked.lastDrain(proxy).took()).isLessThan(NetworkConfig.DEFAULT_SHUTDOWN_TIMEOUT);
     }
   }
 

@@ -22,7 +22,7 @@ class EndsTest {
 
   /** Where what is shown takes its time. */
   private static final Duration LONGER_THAN_AN_END_LINGERS =
-      Duration.ofSeconds(Farewell.LINGER_SECONDS + 1);
+      Duration.ofSeconds(GracefulChannelCloser.LINGER_SECONDS + 1);
 
   private static final Duration A_WHILE = Duration.ofMillis(1200);
 
@@ -141,7 +141,7 @@ class EndsTest {
         var proxy =
             ProxyUnderTest.inFrontOf(
                 List.of(dead.endpoint(), broker.endpoint()),
-                Wishes.connectTimeout(300).limits(new LimitsSpec(1 << 20, 10, 3)));
+                Wishes.connectTimeout(300).limits(new LimitsConfig(1 << 20, 10, 3)));
         var client = proxy.connect()) {
       client.write(all.toByteArray()).halfClose();
       assertThat(client.readToEnd()).isEqualTo(expected.toByteArray());

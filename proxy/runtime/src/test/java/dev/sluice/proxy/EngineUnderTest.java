@@ -10,19 +10,19 @@ final class EngineUnderTest {
 
   private EngineUnderTest() {}
 
-  static Engine of(Transport transport, EventLoopGroup loops, MeterRegistry registry) {
-    return new Engine(
+  static NetworkContext of(Transport transport, EventLoopGroup loops, MeterRegistry registry) {
+    return new NetworkContext(
         transport,
         loops,
         Runnable::run,
-        new SharedPorts(ImmediateEventExecutor.INSTANCE),
-        new Lingerers(ImmediateEventExecutor.INSTANCE),
+        new SniPortRegistry(ImmediateEventExecutor.INSTANCE),
+        new RetiredListenerRegistry(ImmediateEventExecutor.INSTANCE),
         ImmediateEventExecutor.INSTANCE,
-        NetworkSpec.DEFAULT,
+        NetworkConfig.DEFAULT,
         false,
-        new PortHolders(),
+        new PortOwnerLookup(),
         registry,
-        new ProxyMeters(registry, NetworkSpec.DEFAULT),
+        new ProxyMetrics(registry, NetworkConfig.DEFAULT),
         Clock.systemUTC());
   }
 }

@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import dev.sluice.lifecycle.ClusterState;
-import dev.sluice.lifecycle.Life;
-import dev.sluice.lifecycle.Step;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.InetSocketAddress;
@@ -31,7 +31,7 @@ class ExceptionIsolationTest {
       var generation =
           proxy.proxy().host().host(ProxyUnderTest.NAME).orElseThrow().generations().get(1);
       var entrance =
-          new Entrance(
+          new GatewayEndpoint(
               new InetSocketAddress(0),
               Optional.empty(),
               generation.gateways().getFirst(),
@@ -45,7 +45,8 @@ class ExceptionIsolationTest {
           };
       try {
         assertThatThrownBy(
-                () -> generation.connections().arrived(Arrival.unread(channel), entrance))
+                () ->
+                    generation.connections().arrived(AcceptedConnection.unread(channel), entrance))
             .hasMessage("injected");
         assertThat(generation.connections().isEmpty()).isTrue();
       } finally {
@@ -67,9 +68,9 @@ class ExceptionIsolationTest {
           }
         };
     failingAppender.start();
-    var logger = (Logger) LoggerFactory.getLogger(VirtualClusterHost.class);
+    var logger = (Logger) LoggerFactory.getLogger(VirtualCluster.class);
     var second = Duration.ofSeconds(1);
-    var network = new NetworkSpec(1, second, second, second, second, second, second, second);
+    var network = new NetworkConfig(1, second, second, second, second, second, second, second);
     try (var broker = StubBroker.echo();
         var proxy =
             ProxyUnderTest.inFrontOf(broker, ProxyUnderTest.Wish.DEFAULT.network(network))) {
@@ -94,9 +95,10 @@ class ExceptionIsolationTest {
   void shouldAddAndRemoveClusterWhenListenerThrows() throws Exception {
     var calls = new AtomicInteger();
     var listener =
-        new ProxyListener() {
+        new LifecycleListener() {
           @Override
-          public void stepped(Life before, Life after, Step step) {}
+          public void stepped(
+              LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult step) {}
 
           @Override
           public void added(String name) {
@@ -119,7 +121,7 @@ class ExceptionIsolationTest {
               .proxy()
               .reconfiguration()
               .add(ProxyUnderTest.cluster("two", broker.endpoint(), FreePorts.inARow(3))));
-      proxy.awaitState("two", ClusterState.Serving.class);
+      proxy.awaitState("two", VirtualClusterState.Serving.class);
       Asked.of(proxy.proxy().reconfiguration().remove("two"));
       await("both listeners receive both events").until(() -> calls.get() == 4);
     }

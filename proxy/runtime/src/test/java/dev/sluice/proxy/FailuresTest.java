@@ -6,11 +6,11 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import dev.sluice.embedded.FreePorts;
-import dev.sluice.filter.RequestVerdict;
-import dev.sluice.filter.Wanted;
-import dev.sluice.lifecycle.ClusterState.Serving;
+import dev.sluice.filter.ApiSelector;
+import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.ProxyUnderTest.Wish;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,8 +37,8 @@ class FailuresTest {
   private static final int ALWAYS = Integer.MAX_VALUE;
   private static final Wish ONE_AT_A_TIME =
       Wish.DEFAULT.limits(
-          new LimitsSpec(
-              LimitsSpec.DEFAULT.maxFrameSize(), LimitsSpec.DEFAULT.maxConnections(), 1));
+          new LimitsConfig(
+              LimitsConfig.DEFAULT.maxFrameSize(), LimitsConfig.DEFAULT.maxConnections(), 1));
 
   @Test
   void want_of_memory_for_what_was_parked_ends_its_connection() throws Exception {
@@ -76,7 +76,7 @@ class FailuresTest {
       client.write(Frames.joined(Frames.heartbeat(1), Frames.futureApiVersions(2)));
       await()
           .atMost(PATIENCE)
-          .until(() -> proxy.reached(Limit.MAX_IN_FLIGHT), reached -> reached == 1);
+          .until(() -> proxy.reached(LimitType.MAX_IN_FLIGHT), reached -> reached == 1);
       new FailingAllocator(1, failure).failFor(proxy);
       parked.countDown();
       untilGone(client);
@@ -118,9 +118,10 @@ class FailuresTest {
           }
         };
     var filter =
-        new ScriptedFilter(Wanted.NOTHING.andRequests(ApiKeys.LEAVE_GROUP))
+        new ScriptedFilter(ApiSelector.NOTHING.andRequests(ApiKeys.LEAVE_GROUP))
             .onRequest(
-                (_, _) -> RequestVerdict.forward(new LeaveGroupRequestData().setMembers(members)));
+                (_, _) ->
+                    RequestFilterResult.forward(new LeaveGroupRequestData().setMembers(members)));
     try (var broker = StubBroker.echo();
         var proxy = ProxyUnderTest.inFrontOf(broker, filter);
         var client = proxy.connect()) {
@@ -149,7 +150,7 @@ class FailuresTest {
       var gateway = plain.gateways().getFirst().withTls(Optional.of(tls.showing(tls.issue("one"))));
       var cluster = plain.withGateways(List.of(gateway));
       try (var proxy =
-          ProxyUnderTest.start(NetworkSpec.DEFAULT, FailurePolicy.DEFAULT, List.of(cluster))) {
+          ProxyUnderTest.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(cluster))) {
         proxy.awaitState(ProxyUnderTest.NAME, Serving.class);
         try (var client = new Peer(tls.client(proxy.bootstrap()))) {
           client.write(Frames.heartbeat(1));
@@ -209,7 +210,7 @@ class FailuresTest {
     private volatile boolean failed;
 
     private static Logger logger() {
-      return (Logger) LoggerFactory.getLogger(Parting.class);
+      return (Logger) LoggerFactory.getLogger(ConnectionCloser.class);
     }
 
     void attach() {

@@ -3,10 +3,10 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.filter.RequestVerdict;
-import dev.sluice.filter.Wanted;
-import dev.sluice.lifecycle.ClusterState;
+import dev.sluice.filter.ApiSelector;
+import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
 import java.time.Duration;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class FilterExecutionTest {
-  private static final Wanted HEARTBEATS = Wanted.NOTHING.andRequests(ApiKeys.HEARTBEAT);
+  private static final ApiSelector HEARTBEATS = ApiSelector.NOTHING.andRequests(ApiKeys.HEARTBEAT);
 
   private final CompletableFuture<Boolean> entered = new CompletableFuture<>();
   private final CompletableFuture<Boolean> released = new CompletableFuture<>();
@@ -28,7 +28,7 @@ class FilterExecutionTest {
               (_, body) -> {
                 entered.complete(true);
                 released.completeOnTimeout(true, 10, TimeUnit.SECONDS).join();
-                return RequestVerdict.forward(body);
+                return RequestFilterResult.forward(body);
               });
 
   @AfterEach
@@ -56,7 +56,7 @@ class FilterExecutionTest {
     try (var broker = StubBroker.echo();
         var proxy =
             ProxyUnderTest.start(
-                NetworkSpec.DEFAULT,
+                NetworkConfig.DEFAULT,
                 FailurePolicy.DEFAULT,
                 List.of(
                     ScriptedFilter.on(
@@ -65,8 +65,8 @@ class FilterExecutionTest {
                     ScriptedFilter.on(
                         ProxyUnderTest.cluster("other", broker.endpoint(), port + 10),
                         new ScriptedFilter(HEARTBEATS))))) {
-      proxy.awaitState("busy", ClusterState.Serving.class);
-      proxy.awaitState("other", ClusterState.Serving.class);
+      proxy.awaitState("busy", VirtualClusterState.Serving.class);
+      proxy.awaitState("other", VirtualClusterState.Serving.class);
       try (var first = Peer.connect(new Endpoint("127.0.0.1", port));
           var second = Peer.connect(new Endpoint("127.0.0.1", port))) {
         for (int id = 0; id < 50; id++) {
@@ -74,7 +74,7 @@ class FilterExecutionTest {
           second.write(Frames.heartbeat(id));
         }
         await().until(entered::isDone);
-        for (int i = 0; i < 2 * NetworkSpec.DEFAULT_WORKER_THREADS; i++) {
+        for (int i = 0; i < 2 * NetworkConfig.DEFAULT_WORKER_THREADS; i++) {
           ProxyUnderTest.assertEchoedAt(new Endpoint("127.0.0.1", port + 10));
         }
         assertThat(released.complete(true)).as("the filter was still busy").isTrue();

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
-import dev.sluice.filter.RequestVerdict;
-import dev.sluice.filter.ResponseVerdict;
-import dev.sluice.filter.Wanted;
-import dev.sluice.lifecycle.ClusterState.Failed;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.Way;
+import dev.sluice.filter.ApiSelector;
+import dev.sluice.filter.RequestFilterResult;
+import dev.sluice.filter.ResponseFilterResult;
 import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
 import java.time.Duration;
@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Test;
 class FilterPromisesTest {
 
   private static final int HEARTBEAT = 4;
-  private static final Wanted REQUESTS = Wanted.NOTHING.andRequests(ApiKeys.HEARTBEAT);
-  private static final Wanted RESPONSES = Wanted.NOTHING.andResponses(ApiKeys.HEARTBEAT);
+  private static final ApiSelector REQUESTS = ApiSelector.NOTHING.andRequests(ApiKeys.HEARTBEAT);
+  private static final ApiSelector RESPONSES = ApiSelector.NOTHING.andResponses(ApiKeys.HEARTBEAT);
 
   // ---- decoded is what is wanted -------------------------------------------------------------
 
@@ -54,7 +54,7 @@ class FilterPromisesTest {
   @Test
   void what_is_wanted_and_cannot_be_decoded_is_not_forwarded() throws Exception {
     Queue<byte[]> seen = new ConcurrentLinkedQueue<>();
-    var filter = new ScriptedFilter(Wanted.NOTHING.andRequests(ApiKeys.END_TXN));
+    var filter = new ScriptedFilter(ApiSelector.NOTHING.andRequests(ApiKeys.END_TXN));
     try (var broker =
             new StubBroker(
                 client -> {
@@ -76,11 +76,11 @@ class FilterPromisesTest {
   void a_version_that_is_not_wanted_passes_unseen() throws Exception {
     Queue<Short> versions = new ConcurrentLinkedQueue<>();
     var filter =
-        new ScriptedFilter(Wanted.NOTHING.andRequests(ApiKeys.HEARTBEAT, HEARTBEAT, HEARTBEAT))
+        new ScriptedFilter(ApiSelector.NOTHING.andRequests(ApiKeys.HEARTBEAT, HEARTBEAT, HEARTBEAT))
             .onRequest(
                 (exchange, body) -> {
                   versions.add(exchange.apiVersion());
-                  return RequestVerdict.forward(body);
+                  return RequestFilterResult.forward(body);
                 });
     var older =
         Frames.request(
@@ -113,7 +113,7 @@ class FilterPromisesTest {
   void a_filter_that_closes_fails_or_takes_too_long_over_a_response_ends_the_connection()
       throws Exception {
     endsWith(
-        new ScriptedFilter(RESPONSES).onResponse((_, _) -> ResponseVerdict.close("not today")),
+        new ScriptedFilter(RESPONSES).onResponse((_, _) -> ResponseFilterResult.close("not today")),
         "filter 'f0' closes it: not today");
     endsWith(
         new ScriptedFilter(RESPONSES)
@@ -163,13 +163,13 @@ class FilterPromisesTest {
             .onRequest(
                 (exchange, body) -> {
                   asked.add(exchange.header().correlationId());
-                  return RequestVerdict.forward(body);
+                  return RequestFilterResult.forward(body);
                 });
     int ports = FreePorts.inARow(6);
     try (var broker = StubBroker.echo();
         var proxy =
             ProxyUnderTest.start(
-                NetworkSpec.DEFAULT,
+                NetworkConfig.DEFAULT,
                 FailurePolicy.DEFAULT,
                 List.of(
                     ScriptedFilter.on(
@@ -234,7 +234,7 @@ class FilterPromisesTest {
     try (var broker = StubBroker.echo();
         var proxy =
             ProxyUnderTest.start(
-                NetworkSpec.DEFAULT,
+                NetworkConfig.DEFAULT,
                 new FailurePolicy(FailurePolicy.Serve.REMAINING, Optional.empty()),
                 List.of(
                     ScriptedFilter.on(
@@ -242,7 +242,7 @@ class FilterPromisesTest {
                             ProxyUnderTest.NAME, broker.endpoint(), FreePorts.inARow(3)),
                         hanging)))) {
       await()
-          .atMost(FilterSetUp.LIMIT.multipliedBy(2))
+          .atMost(FilterChainFactory.LIMIT.multipliedBy(2))
           .until(() -> proxy.view().life().state(), Failed.class::isInstance);
       assertThat(((Failed) proxy.view().life().state()).failure().cause())
           .contains("f0", "to initialize within 30 s");

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.filter.Exchange;
+import dev.sluice.filter.ApiSelector;
+import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.Forward;
-import dev.sluice.filter.RequestVerdict;
-import dev.sluice.filter.Wanted;
+import dev.sluice.filter.RequestFilterResult;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -31,10 +31,10 @@ class FilterRequestHandlerTest {
   private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
   private final CompletableFuture<Boolean> queried = new CompletableFuture<>();
   private final ScriptedFilter onRequest =
-      new ScriptedFilter(Wanted.NOTHING.andRequests(ApiKeys.HEARTBEAT))
+      new ScriptedFilter(ApiSelector.NOTHING.andRequests(ApiKeys.HEARTBEAT))
           .onRequest((exchange, body) -> query(exchange).thenApply(_ -> new Forward(body)));
   private final ScriptedFilter onResponse =
-      new ScriptedFilter(Wanted.NOTHING.andResponses(ApiKeys.HEARTBEAT))
+      new ScriptedFilter(ApiSelector.NOTHING.andResponses(ApiKeys.HEARTBEAT))
           .onResponse((exchange, body) -> query(exchange).thenApply(_ -> new Forward(body)));
 
   @ParameterizedTest
@@ -95,15 +95,15 @@ class FilterRequestHandlerTest {
 
   @Test
   void shouldPassOnlyLaterFilters() throws Exception {
-    var wanted = Wanted.NOTHING.andRequests(ApiKeys.END_TXN);
+    var wanted = ApiSelector.NOTHING.andRequests(ApiKeys.END_TXN);
     run(
         (client, broker) -> {
           client.write(Frames.heartbeat(1));
           assertThat(broker.frame()).isEqualTo(Frames.heartbeat(1));
         },
-        new ScriptedFilter(wanted).onRequest((_, _) -> RequestVerdict.close("unexpected")),
+        new ScriptedFilter(wanted).onRequest((_, _) -> RequestFilterResult.close("unexpected")),
         onRequest,
-        new ScriptedFilter(wanted).onRequest((_, _) -> RequestVerdict.answer(RESULT)));
+        new ScriptedFilter(wanted).onRequest((_, _) -> RequestFilterResult.answer(RESULT)));
   }
 
   @Test
@@ -144,7 +144,7 @@ class FilterRequestHandlerTest {
     }
   }
 
-  private CompletionStage<?> query(Exchange exchange) {
+  private CompletionStage<?> query(FilterContext exchange) {
     var response = exchange.upstream().ask(new EndTxnRequestData(), VERSION);
     queried.complete(true);
     return response.thenAccept(body -> assertThat(body).isEqualTo(RESULT));

@@ -3,11 +3,11 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.filter.RequestVerdict;
-import dev.sluice.filter.ResponseVerdict;
-import dev.sluice.filter.Wanted;
-import dev.sluice.lifecycle.ClusterState;
-import dev.sluice.lifecycle.quiet.Bounds;
+import dev.sluice.filter.ApiSelector;
+import dev.sluice.filter.RequestFilterResult;
+import dev.sluice.filter.ResponseFilterResult;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.lifecycle.quiesce.QuiesceLimits;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Queue;
@@ -40,10 +40,10 @@ class FiltersInDrainsTest {
   /** What a client has sent of a request whose header nobody can read yet: it is not quiet. */
   private static final int BEGINNING = 6;
 
-  private static final Wanted CREATIONS =
-      Wanted.NOTHING.andRequests(ApiKeys.CREATE_TOPICS).andResponses(ApiKeys.CREATE_TOPICS);
-  private static final Wanted POLLS =
-      Wanted.NOTHING.andRequests(ApiKeys.FETCH).andResponses(ApiKeys.FETCH);
+  private static final ApiSelector CREATIONS =
+      ApiSelector.NOTHING.andRequests(ApiKeys.CREATE_TOPICS).andResponses(ApiKeys.CREATE_TOPICS);
+  private static final ApiSelector POLLS =
+      ApiSelector.NOTHING.andRequests(ApiKeys.FETCH).andResponses(ApiKeys.FETCH);
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
@@ -56,14 +56,14 @@ class FiltersInDrainsTest {
                 (exchange, body) -> {
                   exchange.keep("kept");
                   topic(body).setName("x.t");
-                  return perhaps(later, RequestVerdict.forward(body));
+                  return perhaps(later, RequestFilterResult.forward(body));
                 })
             .onResponse(
                 (exchange, body) -> {
                   var result = result(body);
                   seen.add(exchange.kept(String.class) + " " + result.name());
                   result.setName(result.name().substring("x.".length()));
-                  return perhaps(later, ResponseVerdict.forward(body));
+                  return perhaps(later, ResponseFilterResult.forward(body));
                 });
     var answer = refused(renaming);
 
@@ -87,7 +87,7 @@ class FiltersInDrainsTest {
                           new CreatableTopicResult()
                               .setName(topic(body).name())
                               .setErrorCode(Errors.POLICY_VIOLATION.code()));
-                  return perhaps(later, RequestVerdict.answer(response));
+                  return perhaps(later, RequestFilterResult.answer(response));
                 });
 
     var answer = refused(answering);
@@ -107,7 +107,7 @@ class FiltersInDrainsTest {
       client.write(Frames.joined(poll, beginning(create)));
       await().until(() -> proxy.view().requestsInFlight(), inFlight -> inFlight == 1);
       var _ = proxy.proxy().stop("now");
-      assertThat(client.frame()).isEqualTo(nothing(1, (int) Bounds.PAUSE.toMillis()));
+      assertThat(client.frame()).isEqualTo(nothing(1, (int) QuiesceLimits.PAUSE.toMillis()));
       client.write(create, BEGINNING, create.length);
       var answer =
           new CreateTopicsResponseData(
@@ -125,7 +125,7 @@ class FiltersInDrainsTest {
   void two_polls_that_are_ended_keep_their_order_while_a_filter_takes_its_time() throws Exception {
     var slow =
         new ScriptedFilter(POLLS)
-            .onResponse((_, body) -> perhaps(true, ResponseVerdict.forward(body)));
+            .onResponse((_, body) -> perhaps(true, ResponseFilterResult.forward(body)));
     try (var broker = greeting();
         var proxy = ProxyUnderTest.inFrontOf(broker, slow);
         var client = proxy.connect()) {
@@ -147,7 +147,7 @@ class FiltersInDrainsTest {
   @ValueSource(booleans = {false, true})
   void a_poll_is_not_ended_before_the_filter_that_has_it_has_spoken(boolean answers)
       throws Exception {
-    var verdict = new CompletableFuture<RequestVerdict>();
+    var verdict = new CompletableFuture<RequestFilterResult>();
     Queue<ApiMessage> asked = new ConcurrentLinkedQueue<>();
     Queue<String> seen = new ConcurrentLinkedQueue<>();
     var deciding =
@@ -161,7 +161,7 @@ class FiltersInDrainsTest {
             .onResponse(
                 (exchange, body) -> {
                   seen.add(String.valueOf(exchange.kept(String.class)));
-                  return ResponseVerdict.forward(body);
+                  return ResponseFilterResult.forward(body);
                 });
     try (var broker = greeting();
         var proxy = ProxyUnderTest.inFrontOf(broker, deciding);
@@ -170,8 +170,11 @@ class FiltersInDrainsTest {
       client.write(poll(1));
       await().until(asked::size, size -> size == 1);
       var _ = proxy.proxy().stop("now");
-      proxy.awaitState(ProxyUnderTest.NAME, ClusterState.Draining.class);
-      var said = answers ? RequestVerdict.answer(refusing()) : RequestVerdict.forward(asked.peek());
+      proxy.awaitState(ProxyUnderTest.NAME, VirtualClusterState.Draining.class);
+      var said =
+          answers
+              ? RequestFilterResult.answer(refusing())
+              : RequestFilterResult.forward(asked.peek());
       said.thenAccept(verdict::complete);
       var answer = new FetchResponseData(body(client.frame()), (short) FETCH);
       assertThat(answer.errorCode()).isEqualTo((short) (answers ? 77 : 0));

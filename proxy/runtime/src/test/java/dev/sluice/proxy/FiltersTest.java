@@ -3,15 +3,15 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.Forward;
-import dev.sluice.filter.RequestVerdict;
-import dev.sluice.filter.ResponseVerdict;
-import dev.sluice.filter.Wanted;
-import dev.sluice.lifecycle.ClusterState.Failed;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.Way;
+import dev.sluice.filter.RequestFilterResult;
+import dev.sluice.filter.ResponseFilterResult;
 import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.lifecycle.reload.Aspect;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.reload.ConfigSection;
 import dev.sluice.protocol.Endpoint;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -46,8 +46,8 @@ class FiltersTest {
   private static final long PAUSE_NANOS = 500_000;
   private static final Executor LATER =
       CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS);
-  private static final Wanted REQUESTS = Wanted.NOTHING.andRequests(ApiKeys.HEARTBEAT);
-  private static final Wanted RESPONSES = Wanted.NOTHING.andResponses(ApiKeys.HEARTBEAT);
+  private static final ApiSelector REQUESTS = ApiSelector.NOTHING.andRequests(ApiKeys.HEARTBEAT);
+  private static final ApiSelector RESPONSES = ApiSelector.NOTHING.andResponses(ApiKeys.HEARTBEAT);
 
   @Test
   void a_request_is_changed_wherever_the_network_cuts_it() throws Exception {
@@ -79,7 +79,8 @@ class FiltersTest {
         new ScriptedFilter(REQUESTS)
             .onRequest(
                 (_, body) ->
-                    CompletableFuture.supplyAsync(() -> (RequestVerdict) new Forward(body), LATER));
+                    CompletableFuture.supplyAsync(
+                        () -> (RequestFilterResult) new Forward(body), LATER));
     try (var broker = StubBroker.echo();
         var proxy = ProxyUnderTest.inFrontOf(broker, filter);
         var client = proxy.connect()) {
@@ -120,8 +121,9 @@ class FiltersTest {
             .onRequest(
                 (exchange, body) ->
                     exchange.header().correlationId() == 2
-                        ? RequestVerdict.answer(new HeartbeatResponseData().setThrottleTimeMs(9))
-                        : RequestVerdict.forward(body));
+                        ? RequestFilterResult.answer(
+                            new HeartbeatResponseData().setThrottleTimeMs(9))
+                        : RequestFilterResult.forward(body));
     try (var broker =
             new StubBroker(
                 client -> {
@@ -144,7 +146,7 @@ class FiltersTest {
     var first = new ScriptedFilter(REQUESTS.or(RESPONSES)).onResponse((_, b) -> throttled(b, 3));
     var answering =
         new ScriptedFilter(REQUESTS.or(RESPONSES))
-            .onRequest((_, _) -> RequestVerdict.answer(new HeartbeatResponseData()));
+            .onRequest((_, _) -> RequestFilterResult.answer(new HeartbeatResponseData()));
     var last = new ScriptedFilter(RESPONSES);
     try (var broker = StubBroker.echo();
         var proxy = ProxyUnderTest.inFrontOf(broker, first, answering, last);
@@ -187,7 +189,7 @@ class FiltersTest {
   void a_filter_that_closes_fails_or_takes_too_long_ends_the_connection_and_is_named()
       throws Exception {
     endsWith(
-        new ScriptedFilter(REQUESTS).onRequest((_, _) -> RequestVerdict.close("not today")),
+        new ScriptedFilter(REQUESTS).onRequest((_, _) -> RequestFilterResult.close("not today")),
         "filter 'f0' closes it: not today");
     endsWith(
         new ScriptedFilter(REQUESTS)
@@ -207,7 +209,7 @@ class FiltersTest {
         "filter 'f0' took longer than its timeLimit of 50 ms");
     endsWith(
         new ScriptedFilter(REQUESTS)
-            .onRequest((_, _) -> RequestVerdict.forward(new ProduceRequestData())),
+            .onRequest((_, _) -> RequestFilterResult.forward(new ProduceRequestData())),
         "found ProduceRequestData");
   }
 
@@ -226,10 +228,11 @@ class FiltersTest {
   @Test
   void what_needs_no_answer_reaches_the_broker_though_its_client_has_gone() throws Exception {
     var filter =
-        new ScriptedFilter(Wanted.NOTHING.andRequests(ApiKeys.PRODUCE))
+        new ScriptedFilter(ApiSelector.NOTHING.andRequests(ApiKeys.PRODUCE))
             .onRequest(
                 (_, body) ->
-                    CompletableFuture.supplyAsync(() -> (RequestVerdict) new Forward(body), LATER));
+                    CompletableFuture.supplyAsync(
+                        () -> (RequestFilterResult) new Forward(body), LATER));
     Queue<byte[]> seen = new ConcurrentLinkedQueue<>();
     try (var broker =
             new StubBroker(
@@ -251,12 +254,12 @@ class FiltersTest {
   void an_answer_of_the_proxys_own_passes_filters_and_the_brokers_late_one_does_not()
       throws Exception {
     var filter =
-        new ScriptedFilter(Wanted.NOTHING.andResponses(ApiKeys.FETCH))
+        new ScriptedFilter(ApiSelector.NOTHING.andResponses(ApiKeys.FETCH))
             .onResponse(
                 (_, body) -> {
                   ((FetchResponseData) body).setErrorCode((short) 77);
                   return CompletableFuture.supplyAsync(
-                      () -> (ResponseVerdict) new Forward(body), LATER);
+                      () -> (ResponseFilterResult) new Forward(body), LATER);
                 });
     var poll = Frames.request(ApiKeys.FETCH, FETCH, 2, new FetchRequestData().setMaxWaitMs(30_000));
     try (var broker =
@@ -308,23 +311,25 @@ class FiltersTest {
   void other_filters_are_a_change_in_place_and_the_same_are_none() {
     var spec = ProxyUnderTest.cluster("one", new Endpoint("127.0.0.1", 1), 9_000);
     var filter = new ScriptedFilter(REQUESTS);
-    var once = Blueprints.of(ScriptedFilter.on(spec, filter));
-    assertThat(Blueprints.of(ScriptedFilter.on(spec, new ScriptedFilter(RESPONSES))))
+    var once = ConfigFingerprinter.of(ScriptedFilter.on(spec, filter));
+    assertThat(ConfigFingerprinter.of(ScriptedFilter.on(spec, new ScriptedFilter(RESPONSES))))
         .isEqualTo(once);
-    assertThat(Blueprints.of(ScriptedFilter.on(spec, filter, filter))).isNotEqualTo(once);
-    assertThat(Blueprints.of(spec)).isNotEqualTo(once);
+    assertThat(ConfigFingerprinter.of(ScriptedFilter.on(spec, filter, filter))).isNotEqualTo(once);
+    assertThat(ConfigFingerprinter.of(spec)).isNotEqualTo(once);
   }
 
   @Test
   void a_filter_that_changes_names_makes_it_another_kafka_for_clients() {
     var spec = ProxyUnderTest.cluster("one", new Endpoint("127.0.0.1", 1), 9_000);
-    var plain = Blueprints.of(ScriptedFilter.on(spec, new ScriptedFilter(REQUESTS)));
+    var plain = ConfigFingerprinter.of(ScriptedFilter.on(spec, new ScriptedFilter(REQUESTS)));
     var renaming =
-        Blueprints.of(ScriptedFilter.on(spec, new ScriptedFilter(REQUESTS).changingNames()));
+        ConfigFingerprinter.of(
+            ScriptedFilter.on(spec, new ScriptedFilter(REQUESTS).changingNames()));
 
-    assertThat(Blueprints.of(spec).differences(plain)).containsExactly(Aspect.FILTERS);
-    assertThat(Blueprints.of(spec).differences(renaming))
-        .containsExactly(Aspect.FILTERS, Aspect.NAMES);
+    assertThat(ConfigFingerprinter.of(spec).differences(plain))
+        .containsExactly(ConfigSection.FILTERS);
+    assertThat(ConfigFingerprinter.of(spec).differences(renaming))
+        .containsExactly(ConfigSection.FILTERS, ConfigSection.NAMES);
   }
 
   @Test
@@ -360,7 +365,7 @@ class FiltersTest {
     try (var broker = StubBroker.echo();
         var proxy =
             ProxyUnderTest.start(
-                NetworkSpec.DEFAULT,
+                NetworkConfig.DEFAULT,
                 new FailurePolicy(FailurePolicy.Serve.REMAINING, Optional.empty()),
                 List.of(
                     ScriptedFilter.on(
@@ -417,25 +422,25 @@ class FiltersTest {
         new HeartbeatResponseData().setThrottleTimeMs(throttle));
   }
 
-  private static CompletionStage<RequestVerdict> renamed(ApiMessage body, String prefix) {
+  private static CompletionStage<RequestFilterResult> renamed(ApiMessage body, String prefix) {
     var heartbeat = (HeartbeatRequestData) body;
-    return RequestVerdict.forward(heartbeat.setGroupId(prefix + heartbeat.groupId()));
+    return RequestFilterResult.forward(heartbeat.setGroupId(prefix + heartbeat.groupId()));
   }
 
-  private static CompletionStage<ResponseVerdict> throttled(ApiMessage body, int throttle) {
-    return ResponseVerdict.forward(((HeartbeatResponseData) body).setThrottleTimeMs(throttle));
+  private static CompletionStage<ResponseFilterResult> throttled(ApiMessage body, int throttle) {
+    return ResponseFilterResult.forward(((HeartbeatResponseData) body).setThrottleTimeMs(throttle));
   }
 
   @Test
   void shouldKeepResponseOrderWhenFilterSuspendsWithinBufferedChunk() throws Exception {
     var suspended = new LinkedBlockingQueue<CompletableFuture<Boolean>>();
     var filter =
-        new ScriptedFilter(Wanted.NOTHING.andResponses(ApiKeys.HEARTBEAT))
+        new ScriptedFilter(ApiSelector.NOTHING.andResponses(ApiKeys.HEARTBEAT))
             .onResponse(
                 (_, body) -> {
                   var resumed = new CompletableFuture<Boolean>();
                   suspended.add(resumed);
-                  return resumed.thenCompose(_ -> ResponseVerdict.forward(body));
+                  return resumed.thenCompose(_ -> ResponseFilterResult.forward(body));
                 });
     var responses =
         IntStream.range(0, 4)

@@ -3,12 +3,12 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.ClusterState.Change;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.lifecycle.Reason;
-import dev.sluice.lifecycle.quiet.Bounds;
-import dev.sluice.lifecycle.quiet.Outcome;
+import dev.sluice.lifecycle.TransitionReason;
+import dev.sluice.lifecycle.VirtualClusterState.Change;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.quiesce.QuiesceLimits;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
 import java.time.Duration;
@@ -34,8 +34,8 @@ class HandoverTest {
         var client = proxy.connect()) {
       client.write(Frames.heartbeat(1));
       client.frame();
-      var step = Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, ClientConnections.CLOSED));
-      assertThat(step.reason().code()).isEqualTo(Reason.Code.HANDED_OVER);
+      var step = Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, RestartMode.CLOSED));
+      assertThat(step.reason().code()).isEqualTo(TransitionReason.Code.HANDED_OVER);
       assertThat(client.readToEnd()).isEmpty();
       client.leave();
       Asked.untilSettled(proxy);
@@ -46,7 +46,7 @@ class HandoverTest {
       var report = Asked.lastDrain(proxy);
       assertThat(report.way()).isEqualTo(Way.HANDOVER);
       assertThat(report.generation()).isEqualTo(1);
-      assertThat(report.counted().count(Outcome.QUIESCED)).isEqualTo(1);
+      assertThat(report.counted().count(QuiesceOutcome.QUIESCED)).isEqualTo(1);
       assertThat(view.drain()).isEmpty();
     }
   }
@@ -69,7 +69,7 @@ class HandoverTest {
         var old = proxy.connect()) {
       old.write(Frames.heartbeat(1));
       await().until(asked::get, count -> count == 1);
-      Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, ClientConnections.CLOSED));
+      Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, RestartMode.CLOSED));
       try (var client = proxy.connect()) {
         client.write(Frames.heartbeat(2));
         assertThat(client.frame()).isEqualTo(Frames.echoed(Frames.heartbeat(2)));
@@ -113,7 +113,7 @@ class HandoverTest {
                   });
       for (int restart = 0; restart < 10; restart++) {
         int before = served.get();
-        Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, ClientConnections.CLOSED));
+        Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, RestartMode.CLOSED));
         Asked.untilSettled(proxy);
         await().until(() -> served.get() > before || failure.get() != null);
       }
@@ -163,7 +163,7 @@ class HandoverTest {
       var step =
           Asked.of(
               proxy.proxy().reconfiguration().cancel(ProxyUnderTest.NAME, accepted.generation()));
-      assertThat(step.reason().code()).isEqualTo(Reason.Code.RELOAD_CANCELLED);
+      assertThat(step.reason().code()).isEqualTo(TransitionReason.Code.RELOAD_CANCELLED);
       await().untilAsserted(() -> ProxyUnderTest.occupy(elsewhere).close());
       try (var client = proxy.connect()) {
         client.write(Frames.heartbeat(1));
@@ -216,7 +216,7 @@ class HandoverTest {
         .toArray(Integer[]::new);
   }
 
-  private static VirtualClusterSpec cluster(StubBroker broker, int firstPort) {
+  private static VirtualClusterConfig cluster(StubBroker broker, int firstPort) {
     return ProxyUnderTest.cluster(ProxyUnderTest.NAME, broker.endpoint(), firstPort);
   }
 
@@ -229,10 +229,10 @@ class HandoverTest {
         var client = proxy.connect()) {
       client.write(Frames.heartbeat(1));
       await().until(broker::served, served -> served == 1);
-      Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, ClientConnections.CLOSED));
+      Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, RestartMode.CLOSED));
       Asked.untilSettled(proxy);
       var counted = Asked.lastDrain(proxy).counted();
-      assertThat(counted.count(Outcome.FORCED)).isEqualTo(1);
+      assertThat(counted.count(QuiesceOutcome.FORCED)).isEqualTo(1);
       assertThat(counted.unanswered()).containsEntry("Heartbeat", 1);
       client.leave();
     }
@@ -253,7 +253,7 @@ class HandoverTest {
         var old = proxy.connect()) {
       old.write(Frames.heartbeat(1));
       await().until(broker::served, served -> served == 1);
-      Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, ClientConnections.CLOSED));
+      Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, RestartMode.CLOSED));
       try (var client = proxy.connect()) {
         client.write(Frames.heartbeat(2));
         await().until(broker::served, served -> served == 2);
@@ -277,14 +277,17 @@ class HandoverTest {
         var proxy =
             ProxyUnderTest.draining(
                 broker,
-                new DrainSpec(DrainSpec.DEFAULT_TIMEOUT, Bounds.PAUSE, Bounds.MAX_RECONNECT_WAIT));
+                new DrainConfig(
+                    DrainConfig.DEFAULT_TIMEOUT,
+                    QuiesceLimits.PAUSE,
+                    QuiesceLimits.MAX_RECONNECT_WAIT));
         var first = Peer.connect(proxy.node(1));
         var second = Peer.connect(proxy.node(2))) {
       first.write(Frames.heartbeat(1));
       first.frame();
       second.write(Frames.heartbeat(1));
       second.frame();
-      Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, ClientConnections.CLOSED));
+      Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, RestartMode.CLOSED));
       assertThat(first.readToEnd()).isEmpty();
       try (var back = Peer.connect(proxy.node(1))) {
         back.write(Frames.heartbeat(2));
@@ -314,7 +317,7 @@ class HandoverTest {
         var first = proxy.connect()) {
       first.write(Frames.heartbeat(1));
       await().until(() -> broker.served() == 1);
-      Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, ClientConnections.CLOSED));
+      Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, RestartMode.CLOSED));
 
       try (var second = proxy.connect()) {
         assertThat(second.write(Frames.heartbeat(2)).tryFrame()).isEmpty();

@@ -34,7 +34,7 @@ class LimitsTest {
       }
       await().until(got::get, count -> count == bound);
       assertThat(proxy.view().requestsInFlight()).isEqualTo(bound);
-      assertThat(proxy.reached(Limit.MAX_IN_FLIGHT)).isPositive();
+      assertThat(proxy.reached(LimitType.MAX_IN_FLIGHT)).isPositive();
       mayAnswer.release(100);
       for (int i = 0; i < 100; i++) {
         assertThat(Frames.correlationIdOfResponse(client.frame())).isEqualTo(i);
@@ -92,7 +92,7 @@ class LimitsTest {
       }
       proxy.awaitQuiet();
       assertThat(proxy.disconnects(DisconnectCause.TOO_MANY_CONNECTIONS)).isEqualTo(2);
-      assertThat(proxy.reached(Limit.MAX_CONNECTIONS)).isEqualTo(2);
+      assertThat(proxy.reached(LimitType.MAX_CONNECTIONS)).isEqualTo(2);
       assertThat(proxy.log().aboutConnections())
           .hasSize(2)
           .allMatch(line -> line.contains("limits.maxConnections of 2"));
@@ -218,7 +218,7 @@ class LimitsTest {
         }
       }
       proxy.awaitQuiet();
-      assertThat(proxy.reached(Limit.MAX_FRAME_SIZE)).isEqualTo(1);
+      assertThat(proxy.reached(LimitType.MAX_FRAME_SIZE)).isEqualTo(1);
     }
   }
 
@@ -337,7 +337,7 @@ class LimitsTest {
       halting.leave();
       within.leave();
       await().until(() -> proxy.disconnects(DisconnectCause.STALLED), count -> count == 2);
-      assertThat(proxy.reached(Limit.PROGRESS)).isEqualTo(2);
+      assertThat(proxy.reached(LimitType.PROGRESS)).isEqualTo(2);
       assertThat(proxy.log().aboutConnections())
           .hasSize(2)
           .allMatch(line -> line.contains("a request of the client had begun"))
@@ -384,7 +384,7 @@ class LimitsTest {
         await().until(() -> proxy.view().requestsInFlight(), count -> count == 1);
       }
       proxy.awaitDisconnect(DisconnectCause.CLIENT_CLOSED);
-      assertThat(proxy.reached(Limit.PROGRESS)).isEqualTo(1);
+      assertThat(proxy.reached(LimitType.PROGRESS)).isEqualTo(1);
       mayGoOn.release();
     }
   }
@@ -409,7 +409,7 @@ class LimitsTest {
           neighbour.write(Frames.heartbeat(7)).halfClose();
           assertThat(neighbour.readToEnd()).isEmpty();
         }
-        await().until(() -> proxy.reached(Limit.PROGRESS), reached -> reached == left);
+        await().until(() -> proxy.reached(LimitType.PROGRESS), reached -> reached == left);
       }
       mayAnswer.release(3);
       assertThat(client.frame()).isEqualTo(Frames.echoed(Frames.heartbeat(7)));
@@ -511,7 +511,7 @@ class LimitsTest {
       await().until(() -> proxy.disconnects(DisconnectCause.IDLE), count -> count >= 1);
       proxy.awaitQuiet();
       assertThat(proxy.log().aboutConnections()).isEmpty();
-      assertThat(proxy.reached(Limit.IDLE)).isEqualTo(proxy.disconnects(DisconnectCause.IDLE));
+      assertThat(proxy.reached(LimitType.IDLE)).isEqualTo(proxy.disconnects(DisconnectCause.IDLE));
     }
   }
 
@@ -531,7 +531,7 @@ class LimitsTest {
       assertThat(client.readToEnd()).isEmpty();
       client.leave();
       proxy.awaitDisconnect(DisconnectCause.UPSTREAM_UNREACHABLE);
-      assertThat(proxy.reached(Limit.CONNECT)).as("discovery tries, too").isPositive();
+      assertThat(proxy.reached(LimitType.CONNECT)).as("discovery tries, too").isPositive();
       assertThat(proxy.log().aboutConnections())
           .singleElement()
           .satisfies(

@@ -3,13 +3,13 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.Stopped;
 import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
-import dev.sluice.protocol.BrokerQuestion;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.GatewaySpec.NodeIdRange;
+import dev.sluice.protocol.MetadataProbe;
+import dev.sluice.proxy.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.ReloadReport.Verdict;
 import java.util.Arrays;
 import java.util.List;
@@ -36,8 +36,7 @@ class LingeringTest {
       new StubBroker(
           StubBroker::echo,
           asking ->
-              asking.write(
-                  Frames.response(ApiKeys.METADATA, BrokerQuestion.VERSION, 0, nodeTwo())));
+              asking.write(Frames.response(ApiKeys.METADATA, MetadataProbe.VERSION, 0, nodeTwo())));
 
   @AfterEach
   void end() throws Exception {
@@ -173,41 +172,42 @@ class LingeringTest {
     return answer;
   }
 
-  private VirtualClusterSpec cluster(String name, int port) {
+  private VirtualClusterConfig cluster(String name, int port) {
     return cluster(name, port, anyNode);
   }
 
-  private static VirtualClusterSpec cluster(String name, int port, StubBroker broker) {
+  private static VirtualClusterConfig cluster(String name, int port, StubBroker broker) {
     return ProxyUnderTest.cluster(name, broker.endpoint(), port);
   }
 
   /** With another gateway than is usual. */
-  private VirtualClusterSpec cluster(String name, String gateway, int port, int nodes) {
+  private VirtualClusterConfig cluster(String name, String gateway, int port, int nodes) {
     var like = cluster(name, port);
     var other =
-        new GatewaySpec(
+        new GatewayConfig(
             gateway,
             Optional.of("127.0.0.1"),
             at(port),
             port + 1,
             List.of(new NodeIdRange("all", 1, nodes)),
             "127.0.0.1");
-    return new VirtualClusterSpec(
+    return new VirtualClusterConfig(
         name, like.drain(), like.bootstrapServers(), List.of(other), like.limits());
   }
 
-  private static ProxyUnderTest running(VirtualClusterSpec cluster) {
-    var proxy = ProxyUnderTest.start(NetworkSpec.DEFAULT, FailurePolicy.DEFAULT, List.of(cluster));
+  private static ProxyUnderTest running(VirtualClusterConfig cluster) {
+    var proxy =
+        ProxyUnderTest.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(cluster));
     proxy.awaitState(ONE, Serving.class);
     return proxy;
   }
 
-  private static void reload(ProxyUnderTest proxy, VirtualClusterSpec... clusters) {
+  private static void reload(ProxyUnderTest proxy, VirtualClusterConfig... clusters) {
     var report = ask(proxy, clusters);
     assertThat(report.verdict()).as("%s", report).isEqualTo(Verdict.APPLIED);
   }
 
-  private static ReloadReport ask(ProxyUnderTest proxy, VirtualClusterSpec... clusters) {
+  private static ReloadReport ask(ProxyUnderTest proxy, VirtualClusterConfig... clusters) {
     return Asked.of(
         proxy.proxy().reload(new ReloadRequest(Arrays.asList(clusters), ReloadPolicy.DEFAULT)));
   }

@@ -34,14 +34,14 @@ class NodesLeftOutTest {
         .hasSize(NodesLeftOut.MOST_TOLD);
   }
 
-  private static NodePorts gateway(String name, int start, int end) {
-    return new NodePorts(
-        new GatewaySpec(
+  private static NodeAddressMapping gateway(String name, int start, int end) {
+    return new NodeAddressMapping(
+        new GatewayConfig(
             name,
             Optional.empty(),
             new Endpoint("localhost", 9192),
             9193,
-            List.of(new GatewaySpec.NodeIdRange("brokers", start, end)),
+            List.of(new GatewayConfig.NodeIdRange("brokers", start, end)),
             "localhost"));
   }
 }

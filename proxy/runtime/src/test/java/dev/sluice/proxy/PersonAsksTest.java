@@ -3,12 +3,12 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.ClusterState.Draining;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.Stopped;
 import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.lifecycle.Reason;
-import dev.sluice.lifecycle.Step;
+import dev.sluice.lifecycle.TransitionReason;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.Draining;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -25,13 +25,13 @@ class PersonAsksTest {
       Asked.untilPrepared(proxy, accepted.generation());
       for (var asked :
           List.of(
-              Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, ClientConnections.CLOSED)),
+              Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, RestartMode.CLOSED)),
               Asked.of(proxy.proxy().drain(ProxyUnderTest.NAME)),
               Asked.of(proxy.proxy().start(ProxyUnderTest.NAME)))) {
-        assertThat(asked).isInstanceOf(Step.Refused.class);
-        assertThat(asked.reason().code()).isEqualTo(Reason.Code.UNDER_RELOAD);
+        assertThat(asked).isInstanceOf(TransitionResult.Refused.class);
+        assertThat(asked.reason().code()).isEqualTo(TransitionReason.Code.UNDER_RELOAD);
       }
-      assertThat(proxy.proxy().restart("nobody", ClientConnections.KEPT)).isEmpty();
+      assertThat(proxy.proxy().restart("nobody", RestartMode.KEPT)).isEmpty();
     }
   }
 
@@ -42,8 +42,8 @@ class PersonAsksTest {
       Asked.of(proxy.proxy().drain(ProxyUnderTest.NAME));
       proxy.awaitState(ProxyUnderTest.NAME, Stopped.class);
       await().untilAsserted(() -> ProxyUnderTest.assertRefusedAt(proxy.bootstrap()));
-      assertThat(Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, ClientConnections.CLOSED)))
-          .isInstanceOf(Step.Refused.class);
+      assertThat(Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, RestartMode.CLOSED)))
+          .isInstanceOf(TransitionResult.Refused.class);
       Asked.of(proxy.proxy().start(ProxyUnderTest.NAME));
       proxy.awaitState(ProxyUnderTest.NAME, Serving.class);
       assertThat(proxy.view().life().former()).isPresent();
@@ -67,10 +67,10 @@ class PersonAsksTest {
                   assertThat(proxy.registry().getMeters())
                       .noneMatch(meter -> "two".equals(meter.getId().getTag("virtual_cluster"))));
       assertThat(Asked.of(proxy.proxy().reconfiguration().add(spec)))
-          .isInstanceOf(Step.Noted.class);
+          .isInstanceOf(TransitionResult.Noted.class);
       proxy.awaitState("two", Serving.class);
       var former = proxy.proxy().virtualCluster("two").orElseThrow().life().former();
-      assertThat(former.orElseThrow().reason().code()).isEqualTo(Reason.Code.QUIESCED);
+      assertThat(former.orElseThrow().reason().code()).isEqualTo(TransitionReason.Code.QUIESCED);
       try (var client = Peer.connect(spec.gateways().getFirst().bootstrapAddress())) {
         client.write(Frames.heartbeat(1));
         assertThat(client.frame()).isEqualTo(Frames.echoed(Frames.heartbeat(1)));
@@ -86,7 +86,7 @@ class PersonAsksTest {
       Asked.of(proxy.proxy().reconfiguration().add(more));
       proxy.awaitState("two", Serving.class);
       assertThat(Asked.of(proxy.proxy().reconfiguration().add(more)))
-          .isInstanceOf(Step.Refused.class);
+          .isInstanceOf(TransitionResult.Refused.class);
       assertThat(proxy.proxy().virtualClusters())
           .extracting(view -> view.life().name())
           .containsExactly("one", "two");
@@ -126,7 +126,7 @@ class PersonAsksTest {
                         name, broker.endpoint(), FreePorts.inARow(ProxyUnderTest.NODES + 1)))
             .toList();
     var proxy =
-        ProxyUnderTest.start(NetworkSpec.DEFAULT, FailurePolicy.DEFAULT, List.copyOf(clusters));
+        ProxyUnderTest.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.copyOf(clusters));
     for (var name : names) {
       proxy.awaitState(name, Serving.class);
     }

@@ -2,12 +2,12 @@ package dev.sluice.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.ClusterState.Serving;
 import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.reload.ClusterOutcome;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.GatewaySpec.NodeIdRange;
+import dev.sluice.proxy.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.ReloadReport.Verdict;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -132,37 +132,38 @@ class PortsMoveTest {
     }
   }
 
-  private static ProxyUnderTest running(VirtualClusterSpec... clusters) {
-    var proxy = ProxyUnderTest.start(NetworkSpec.DEFAULT, FailurePolicy.DEFAULT, List.of(clusters));
+  private static ProxyUnderTest running(VirtualClusterConfig... clusters) {
+    var proxy =
+        ProxyUnderTest.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(clusters));
     for (var cluster : clusters) {
       proxy.awaitState(cluster.name(), Serving.class);
     }
     return proxy;
   }
 
-  private VirtualClusterSpec cluster(String name, String bindAddress, int port) {
+  private VirtualClusterConfig cluster(String name, String bindAddress, int port) {
     var gateway =
-        new GatewaySpec(
+        new GatewayConfig(
             "local",
             Optional.of(bindAddress),
             new Endpoint(LOOPBACK, port),
             port + 1,
             List.of(new NodeIdRange("all", 1, ProxyUnderTest.NODES)),
             LOOPBACK);
-    return new VirtualClusterSpec(
+    return new VirtualClusterConfig(
         name,
         Duration.ofSeconds(10),
         List.of(broker.endpoint()),
         List.of(gateway),
-        LimitsSpec.DEFAULT);
+        LimitsConfig.DEFAULT);
   }
 
-  private static void reload(ProxyUnderTest proxy, VirtualClusterSpec... clusters) {
+  private static void reload(ProxyUnderTest proxy, VirtualClusterConfig... clusters) {
     var report = ask(proxy, clusters);
     assertThat(report.verdict()).as("%s", report).isEqualTo(Verdict.APPLIED);
   }
 
-  private static ReloadReport ask(ProxyUnderTest proxy, VirtualClusterSpec... clusters) {
+  private static ReloadReport ask(ProxyUnderTest proxy, VirtualClusterConfig... clusters) {
     return Asked.of(
         proxy.proxy().reload(new ReloadRequest(Arrays.asList(clusters), ReloadPolicy.DEFAULT)));
   }

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ProxyInChild {
 
-  private static final LimitsSpec ROOM = new LimitsSpec(100 << 20, 20_000, 1_024);
+  private static final LimitsConfig ROOM = new LimitsConfig(100 << 20, 20_000, 1_024);
 
   private ProxyInChild() {}
 
@@ -31,11 +31,11 @@ final class ProxyInChild {
             List.of(broker),
             Integer.parseInt(arguments[1]),
             ROOM,
-            DrainSpec.DEFAULT_TIMEOUT);
+            DrainConfig.DEFAULT_TIMEOUT);
     var network = Wishes.idle(Duration.ofHours(1), Duration.ofHours(1)).network();
     var proxy =
         Proxy.start(
-            new ProxySpec(network, FailurePolicy.DEFAULT, List.of(cluster)),
+            new ProxyConfig(network, FailurePolicy.DEFAULT, List.of(cluster)),
             new SimpleMeterRegistry(),
             Clock.systemUTC(),
             (_, _, step) -> System.out.println(step));

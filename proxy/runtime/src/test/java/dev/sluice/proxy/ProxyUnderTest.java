@@ -3,10 +3,10 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.ClusterState;
 import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.GatewaySpec.NodeIdRange;
+import dev.sluice.proxy.GatewayConfig.NodeIdRange;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.socket.SocketChannel;
@@ -42,21 +42,21 @@ final class ProxyUnderTest implements AutoCloseable {
   private @Nullable String expectedDefect;
 
   /** What a test may want otherwise. */
-  record Wish(LimitsSpec limits, NetworkSpec network, Duration drainTimeout) {
+  record Wish(LimitsConfig limits, NetworkConfig network, Duration drainTimeout) {
 
     static final Wish DEFAULT =
-        new Wish(LimitsSpec.DEFAULT, NetworkSpec.DEFAULT, Duration.ofSeconds(10));
+        new Wish(LimitsConfig.DEFAULT, NetworkConfig.DEFAULT, Duration.ofSeconds(10));
 
     /** Time-outs of the one, bounds of the other. */
     Wish and(Wish bounds) {
       return new Wish(bounds.limits, network, drainTimeout);
     }
 
-    Wish limits(LimitsSpec limits) {
+    Wish limits(LimitsConfig limits) {
       return new Wish(limits, network, drainTimeout);
     }
 
-    Wish network(NetworkSpec network) {
+    Wish network(NetworkConfig network) {
       return new Wish(limits, network, drainTimeout);
     }
 
@@ -65,7 +65,7 @@ final class ProxyUnderTest implements AutoCloseable {
     }
   }
 
-  private ProxyUnderTest(ProxySpec spec, ProxyListener listener) {
+  private ProxyUnderTest(ProxyConfig spec, LifecycleListener listener) {
     this.proxy = Proxy.start(spec, registry, Clock.systemUTC(), listener);
   }
 
@@ -79,10 +79,10 @@ final class ProxyUnderTest implements AutoCloseable {
     var cluster = cluster(NAME, broker.endpoint(), FreePorts.inARow(NODES + 1));
     var running =
         start(
-            NetworkSpec.DEFAULT,
+            NetworkConfig.DEFAULT,
             FailurePolicy.DEFAULT,
             List.of(ScriptedFilter.on(cluster, filters)));
-    running.awaitState(NAME, ClusterState.Serving.class);
+    running.awaitState(NAME, VirtualClusterState.Serving.class);
     return running;
   }
 
@@ -102,21 +102,21 @@ final class ProxyUnderTest implements AutoCloseable {
                     FreePorts.inARow(NODES + 1),
                     wish.limits,
                     wish.drainTimeout)));
-    running.awaitState(NAME, ClusterState.Serving.class);
+    running.awaitState(NAME, VirtualClusterState.Serving.class);
     return running;
   }
 
   static ProxyUnderTest start(
-      NetworkSpec network, FailurePolicy policy, List<VirtualClusterSpec> clusters) {
+      NetworkConfig network, FailurePolicy policy, List<VirtualClusterConfig> clusters) {
     return start(network, policy, clusters, (_, _, _) -> {});
   }
 
   static ProxyUnderTest start(
-      NetworkSpec network,
+      NetworkConfig network,
       FailurePolicy policy,
-      List<VirtualClusterSpec> clusters,
-      ProxyListener listener) {
-    return new ProxyUnderTest(new ProxySpec(network, policy, clusters), listener);
+      List<VirtualClusterConfig> clusters,
+      LifecycleListener listener) {
+    return new ProxyUnderTest(new ProxyConfig(network, policy, clusters), listener);
   }
 
   /** Serving; a shutdown closes its ports first. */
@@ -124,47 +124,51 @@ final class ProxyUnderTest implements AutoCloseable {
     var cluster = cluster(NAME, broker.endpoint(), FreePorts.inARow(NODES + 1));
     var running =
         new ProxyUnderTest(
-            new ProxySpec(NetworkSpec.DEFAULT, FailurePolicy.DEFAULT, true, List.of(cluster)),
+            new ProxyConfig(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, true, List.of(cluster)),
             (_, _, _) -> {});
-    running.awaitState(NAME, ClusterState.Serving.class);
+    running.awaitState(NAME, VirtualClusterState.Serving.class);
     return running;
   }
 
   /** Serving; drains like this. */
-  static ProxyUnderTest draining(StubBroker broker, DrainSpec drain) {
+  static ProxyUnderTest draining(StubBroker broker, DrainConfig drain) {
     var cluster = cluster(NAME, broker.endpoint(), FreePorts.inARow(NODES + 1));
     var running =
         start(
-            NetworkSpec.DEFAULT,
+            NetworkConfig.DEFAULT,
             FailurePolicy.DEFAULT,
             List.of(
-                new VirtualClusterSpec(
+                new VirtualClusterConfig(
                     cluster.name(),
                     drain,
                     cluster.bootstrapServers(),
                     cluster.gateways(),
                     cluster.limits())));
-    running.awaitState(NAME, ClusterState.Serving.class);
+    running.awaitState(NAME, VirtualClusterState.Serving.class);
     return running;
   }
 
-  static VirtualClusterSpec cluster(String name, Endpoint bootstrapServer, int firstPort) {
+  static VirtualClusterConfig cluster(String name, Endpoint bootstrapServer, int firstPort) {
     return cluster(
-        name, List.of(bootstrapServer), firstPort, LimitsSpec.DEFAULT, DrainSpec.DEFAULT_TIMEOUT);
+        name,
+        List.of(bootstrapServer),
+        firstPort,
+        LimitsConfig.DEFAULT,
+        DrainConfig.DEFAULT_TIMEOUT);
   }
 
-  static VirtualClusterSpec cluster(
+  static VirtualClusterConfig cluster(
       String name,
       List<Endpoint> bootstrapServers,
       int firstPort,
-      LimitsSpec limits,
+      LimitsConfig limits,
       Duration drainTimeout) {
-    return new VirtualClusterSpec(
+    return new VirtualClusterConfig(
         name, drainTimeout, bootstrapServers, List.of(gateway("127.0.0.1", firstPort)), limits);
   }
 
-  static GatewaySpec gateway(String bindAddress, int firstPort) {
-    return new GatewaySpec(
+  static GatewayConfig gateway(String bindAddress, int firstPort) {
+    return new GatewayConfig(
         "local",
         Optional.of(bindAddress),
         new Endpoint("127.0.0.1", firstPort),
@@ -229,7 +233,7 @@ final class ProxyUnderTest implements AutoCloseable {
         .orElseThrow();
   }
 
-  ClusterView view() {
+  VirtualClusterStatus view() {
     return proxy.virtualCluster(NAME).orElseThrow();
   }
 
@@ -264,12 +268,12 @@ final class ProxyUnderTest implements AutoCloseable {
   }
 
   /** How often somebody ran into a limit. */
-  double reached(Limit limit) {
+  double reached(LimitType limit) {
     return registry.get("sluice.limit.reached").tag("limit", limit.label()).counter().count();
   }
 
   /** How many clients were led to no virtual cluster. */
-  double unled(Unled reason) {
+  double unled(SniRejectReason reason) {
     return registry.get("sluice.unled.clients").tag("reason", reason.label()).counter().count();
   }
 
@@ -284,7 +288,7 @@ final class ProxyUnderTest implements AutoCloseable {
         .untilAsserted(() -> assertThat(disconnects(cause)).as("%s", cause).isEqualTo(1));
   }
 
-  void awaitState(String name, Class<? extends ClusterState> state) {
+  void awaitState(String name, Class<? extends VirtualClusterState> state) {
     await()
         .atMost(PATIENCE)
         .until(() -> proxy.virtualCluster(name).orElseThrow().life().state(), state::isInstance);
@@ -302,12 +306,12 @@ final class ProxyUnderTest implements AutoCloseable {
                     .allMatch("0/0"::equals));
   }
 
-  Ended stop() {
+  ShutdownResult stop() {
     var _ = proxy.stop("The test is over.");
     return awaitEnded();
   }
 
-  Ended awaitEnded() {
+  ShutdownResult awaitEnded() {
     try {
       return proxy.ended().toCompletableFuture().get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
     } catch (InterruptedException | ExecutionException | TimeoutException e) {

@@ -3,9 +3,9 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.quiet.Bounds;
-import dev.sluice.lifecycle.quiet.Outcome;
-import dev.sluice.lifecycle.quiet.QuietReport;
+import dev.sluice.lifecycle.quiesce.QuiesceLimits;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
+import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -61,7 +61,9 @@ class QuietDrainTest {
     try (var broker = new StubBroker(client -> answerWhen(mayAnswer, client));
         var proxy =
             ProxyUnderTest.draining(
-                broker, new DrainSpec(DrainSpec.DEFAULT_TIMEOUT, Bounds.MAX_PAUSE, Duration.ZERO));
+                broker,
+                new DrainConfig(
+                    DrainConfig.DEFAULT_TIMEOUT, QuiesceLimits.MAX_PAUSE, Duration.ZERO));
         var client = proxy.connect()) {
       client.write(Frames.heartbeat(1));
       await().until(broker::served, served -> served == 1);
@@ -72,7 +74,7 @@ class QuietDrainTest {
       client.frame();
       client.write(poll);
       var answer = client.tryFrame();
-      if (answer.isEmpty() && System.nanoTime() - before > Bounds.MAX_PAUSE.toNanos() / 2) {
+      if (answer.isEmpty() && System.nanoTime() - before > QuiesceLimits.MAX_PAUSE.toNanos() / 2) {
         return false;
       }
       assertThat(answer).map(Frames::correlationIdOfResponse).hasValue(2);
@@ -96,28 +98,29 @@ class QuietDrainTest {
 
   @Test
   void a_client_is_asked_for_the_pause_that_is_configured() throws Exception {
-    var drain = new DrainSpec(DrainSpec.DEFAULT_TIMEOUT, Bounds.MAX_PAUSE, Duration.ZERO);
+    var drain =
+        new DrainConfig(DrainConfig.DEFAULT_TIMEOUT, QuiesceLimits.MAX_PAUSE, Duration.ZERO);
 
     var answer = answerDuringDrain(drain);
 
-    assertThat(answer.data().throttleTimeMs()).isEqualTo((int) Bounds.MAX_PAUSE.toMillis());
+    assertThat(answer.data().throttleTimeMs()).isEqualTo((int) QuiesceLimits.MAX_PAUSE.toMillis());
     assertThat(answer.counted().stamps()).isEqualTo(1);
-    assertThat(answer.counted().count(Outcome.QUIESCED)).isEqualTo(1);
+    assertThat(answer.counted().count(QuiesceOutcome.QUIESCED)).isEqualTo(1);
   }
 
   @Test
   void for_comparison_connections_are_closed_without_a_pause() throws Exception {
-    var answer = answerDuringDrain(DrainSpec.DEFAULT.by(DrainManner.UNREAD));
+    var answer = answerDuringDrain(DrainConfig.DEFAULT.by(DrainStrategy.UNREAD));
 
     assertThat(answer.data().throttleTimeMs()).isZero();
     assertThat(answer.counted().stamps()).isZero();
-    assertThat(answer.counted().count(Outcome.CLOSED_UNREAD)).isEqualTo(1);
+    assertThat(answer.counted().count(QuiesceOutcome.CLOSED_UNREAD)).isEqualTo(1);
   }
 
   @Test
   void for_comparison_connections_are_closed_at_once() throws Exception {
     try (var broker = new StubBroker(Peer::readToEnd);
-        var proxy = ProxyUnderTest.draining(broker, DrainSpec.DEFAULT.by(DrainManner.AT_ONCE));
+        var proxy = ProxyUnderTest.draining(broker, DrainConfig.DEFAULT.by(DrainStrategy.AT_ONCE));
         var client = proxy.connect()) {
       client.write(Frames.heartbeat(1));
       await().until(broker::served, served -> served == 1);
@@ -128,10 +131,10 @@ class QuietDrainTest {
     }
   }
 
-  private record Answer(HeartbeatResponseData data, QuietReport counted) {}
+  private record Answer(HeartbeatResponseData data, QuiesceReport counted) {}
 
   /** A request is in flight when the drain begins, and is answered then. */
-  private static Answer answerDuringDrain(DrainSpec drain) throws Exception {
+  private static Answer answerDuringDrain(DrainConfig drain) throws Exception {
     var mayAnswer = new CountDownLatch(1);
     short version = ApiKeys.HEARTBEAT.latestVersion();
     try (var broker = new StubBroker(client -> answerWhen(mayAnswer, client));
@@ -161,7 +164,7 @@ class QuietDrainTest {
           Frames.joined(
               Frames.request(ApiKeys.FETCH, VERSION, 2, fetch),
               Frames.request(ApiKeys.FETCH, VERSION, 3, fetch)));
-      await().ignoreExceptions().until(() -> proxy.reached(Limit.MAX_IN_FLIGHT) > 0);
+      await().ignoreExceptions().until(() -> proxy.reached(LimitType.MAX_IN_FLIGHT) > 0);
 
       Asked.of(proxy.proxy().drain(ProxyUnderTest.NAME));
 

@@ -3,10 +3,10 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.ClusterState.Draining;
-import dev.sluice.lifecycle.ClusterState.Purpose;
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.protocol.BrokerQuestion;
+import dev.sluice.lifecycle.VirtualClusterState.Draining;
+import dev.sluice.lifecycle.VirtualClusterState.Purpose;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.protocol.MetadataProbe;
 import java.util.concurrent.CountDownLatch;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -133,7 +133,7 @@ class ReloadByDrainTest {
             asking.write(
                 Frames.response(
                     ApiKeys.METADATA,
-                    BrokerQuestion.VERSION,
+                    MetadataProbe.VERSION,
                     0,
                     new MetadataResponseData().setClusterId(clusterId))));
   }

@@ -2,14 +2,14 @@ package dev.sluice.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.ClusterState.Serving;
 import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.lifecycle.Reason;
-import dev.sluice.lifecycle.Step;
-import dev.sluice.lifecycle.reload.Aspect;
+import dev.sluice.lifecycle.TransitionReason;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.reload.ClusterChange.Changed;
 import dev.sluice.lifecycle.reload.ClusterOutcome;
-import dev.sluice.lifecycle.reload.Mode;
+import dev.sluice.lifecycle.reload.ConfigSection;
+import dev.sluice.lifecycle.reload.ReloadMode;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.proxy.ReloadReport.ClusterReport;
 import dev.sluice.proxy.ReloadReport.Verdict;
@@ -26,12 +26,12 @@ class ReloadTest {
 
   private static final ReloadPolicy ATOMIC =
       new ReloadPolicy(
-          Mode.ATOMIC, ReloadPolicy.DEFAULT.strategy(), ReloadPolicy.DEFAULT.onFailure());
+          ReloadMode.ATOMIC, ReloadPolicy.DEFAULT.strategy(), ReloadPolicy.DEFAULT.onFailure());
   private static final String OTHER = "two";
 
   private final int ports = FreePorts.inARow(2 * (ProxyUnderTest.NODES + 1));
   private final StubBroker broker = StubBroker.echo();
-  private VirtualClusterSpec other;
+  private VirtualClusterConfig other;
 
   @BeforeEach
   void configure() {
@@ -59,7 +59,7 @@ class ReloadTest {
 
   @Test
   void every_part_of_a_configuration_belongs_to_an_aspect() {
-    assertThat(VirtualClusterSpec.class.getRecordComponents())
+    assertThat(VirtualClusterConfig.class.getRecordComponents())
         .as("a new part has to be compared: see Blueprints")
         .extracting(java.lang.reflect.RecordComponent::getName)
         .containsExactly(
@@ -107,7 +107,7 @@ class ReloadTest {
     try (var proxy = running()) {
       var now = proxy.view().spec();
       var renamed =
-          new VirtualClusterSpec(
+          new VirtualClusterConfig(
               "uno", now.drainTimeout(), now.bootstrapServers(), now.gateways(), now.limits());
       var report = reload(proxy, renamed, other);
 
@@ -141,10 +141,10 @@ class ReloadTest {
       client.frame();
       var now = proxy.view().spec();
       var asked = ask(proxy, ReloadPolicy.DEFAULT, other);
-      var step = Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, ClientConnections.CLOSED));
+      var step = Asked.of(proxy.proxy().restart(ProxyUnderTest.NAME, RestartMode.CLOSED));
 
-      assertThat(step).isInstanceOf(Step.Refused.class);
-      assertThat(step.reason().code()).isEqualTo(Reason.Code.UNDER_RELOAD);
+      assertThat(step).isInstanceOf(TransitionResult.Refused.class);
+      assertThat(step.reason().code()).isEqualTo(TransitionReason.Code.UNDER_RELOAD);
       client.readToEnd();
       client.leave();
       assertThat(Asked.of(asked).verdict()).isEqualTo(Verdict.APPLIED);
@@ -165,7 +165,7 @@ class ReloadTest {
           .first()
           .isInstanceOfSatisfying(
               Changed.class,
-              change -> assertThat(change.aspects()).containsExactly(Aspect.DRAIN_TIMEOUT));
+              change -> assertThat(change.aspects()).containsExactly(ConfigSection.DRAIN_TIMEOUT));
       assertThat(proxy.view().spec()).isEqualTo(now);
     }
   }
@@ -175,14 +175,14 @@ class ReloadTest {
         ProxyUnderTest.cluster(
             ProxyUnderTest.NAME, broker.endpoint(), FreePorts.inARow(ProxyUnderTest.NODES + 1));
     var proxy =
-        ProxyUnderTest.start(NetworkSpec.DEFAULT, FailurePolicy.DEFAULT, List.of(one, other));
+        ProxyUnderTest.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(one, other));
     proxy.awaitState(ProxyUnderTest.NAME, Serving.class);
     proxy.awaitState(OTHER, Serving.class);
     return proxy;
   }
 
-  private static VirtualClusterSpec withDrainTimeout(VirtualClusterSpec spec, int seconds) {
-    return new VirtualClusterSpec(
+  private static VirtualClusterConfig withDrainTimeout(VirtualClusterConfig spec, int seconds) {
+    return new VirtualClusterConfig(
         spec.name(),
         Duration.ofSeconds(seconds),
         spec.bootstrapServers(),
@@ -190,12 +190,12 @@ class ReloadTest {
         spec.limits());
   }
 
-  private static ReloadReport reload(ProxyUnderTest proxy, VirtualClusterSpec... clusters) {
+  private static ReloadReport reload(ProxyUnderTest proxy, VirtualClusterConfig... clusters) {
     return Asked.of(ask(proxy, ReloadPolicy.DEFAULT, clusters));
   }
 
   private static CompletionStage<ReloadReport> ask(
-      ProxyUnderTest proxy, ReloadPolicy policy, VirtualClusterSpec... clusters) {
+      ProxyUnderTest proxy, ReloadPolicy policy, VirtualClusterConfig... clusters) {
     return proxy.proxy().reload(new ReloadRequest(Arrays.asList(clusters), policy));
   }
 

@@ -3,14 +3,14 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.ClusterState.Failed;
-import dev.sluice.lifecycle.ClusterState.Fallback;
-import dev.sluice.lifecycle.ClusterState.Serving;
 import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.lifecycle.Life;
-import dev.sluice.lifecycle.reload.Mode;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.Fallback;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.reload.ReloadMode;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
-import dev.sluice.lifecycle.reload.Strategy;
+import dev.sluice.lifecycle.reload.ReloadStrategy;
 import dev.sluice.proxy.ReloadReport.Verdict;
 import java.time.Duration;
 import java.time.Instant;
@@ -101,7 +101,7 @@ class RetriesYieldTest {
     var retry = new FailurePolicy.Retry(FailurePolicy.Retry.UNLIMITED, backoff, backoff);
     var proxy =
         ProxyUnderTest.start(
-            NetworkSpec.DEFAULT,
+            NetworkConfig.DEFAULT,
             new FailurePolicy(FailurePolicy.Serve.REMAINING, Optional.of(retry)),
             List.of(cluster(ONE, broker, first), cluster(TWO, broker, second)));
     proxy.awaitState(ONE, Serving.class);
@@ -109,35 +109,37 @@ class RetriesYieldTest {
     return proxy;
   }
 
-  private static VirtualClusterSpec cluster(String name, StubBroker broker, int port) {
+  private static VirtualClusterConfig cluster(String name, StubBroker broker, int port) {
     return ProxyUnderTest.cluster(name, broker.endpoint(), port);
   }
 
   private static CompletionStage<ReloadReport> reload(
-      ProxyUnderTest proxy, VirtualClusterSpec... clusters) {
+      ProxyUnderTest proxy, VirtualClusterConfig... clusters) {
     return proxy.proxy().reload(new ReloadRequest(List.of(clusters), ReloadPolicy.DEFAULT));
   }
 
   /** Where it has failed it is tried again and again. */
   private static void removeAndAddAsFailed(
-      ProxyUnderTest proxy, VirtualClusterSpec one, VirtualClusterSpec two) {
+      ProxyUnderTest proxy, VirtualClusterConfig one, VirtualClusterConfig two) {
     Asked.of(reload(proxy, one));
-    var kept = new ReloadPolicy(Mode.BEST_EFFORT, Strategy.LEAST_DISRUPTIVE, Fallback.KEEP_NEW);
+    var kept =
+        new ReloadPolicy(
+            ReloadMode.BEST_EFFORT, ReloadStrategy.LEAST_DISRUPTIVE, Fallback.KEEP_NEW);
     Asked.of(proxy.proxy().reload(new ReloadRequest(List.of(one, two), kept)));
   }
 
-  private static Life life(ProxyUnderTest proxy) {
+  private static LifecycleSnapshot life(ProxyUnderTest proxy) {
     return proxy.proxy().virtualCluster(TWO).orElseThrow().life();
   }
 
-  private static Life awaitFailed(ProxyUnderTest proxy) {
+  private static LifecycleSnapshot awaitFailed(ProxyUnderTest proxy) {
     return await()
         .pollInterval(Duration.ofMillis(1))
         .until(() -> life(proxy), life -> life.state() instanceof Failed);
   }
 
   /** The time for its next attempt has passed by much. */
-  private static void awaitDue(Life life) {
+  private static void awaitDue(LifecycleSnapshot life) {
     var due = ((Failed) life.state()).recovery().nextRetry().orElseThrow();
     await().until(Instant::now, now -> now.isAfter(due.plusMillis(100)));
   }

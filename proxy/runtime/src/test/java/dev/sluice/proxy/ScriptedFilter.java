@@ -1,14 +1,14 @@
 package dev.sluice.proxy;
 
-import dev.sluice.filter.Exchange;
+import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.Filter;
+import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.FilterFactory;
-import dev.sluice.filter.FilterScope;
-import dev.sluice.filter.RequestVerdict;
-import dev.sluice.filter.ResponseVerdict;
+import dev.sluice.filter.FilterFactoryContext;
+import dev.sluice.filter.RequestFilterResult;
+import dev.sluice.filter.ResponseFilterResult;
 import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
-import dev.sluice.filter.Wanted;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -32,18 +32,18 @@ final class ScriptedFilter implements FilterFactory {
   /** The correlation ids of responses that it saw. */
   final Queue<Integer> responses = new ConcurrentLinkedQueue<>();
 
-  private final Wanted wanted;
-  private BiFunction<Exchange, ApiMessage, CompletionStage<RequestVerdict>> onRequest =
-      (_, body) -> RequestVerdict.forward(body);
-  private BiFunction<Exchange, ApiMessage, CompletionStage<ResponseVerdict>> onResponse =
-      (_, body) -> ResponseVerdict.forward(body);
-  private Duration timeLimit = FilterSpec.DEFAULT_TIME_LIMIT;
+  private final ApiSelector wanted;
+  private BiFunction<FilterContext, ApiMessage, CompletionStage<RequestFilterResult>> onRequest =
+      (_, body) -> RequestFilterResult.forward(body);
+  private BiFunction<FilterContext, ApiMessage, CompletionStage<ResponseFilterResult>> onResponse =
+      (_, body) -> ResponseFilterResult.forward(body);
+  private Duration timeLimit = FilterConfig.DEFAULT_TIME_LIMIT;
   private Callable<@Nullable Void> initialize = () -> null;
   private Runnable close = () -> {};
-  private volatile @Nullable FilterScope scope;
+  private volatile @Nullable FilterFactoryContext scope;
   private boolean changesNames;
 
-  ScriptedFilter(Wanted wanted) {
+  ScriptedFilter(ApiSelector wanted) {
     this.wanted = wanted;
   }
 
@@ -53,13 +53,13 @@ final class ScriptedFilter implements FilterFactory {
   }
 
   ScriptedFilter onRequest(
-      BiFunction<Exchange, ApiMessage, CompletionStage<RequestVerdict>> script) {
+      BiFunction<FilterContext, ApiMessage, CompletionStage<RequestFilterResult>> script) {
     onRequest = script;
     return this;
   }
 
   ScriptedFilter onResponse(
-      BiFunction<Exchange, ApiMessage, CompletionStage<ResponseVerdict>> script) {
+      BiFunction<FilterContext, ApiMessage, CompletionStage<ResponseFilterResult>> script) {
     onResponse = script;
     return this;
   }
@@ -87,16 +87,16 @@ final class ScriptedFilter implements FilterFactory {
   }
 
   /** Whom the filter serves that was made last. */
-  FilterScope scope() {
+  FilterFactoryContext scope() {
     return Objects.requireNonNull(scope, "no filter was made");
   }
 
-  FilterSpec spec(String name) {
-    return new FilterSpec(name, this, Settings.of(settings(), Map.of()), timeLimit);
+  FilterConfig spec(String name) {
+    return new FilterConfig(name, this, Settings.of(settings(), Map.of()), timeLimit);
   }
 
   /** The cluster with these filters, named f0, f1 and so on. */
-  static VirtualClusterSpec on(VirtualClusterSpec spec, ScriptedFilter... filters) {
+  static VirtualClusterConfig on(VirtualClusterConfig spec, ScriptedFilter... filters) {
     var number = new AtomicInteger();
     return spec.withFilters(
         Arrays.stream(filters).map(each -> each.spec("f" + number.getAndIncrement())).toList());
@@ -118,12 +118,12 @@ final class ScriptedFilter implements FilterFactory {
   }
 
   @Override
-  public Filter create(Settings settings, FilterScope whom) {
+  public Filter create(Settings settings, FilterFactoryContext whom) {
     scope = whom;
     made.incrementAndGet();
     return new Filter() {
       @Override
-      public Wanted wanted() {
+      public ApiSelector wanted() {
         return wanted;
       }
 
@@ -133,12 +133,14 @@ final class ScriptedFilter implements FilterFactory {
       }
 
       @Override
-      public CompletionStage<RequestVerdict> onRequest(Exchange exchange, ApiMessage request) {
+      public CompletionStage<RequestFilterResult> onRequest(
+          FilterContext exchange, ApiMessage request) {
         return onRequest.apply(exchange, request);
       }
 
       @Override
-      public CompletionStage<ResponseVerdict> onResponse(Exchange exchange, ApiMessage response) {
+      public CompletionStage<ResponseFilterResult> onResponse(
+          FilterContext exchange, ApiMessage response) {
         responses.add(exchange.header().correlationId());
         return onResponse.apply(exchange, response);
       }

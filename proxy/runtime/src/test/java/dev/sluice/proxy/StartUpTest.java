@@ -3,15 +3,15 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.ClusterState.Failed;
-import dev.sluice.lifecycle.ClusterState.Initializing;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.Stopped;
 import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.FailurePolicy.Escalation;
-import dev.sluice.lifecycle.Life;
-import dev.sluice.lifecycle.Recovery;
-import dev.sluice.lifecycle.Step;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.RetryDecision;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.Initializing;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -116,7 +116,7 @@ class StartUpTest {
         var broker = StubBroker.echo();
         var proxy =
             ProxyUnderTest.start(
-                NetworkSpec.DEFAULT,
+                NetworkConfig.DEFAULT,
                 policy,
                 List.of(ProxyUnderTest.cluster("one", broker.endpoint(), port)),
                 told)) {
@@ -138,7 +138,7 @@ class StartUpTest {
     try (var _ = ProxyUnderTest.occupy(port);
         var proxy =
             ProxyUnderTest.start(
-                NetworkSpec.DEFAULT,
+                NetworkConfig.DEFAULT,
                 policy,
                 List.of(ProxyUnderTest.cluster("one", NOWHERE, port)),
                 told)) {
@@ -153,7 +153,7 @@ class StartUpTest {
   }
 
   /** What the policy wants to be told of. */
-  private static final class Escalations implements ProxyListener {
+  private static final class Escalations implements LifecycleListener {
     final Queue<Escalation> all = new ConcurrentLinkedQueue<>();
     private final FailurePolicy policy;
 
@@ -162,7 +162,7 @@ class StartUpTest {
     }
 
     @Override
-    public void stepped(Life before, Life after, Step step) {
+    public void stepped(LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult step) {
       all.addAll(policy.after(step).escalations());
     }
   }
@@ -172,7 +172,7 @@ class StartUpTest {
     try (var broker = StubBroker.echo();
         var proxy =
             ProxyUnderTest.start(
-                NetworkSpec.DEFAULT,
+                NetworkConfig.DEFAULT,
                 REMAINING,
                 List.of(ProxyUnderTest.cluster("one", broker.endpoint(), FreePorts.inARow(3))),
                 (_, _, _) -> {
@@ -218,12 +218,12 @@ class StartUpTest {
     int port = FreePorts.inARow(3);
     return start(
         REMAINING,
-        new VirtualClusterSpec(
+        new VirtualClusterConfig(
             "one",
             Duration.ofSeconds(1),
             List.of(NOWHERE),
             List.of(ProxyUnderTest.gateway(bindAddress, port)),
-            LimitsSpec.DEFAULT));
+            LimitsConfig.DEFAULT));
   }
 
   @Test
@@ -254,7 +254,7 @@ class StartUpTest {
       assertThat(proxy.proxy().virtualCluster("bad").orElseThrow().life().state())
           .isInstanceOfSatisfying(
               Failed.class,
-              failed -> assertThat(failed.recovery()).isInstanceOf(Recovery.RetryAt.class));
+              failed -> assertThat(failed.recovery()).isInstanceOf(RetryDecision.RetryAt.class));
       await()
           .during(Duration.ofMillis(200))
           .until(() -> proxy.proxy().lives().getFirst().state() instanceof Initializing);
@@ -264,11 +264,12 @@ class StartUpTest {
     }
   }
 
-  private static ProxyUnderTest start(FailurePolicy policy, VirtualClusterSpec... clusters) {
-    return ProxyUnderTest.start(NetworkSpec.DEFAULT, policy, List.of(clusters));
+  private static ProxyUnderTest start(FailurePolicy policy, VirtualClusterConfig... clusters) {
+    return ProxyUnderTest.start(NetworkConfig.DEFAULT, policy, List.of(clusters));
   }
 
-  private static dev.sluice.lifecycle.Failure failure(ProxyUnderTest proxy, String name) {
+  private static dev.sluice.lifecycle.InitializationFailure failure(
+      ProxyUnderTest proxy, String name) {
     return ((Failed) proxy.proxy().virtualCluster(name).orElseThrow().life().state()).failure();
   }
 }

@@ -1,7 +1,7 @@
 package dev.sluice.proxy;
 
-import dev.sluice.protocol.BrokerQuestion;
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.MetadataProbe;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -55,7 +55,7 @@ final class StubBroker implements AutoCloseable {
                   .setHost("127.0.0.1")
                   .setPort(client.socket().getLocalPort()));
     }
-    client.write(Frames.response(ApiKeys.METADATA, BrokerQuestion.VERSION, 0, metadata));
+    client.write(Frames.response(ApiKeys.METADATA, MetadataProbe.VERSION, 0, metadata));
   }
 
   StubBroker(Script script, Script whenAskedForBrokers) {
@@ -142,7 +142,7 @@ final class StubBroker implements AutoCloseable {
   }
 
   private static byte[] question() {
-    var frame = BrokerQuestion.frame(UnpooledByteBufAllocator.DEFAULT);
+    var frame = MetadataProbe.frame(UnpooledByteBufAllocator.DEFAULT);
     var bytes = new byte[frame.readableBytes()];
     frame.readBytes(bytes);
     frame.release();

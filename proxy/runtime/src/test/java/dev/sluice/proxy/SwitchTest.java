@@ -3,8 +3,8 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.lifecycle.quiet.Outcome;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
 import java.time.Duration;
@@ -36,7 +36,7 @@ class SwitchTest {
       assertThat(first.served()).isEqualTo(1);
       assertThat(second.served()).isEqualTo(1);
       var report = Asked.lastDrain(proxy);
-      assertThat(report.counted().count(Outcome.SWITCHED)).isEqualTo(1);
+      assertThat(report.counted().count(QuiesceOutcome.SWITCHED)).isEqualTo(1);
       assertThat(proxy.view().connections()).isEqualTo(1);
       client.leave();
       proxy.awaitDisconnect(DisconnectCause.CLIENT_CLOSED);
@@ -104,7 +104,7 @@ class SwitchTest {
       client.write(poll(2));
       await().until(() -> proxy.view().requestsInFlight(), inFlight -> inFlight == 1);
       switchTo(proxy, second); // Its broker does not answer until it may.
-      assertThat(Asked.lastDrain(proxy).counted().count(Outcome.SWITCHED)).isEqualTo(1);
+      assertThat(Asked.lastDrain(proxy).counted().count(QuiesceOutcome.SWITCHED)).isEqualTo(1);
       assertThat(Frames.correlationIdOfResponse(client.frame())).isEqualTo(2);
       mayAnswer.countDown();
       assertThatServes(client, 3);
@@ -252,7 +252,7 @@ class SwitchTest {
       assertThat(first.served()).isEqualTo(1);
       assertThat(second.served()).isZero();
       var report = Asked.lastDrain(proxy);
-      assertThat(report.counted().count(Outcome.SWITCHED)).isEqualTo(1);
+      assertThat(report.counted().count(QuiesceOutcome.SWITCHED)).isEqualTo(1);
       assertThat(proxy.view().connections()).isEqualTo(1);
       client.leave();
     }
@@ -310,12 +310,12 @@ class SwitchTest {
       var spec = proxy.view().spec();
       Asked.switched(
           proxy,
-          new VirtualClusterSpec(
+          new VirtualClusterConfig(
               spec.name(),
               spec.drain(),
               spec.bootstrapServers(),
               spec.gateways(),
-              new LimitsSpec(1_000, 10, 10)),
+              new LimitsConfig(1_000, 10, 10)),
           Way.IN_PLACE);
       Asked.untilSettled(proxy);
       client.write(Frames.heartbeat(2, 2_000));
@@ -370,13 +370,13 @@ class SwitchTest {
     Asked.untilSettled(proxy);
   }
 
-  static VirtualClusterSpec behind(ProxyUnderTest proxy, StubBroker broker) {
+  static VirtualClusterConfig behind(ProxyUnderTest proxy, StubBroker broker) {
     return behind(proxy, broker.endpoint());
   }
 
-  static VirtualClusterSpec behind(ProxyUnderTest proxy, Endpoint broker) {
+  static VirtualClusterConfig behind(ProxyUnderTest proxy, Endpoint broker) {
     var spec = proxy.view().spec();
-    return new VirtualClusterSpec(
+    return new VirtualClusterConfig(
         spec.name(), spec.drain(), List.of(broker), spec.gateways(), spec.limits());
   }
 

@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.embedded.FreePorts;
-import dev.sluice.embedded.Issued;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.Way;
 import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.lifecycle.Step;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.IssuedCertificate;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.tls.TlsSpec;
-import dev.sluice.proxy.tls.TrustSpec.ClientAuth;
+import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -35,8 +35,8 @@ class TlsTest {
 
   @TempDir private static Path folder;
   private static TlsUnderTest tls;
-  private static Issued first;
-  private static Issued second;
+  private static IssuedCertificate first;
+  private static IssuedCertificate second;
 
   @BeforeAll
   static void issue() {
@@ -118,7 +118,7 @@ class TlsTest {
       readUntilGone(client);
       client.leave();
       proxy.awaitDisconnect(DisconnectCause.TLS_FAILED);
-      assertThat(proxy.reached(Limit.TLS_HANDSHAKE)).isEqualTo(1);
+      assertThat(proxy.reached(LimitType.TLS_HANDSHAKE)).isEqualTo(1);
     }
   }
 
@@ -202,7 +202,7 @@ class TlsTest {
       client.write(Frames.heartbeat(1));
       client.frame();
       var step = Asked.switched(proxy, speaking(proxy, tls.showing(second)), Way.IN_PLACE);
-      assertThat(step).isNotInstanceOf(Step.Refused.class);
+      assertThat(step).isNotInstanceOf(TransitionResult.Refused.class);
       Asked.untilSettled(proxy);
 
       client.write(Frames.heartbeat(2));
@@ -236,14 +236,14 @@ class TlsTest {
 
   // ---- in the words of the tests -------------------------------------------------------------
 
-  private static ProxyUnderTest inFrontOf(StubBroker broker, TlsSpec shown) {
+  private static ProxyUnderTest inFrontOf(StubBroker broker, TlsConfig shown) {
     var plain = plain(broker.endpoint());
     return start(
         plain.withGateways(List.of(plain.gateways().getFirst().withTls(Optional.of(shown)))));
   }
 
   /** The same, with a limit on handshakes. */
-  private static ProxyUnderTest inFrontOf(StubBroker broker, TlsSpec shown, Duration limit) {
+  private static ProxyUnderTest inFrontOf(StubBroker broker, TlsConfig shown, Duration limit) {
     var plain = plain(broker.endpoint());
     var cluster =
         plain.withGateways(List.of(plain.gateways().getFirst().withTls(Optional.of(shown))));
@@ -253,23 +253,24 @@ class TlsTest {
     return proxy;
   }
 
-  private static ProxyUnderTest towards(StubBroker broker, TlsSpec trusted) {
+  private static ProxyUnderTest towards(StubBroker broker, TlsConfig trusted) {
     var plain = plain(broker.endpoint());
     return start(plain.withUpstream(plain.bootstrapServers(), Optional.of(trusted)));
   }
 
-  private static VirtualClusterSpec plain(Endpoint broker) {
+  private static VirtualClusterConfig plain(Endpoint broker) {
     return ProxyUnderTest.cluster(
         ProxyUnderTest.NAME, broker, FreePorts.inARow(ProxyUnderTest.NODES + 1));
   }
 
-  private static ProxyUnderTest start(VirtualClusterSpec cluster) {
-    var proxy = ProxyUnderTest.start(NetworkSpec.DEFAULT, FailurePolicy.DEFAULT, List.of(cluster));
+  private static ProxyUnderTest start(VirtualClusterConfig cluster) {
+    var proxy =
+        ProxyUnderTest.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(cluster));
     proxy.awaitState(ProxyUnderTest.NAME, Serving.class);
     return proxy;
   }
 
-  private static VirtualClusterSpec speaking(ProxyUnderTest proxy, TlsSpec shown) {
+  private static VirtualClusterConfig speaking(ProxyUnderTest proxy, TlsConfig shown) {
     var now = proxy.view().spec();
     return now.withGateways(List.of(now.gateways().getFirst().withTls(Optional.of(shown))));
   }

@@ -1,15 +1,15 @@
 package dev.sluice.proxy;
 
-import dev.sluice.embedded.Authority;
-import dev.sluice.embedded.Issued;
+import dev.sluice.localcluster.IssuedCertificate;
+import dev.sluice.localcluster.TestCertificateAuthority;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.tls.Choice;
-import dev.sluice.proxy.tls.KeySpec;
-import dev.sluice.proxy.tls.NamedFile;
-import dev.sluice.proxy.tls.StoreSpec;
-import dev.sluice.proxy.tls.TlsSpec;
-import dev.sluice.proxy.tls.TrustSpec;
-import dev.sluice.proxy.tls.TrustSpec.ClientAuth;
+import dev.sluice.proxy.tls.AllowDenyList;
+import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.tls.KeyConfig;
+import dev.sluice.proxy.tls.StoreConfig;
+import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.proxy.tls.TrustConfig;
+import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -32,16 +32,16 @@ import org.jspecify.annotations.Nullable;
 final class TlsUnderTest {
 
   private final Path folder;
-  private final Authority authority;
+  private final TestCertificateAuthority authority;
   private int files;
 
   TlsUnderTest(Path folder) {
     this.folder = folder;
-    this.authority = Authority.create(folder, "test");
+    this.authority = TestCertificateAuthority.create(folder, "test");
   }
 
   /** For the loopback address, and for these names. */
-  Issued issue(String name, String... names) {
+  IssuedCertificate issue(String name, String... names) {
     var all = new ArrayList<String>(List.of("ip:127.0.0.1"));
     for (var each : names) {
       all.add("dns:" + each);
@@ -50,46 +50,49 @@ final class TlsUnderTest {
   }
 
   /** For no name and no address. */
-  Issued issueForNobody(String name) {
+  IssuedCertificate issueForNobody(String name) {
     return authority.issue(name, "dns:nobody.example");
   }
 
   /** What a gateway speaks that shows this. */
-  TlsSpec showing(Issued shown) {
-    return new TlsSpec(
-        Optional.of(pair(shown)), new TrustSpec.Platform(), Choice.USUAL, Choice.USUAL);
+  TlsConfig showing(IssuedCertificate shown) {
+    return new TlsConfig(
+        Optional.of(pair(shown)),
+        new TrustConfig.Platform(),
+        AllowDenyList.USUAL,
+        AllowDenyList.USUAL);
   }
 
   /** The same, and clients have to show a certificate of the authority. */
-  TlsSpec showingAndAsking(Issued shown, ClientAuth clientAuth) {
-    return new TlsSpec(
+  TlsConfig showingAndAsking(IssuedCertificate shown, ClientAuth clientAuth) {
+    return new TlsConfig(
         Optional.of(pair(shown)),
-        new TrustSpec.Stored(trusted(), clientAuth),
-        Choice.USUAL,
-        Choice.USUAL);
+        new TrustConfig.Stored(trusted(), clientAuth),
+        AllowDenyList.USUAL,
+        AllowDenyList.USUAL);
   }
 
   /** What is spoken with brokers that show a certificate of the authority. */
-  TlsSpec trusting() {
-    return new TlsSpec(
+  TlsConfig trusting() {
+    return new TlsConfig(
         Optional.empty(),
-        new TrustSpec.Stored(trusted(), ClientAuth.NONE),
-        Choice.USUAL,
-        Choice.USUAL);
+        new TrustConfig.Stored(trusted(), ClientAuth.NONE),
+        AllowDenyList.USUAL,
+        AllowDenyList.USUAL);
   }
 
-  private StoreSpec trusted() {
-    return new StoreSpec(
-        NamedFile.now(authority.root().certificates(folder.resolve("ca.crt"))),
-        StoreSpec.Type.PEM,
+  private StoreConfig trusted() {
+    return new StoreConfig(
+        FileReference.now(authority.root().certificates(folder.resolve("ca.crt"))),
+        StoreConfig.Type.PEM,
         Optional.empty());
   }
 
-  private KeySpec pair(Issued shown) {
+  private KeyConfig pair(IssuedCertificate shown) {
     int number = ++files;
-    return new KeySpec.Pair(
-        NamedFile.now(shown.certificates(folder.resolve(number + ".crt"))),
-        NamedFile.now(shown.privateKey(folder.resolve(number + ".key"))),
+    return new KeyConfig.Pair(
+        FileReference.now(shown.certificates(folder.resolve(number + ".crt"))),
+        FileReference.now(shown.privateKey(folder.resolve(number + ".key"))),
         Optional.empty());
   }
 
@@ -127,11 +130,11 @@ final class TlsUnderTest {
   }
 
   /** Where a broker listens that shows this. */
-  ServerSocket listening(Issued shown) throws IOException {
+  ServerSocket listening(IssuedCertificate shown) throws IOException {
     return speaking(shown).getServerSocketFactory().createServerSocket(0);
   }
 
-  private SSLContext speaking(@Nullable Issued shown) {
+  private SSLContext speaking(@Nullable IssuedCertificate shown) {
     try {
       var trust = KeyStore.getInstance("PKCS12");
       trust.load(null, null);

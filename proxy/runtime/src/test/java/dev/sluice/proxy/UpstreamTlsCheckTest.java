@@ -2,7 +2,7 @@ package dev.sluice.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.ClusterState.Way;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -21,12 +21,13 @@ class UpstreamTlsCheckTest {
 
   @Test
   void shouldAcceptReloadWhenHandshakeIsReset() throws Exception {
-    assertThat(enableTls(new StubBroker(Peer::reset), NetworkSpec.DEFAULT)).isEqualTo(2);
+    assertThat(enableTls(new StubBroker(Peer::reset), NetworkConfig.DEFAULT)).isEqualTo(2);
   }
 
   @Test
   void shouldAcceptReloadWhenBrokerClosesDuringHandshake() throws Exception {
-    assertThat(enableTls(new StubBroker(peer -> peer.halfClose().readToEnd()), NetworkSpec.DEFAULT))
+    assertThat(
+            enableTls(new StubBroker(peer -> peer.halfClose().readToEnd()), NetworkConfig.DEFAULT))
         .isEqualTo(2);
   }
 
@@ -49,11 +50,11 @@ class UpstreamTlsCheckTest {
                     .readToEnd();
               }
             });
-    assertThat(enableTls(broker, NetworkSpec.DEFAULT)).isEqualTo(1);
+    assertThat(enableTls(broker, NetworkConfig.DEFAULT)).isEqualTo(1);
   }
 
   /** Returns the generation that serves after the reload. Closes the broker. */
-  private int enableTls(StubBroker broker, NetworkSpec network) throws Exception {
+  private int enableTls(StubBroker broker, NetworkConfig network) throws Exception {
     try (broker;
         var proxy =
             ProxyUnderTest.inFrontOf(broker, ProxyUnderTest.Wish.DEFAULT.network(network))) {

@@ -2,9 +2,9 @@ package dev.sluice.proxy;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.filter.RequestVerdict;
-import dev.sluice.filter.ResponseVerdict;
-import dev.sluice.filter.Wanted;
+import dev.sluice.filter.ApiSelector;
+import dev.sluice.filter.RequestFilterResult;
+import dev.sluice.filter.ResponseFilterResult;
 import java.io.IOException;
 import java.util.AbstractList;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
@@ -36,10 +36,10 @@ class WantOfMemoryTest {
   @Test
   void a_request_for_which_no_memory_is_left_ends_its_connection() throws Exception {
     var filter =
-        new ScriptedFilter(Wanted.NOTHING.andRequests(ApiKeys.LEAVE_GROUP))
+        new ScriptedFilter(ApiSelector.NOTHING.andRequests(ApiKeys.LEAVE_GROUP))
             .onRequest(
                 (_, _) ->
-                    RequestVerdict.forward(
+                    RequestFilterResult.forward(
                         new LeaveGroupRequestData().setMembers(new Wanting<>())));
     try (var broker = StubBroker.echo();
         var proxy = ProxyUnderTest.inFrontOf(broker, filter);
@@ -53,10 +53,10 @@ class WantOfMemoryTest {
   @Test
   void a_response_for_which_no_memory_is_left_ends_its_connection() throws Exception {
     var filter =
-        new ScriptedFilter(Wanted.NOTHING.andResponses(ApiKeys.LEAVE_GROUP))
+        new ScriptedFilter(ApiSelector.NOTHING.andResponses(ApiKeys.LEAVE_GROUP))
             .onResponse(
                 (_, _) ->
-                    ResponseVerdict.forward(
+                    ResponseFilterResult.forward(
                         new LeaveGroupResponseData().setMembers(new Wanting<>())));
     var response = Frames.response(ApiKeys.LEAVE_GROUP, VERSION, 1, new LeaveGroupResponseData());
     try (var broker = new StubBroker(client -> answerOnce(client, response));

@@ -13,51 +13,51 @@ final class Wishes {
 
   static ProxyUnderTest.Wish connectTimeout(int millis) {
     return ProxyUnderTest.Wish.DEFAULT.network(
-        network(Map.of(Limit.CONNECT, Duration.ofMillis(millis))));
+        network(Map.of(LimitType.CONNECT, Duration.ofMillis(millis))));
   }
 
   static ProxyUnderTest.Wish idle(Duration idle, Duration unauthenticated) {
     return ProxyUnderTest.Wish.DEFAULT.network(
-        network(Map.of(Limit.IDLE, idle, Limit.UNAUTHENTICATED, unauthenticated)));
+        network(Map.of(LimitType.IDLE, idle, LimitType.UNAUTHENTICATED, unauthenticated)));
   }
 
   static ProxyUnderTest.Wish progress(Duration progress) {
-    return ProxyUnderTest.Wish.DEFAULT.network(network(Map.of(Limit.PROGRESS, progress)));
+    return ProxyUnderTest.Wish.DEFAULT.network(network(Map.of(LimitType.PROGRESS, progress)));
   }
 
-  static NetworkSpec shutdown(Duration timeout) {
+  static NetworkConfig shutdown(Duration timeout) {
     return network(Map.of(), timeout, EVERY_LINE);
   }
 
-  static NetworkSpec handshake(Duration limit) {
-    return network(Map.of(Limit.TLS_HANDSHAKE, limit));
+  static NetworkConfig handshake(Duration limit) {
+    return network(Map.of(LimitType.TLS_HANDSHAKE, limit));
   }
 
-  static NetworkSpec logging(Duration interval) {
-    return network(Map.of(), NetworkSpec.DEFAULT_SHUTDOWN_TIMEOUT, interval);
+  static NetworkConfig logging(Duration interval) {
+    return network(Map.of(), NetworkConfig.DEFAULT_SHUTDOWN_TIMEOUT, interval);
   }
 
   static ProxyUnderTest.Wish limits(int maxFrameSize, int maxConnections, int maxInFlight) {
     return ProxyUnderTest.Wish.DEFAULT
         .network(logging(EVERY_LINE))
-        .limits(new LimitsSpec(maxFrameSize, maxConnections, maxInFlight));
+        .limits(new LimitsConfig(maxFrameSize, maxConnections, maxInFlight));
   }
 
-  private static NetworkSpec network(Map<Limit, Duration> timeOuts) {
-    return network(timeOuts, NetworkSpec.DEFAULT_SHUTDOWN_TIMEOUT, EVERY_LINE);
+  private static NetworkConfig network(Map<LimitType, Duration> timeOuts) {
+    return network(timeOuts, NetworkConfig.DEFAULT_SHUTDOWN_TIMEOUT, EVERY_LINE);
   }
 
-  private static NetworkSpec network(
-      Map<Limit, Duration> timeOuts, Duration shutdown, Duration logInterval) {
-    return new NetworkSpec(
-        NetworkSpec.DEFAULT_WORKER_THREADS,
+  private static NetworkConfig network(
+      Map<LimitType, Duration> timeOuts, Duration shutdown, Duration logInterval) {
+    return new NetworkConfig(
+        NetworkConfig.DEFAULT_WORKER_THREADS,
         shutdown,
-        timeOuts.getOrDefault(Limit.IDLE, NetworkSpec.DEFAULT_IDLE_TIMEOUT),
+        timeOuts.getOrDefault(LimitType.IDLE, NetworkConfig.DEFAULT_IDLE_TIMEOUT),
         timeOuts.getOrDefault(
-            Limit.UNAUTHENTICATED, NetworkSpec.DEFAULT_UNAUTHENTICATED_IDLE_TIMEOUT),
-        timeOuts.getOrDefault(Limit.PROGRESS, NetworkSpec.DEFAULT_PROGRESS_TIMEOUT),
-        timeOuts.getOrDefault(Limit.CONNECT, NetworkSpec.DEFAULT_CONNECT_TIMEOUT),
-        timeOuts.getOrDefault(Limit.TLS_HANDSHAKE, NetworkSpec.DEFAULT_TLS_HANDSHAKE_TIMEOUT),
+            LimitType.UNAUTHENTICATED, NetworkConfig.DEFAULT_UNAUTHENTICATED_IDLE_TIMEOUT),
+        timeOuts.getOrDefault(LimitType.PROGRESS, NetworkConfig.DEFAULT_PROGRESS_TIMEOUT),
+        timeOuts.getOrDefault(LimitType.CONNECT, NetworkConfig.DEFAULT_CONNECT_TIMEOUT),
+        timeOuts.getOrDefault(LimitType.TLS_HANDSHAKE, NetworkConfig.DEFAULT_TLS_HANDSHAKE_TIMEOUT),
         logInterval);
   }
 }

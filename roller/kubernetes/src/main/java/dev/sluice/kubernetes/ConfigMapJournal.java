@@ -6,15 +6,15 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.sluice.kubernetes.Api.Kind;
-import dev.sluice.planner.HaltMark;
+import dev.sluice.kubernetes.NamespacedApi.Kind;
+import dev.sluice.planner.HaltSnapshot;
 import dev.sluice.planner.ManagedConfigs;
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Plan;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollHistory;
 import dev.sluice.roller.Journal;
-import dev.sluice.roller.JournalLines;
+import dev.sluice.roller.JournalCodec;
 import dev.sluice.roller.ManagedConfigsCodec;
-import dev.sluice.roller.Outcome;
+import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollRequest;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
@@ -50,16 +50,16 @@ public final class ConfigMapJournal implements Journal {
   private static final String MARK = "mark";
 
   private final ObjectMapper mapper = new ObjectMapper();
-  private final JournalLines state = new JournalLines();
+  private final JournalCodec state = new JournalCodec();
   private final List<ObjectNode> lines = new ArrayList<>();
-  private final Api api;
+  private final NamespacedApi api;
   private final String name;
   private @Nullable ConfigMap written;
   private ManagedConfigs managedConfigs;
 
-  private ConfigMapJournal(Api api, String clusterId) throws IOException {
+  private ConfigMapJournal(NamespacedApi api, String clusterId) throws IOException {
     this.api = api;
-    this.name = RollNames.of(clusterId);
+    this.name = ResourceNames.of(clusterId);
     this.written = api.get(Kind.CONFIG_MAPS, name, ConfigMap.class).orElse(null);
     Map<String, String> data =
         written == null || written.getData() == null ? Map.of() : written.getData();
@@ -80,7 +80,7 @@ public final class ConfigMapJournal implements Journal {
     }
   }
 
-  static ConfigMapJournal open(Api api, String clusterId) throws IOException {
+  static ConfigMapJournal open(NamespacedApi api, String clusterId) throws IOException {
     return new ConfigMapJournal(api, clusterId);
   }
 
@@ -114,18 +114,18 @@ public final class ConfigMapJournal implements Journal {
   @Override
   public void asked(RollRequest request) {
     lines.clear();
-    append(JournalLines.asked(request));
+    append(JournalCodec.asked(request));
   }
 
   @Override
-  public void intends(Plan.Act act, Memory before, Memory after) {
+  public void intends(RollDecision.Act act, RollHistory before, RollHistory after) {
     lines.forEach(line -> line.remove(REMEMBERED));
-    append(JournalLines.acts(act, Memory.EMPTY, after));
+    append(JournalCodec.acts(act, RollHistory.EMPTY, after));
   }
 
   @Override
-  public void ended(Outcome outcome, Instant at) {
-    append(JournalLines.ended(outcome, at));
+  public void ended(RollOutcome outcome, Instant at) {
+    append(JournalCodec.ended(outcome, at));
   }
 
   /** Whether the last roll halted, and nobody has begun another one. */
@@ -138,25 +138,25 @@ public final class ConfigMapJournal implements Journal {
   }
 
   /** How things stood then; empty when that was not written down. */
-  public Optional<HaltMark> mark() {
+  public Optional<HaltSnapshot> mark() {
     return lines.stream()
         .filter(line -> line.path(KIND).asText().equals(MARK))
         .reduce((_, later) -> later)
         .map(ConfigMapJournal::mark);
   }
 
-  private static HaltMark mark(JsonNode line) {
+  private static HaltSnapshot mark(JsonNode line) {
     SortedMap<Integer, String> needs = new TreeMap<>();
     line.path("needs")
         .properties()
         .forEach(each -> needs.put(Integer.valueOf(each.getKey()), each.getValue().asText()));
-    return new HaltMark(
+    return new HaltSnapshot(
         Optional.ofNullable(line.get("culprit")).map(JsonNode::asInt),
         line.path("blocked").asBoolean(),
         needs);
   }
 
-  public void marked(HaltMark mark) {
+  public void marked(HaltSnapshot mark) {
     ObjectNode line = mapper.createObjectNode().put(KIND, MARK).put("blocked", mark.blocked());
     mark.culprit().ifPresent(server -> line.put("culprit", server));
     ObjectNode needs = line.putObject("needs");

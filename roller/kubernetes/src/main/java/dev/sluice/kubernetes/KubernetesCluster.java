@@ -1,9 +1,9 @@
 package dev.sluice.kubernetes;
 
+import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollListener;
-import dev.sluice.roller.ServerSpec;
-import dev.sluice.roller.cluster.DesiredConfiguration;
+import dev.sluice.roller.cluster.DesiredConfigSource;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -30,23 +30,23 @@ public final class KubernetesCluster implements AutoCloseable {
   private static final int RETRY_MILLIS = 200;
 
   private final KubernetesClient client;
-  private final Api api;
+  private final NamespacedApi api;
   private final KubernetesSettings settings;
   private final SnapshotReader reader;
-  private final AtomicReference<Right> right = new AtomicReference<>(() -> false);
+  private final AtomicReference<LeaseGuard> right = new AtomicReference<>(() -> false);
   private final Platform platform;
-  private final RestartScribe scribe;
+  private final RestartEventPublisher scribe;
 
   private KubernetesCluster(KubernetesClient client, KubernetesSettings settings) {
     this.client = client;
     this.settings = settings;
     String namespace =
         settings.namespace().or(() -> Optional.ofNullable(client.getNamespace())).orElse("default");
-    this.api = new Api(client, namespace);
+    this.api = new NamespacedApi(client, namespace);
     this.reader = new SnapshotReader(api, settings);
     this.platform =
         new KubernetesPlatform(api, reader, settings, () -> right.get().held(), Clock.systemUTC());
-    this.scribe = new RestartScribe(api, reader, Clock.systemUTC());
+    this.scribe = new RestartEventPublisher(api, reader, Clock.systemUTC());
   }
 
   /** Asks nothing yet. */
@@ -70,11 +70,11 @@ public final class KubernetesCluster implements AutoCloseable {
     return new KubernetesClientBuilder()
         .withConfig(new ConfigBuilder(config).withHttp2Disable(true).build())
         .withHttpClientBuilderConsumer(
-            http -> http.addOrReplaceInterceptor("throttled", new Throttled()))
+            http -> http.addOrReplaceInterceptor("throttled", new RetryAfterInterceptor()))
         .build();
   }
 
-  Api api() {
+  NamespacedApi api() {
     return api;
   }
 
@@ -87,8 +87,8 @@ public final class KubernetesCluster implements AutoCloseable {
    *
    * @throws IOException if there is none, or they cannot be listed
    */
-  public List<ServerSpec> servers() throws IOException, InterruptedException {
-    List<ServerSpec> servers = reader.read().servers();
+  public List<NodeConfig> servers() throws IOException, InterruptedException {
+    List<NodeConfig> servers = reader.read().servers();
     if (servers.isEmpty()) {
       throw new IOException(
           "expected pods of servers in namespace %s with %s, found none; see platform.kubernetes"
@@ -104,10 +104,10 @@ public final class KubernetesCluster implements AutoCloseable {
    * disruption budget allows nothing now is no such reason: it passes.
    */
   public Optional<String> refusal() throws IOException, InterruptedException {
-    Snapshot now = reader.read();
+    PodSetSnapshot now = reader.read();
     List<String> refusals =
         now.pods().stream()
-            .flatMap(pod -> now.ownerOf(pod).flatMap(OwnerFacts::forbidden).stream())
+            .flatMap(pod -> now.ownerOf(pod).flatMap(OwnerInfo::forbidden).stream())
             .toList();
     return !refusals.isEmpty() && refusals.size() == now.pods().size()
         ? Optional.of(refusals.getFirst())
@@ -123,8 +123,8 @@ public final class KubernetesCluster implements AutoCloseable {
    *
    * @param ignored keys that never count
    */
-  public DesiredConfiguration desired(Set<String> ignored) {
-    return new DesiredFromCluster(api, reader, settings, ignored);
+  public DesiredConfigSource desired(Set<String> ignored) {
+    return new KubernetesConfigSource(api, reader, settings, ignored);
   }
 
   /** Leaves events, and takes requests away that are met. */
@@ -133,8 +133,8 @@ public final class KubernetesCluster implements AutoCloseable {
   }
 
   /** Who wants to act. */
-  public LeaseWatch lease(String clusterId, String identity) {
-    return new LeaseWatch(api, clusterId, identity, LeaseWatch.DURATION);
+  public LeaseAcquirer lease(String clusterId, String identity) {
+    return new LeaseAcquirer(api, clusterId, identity, LeaseAcquirer.DURATION);
   }
 
   /** From now on this lease is what allows to act. */
@@ -147,9 +147,9 @@ public final class KubernetesCluster implements AutoCloseable {
   }
 
   /** What places in addresses stand for, besides {@code {id}}. */
-  public Map<String, String> places(ServerSpec server) throws IOException {
+  public Map<String, String> places(NodeConfig server) throws IOException {
     try {
-      String pod = reader.read().podOf(server.id()).map(PodFacts::name).orElse("");
+      String pod = reader.read().podOf(server.id()).map(PodInfo::name).orElse("");
       return Map.of("pod", pod, "namespace", api.namespace());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

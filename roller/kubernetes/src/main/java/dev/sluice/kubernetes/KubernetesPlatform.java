@@ -1,11 +1,11 @@
 package dev.sluice.kubernetes;
 
-import dev.sluice.kubernetes.Api.Kind;
 import dev.sluice.kubernetes.KubernetesSettings.Action;
-import dev.sluice.planner.reading.Phase;
-import dev.sluice.planner.reading.PlatformReading;
+import dev.sluice.kubernetes.NamespacedApi.Kind;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.Platform;
-import dev.sluice.roller.ServerSpec;
 import io.fabric8.kubernetes.api.model.DeleteOptions;
 import io.fabric8.kubernetes.api.model.DeleteOptionsBuilder;
 import java.io.IOException;
@@ -33,21 +33,25 @@ final class KubernetesPlatform implements Platform {
   private static final Duration PAUSE_MAX = Duration.ofSeconds(1);
 
   private final SnapshotReader reader;
-  private final Api api;
+  private final NamespacedApi api;
   private final KubernetesSettings settings;
-  private final Eviction eviction;
-  private final PodWords words;
-  private final Right right;
+  private final PodEvictor eviction;
+  private final PodLogReader words;
+  private final LeaseGuard right;
   private final Clock clock;
   private final Map<Integer, Instant> absent = new ConcurrentHashMap<>();
 
   KubernetesPlatform(
-      Api api, SnapshotReader reader, KubernetesSettings settings, Right right, Clock clock) {
+      NamespacedApi api,
+      SnapshotReader reader,
+      KubernetesSettings settings,
+      LeaseGuard right,
+      Clock clock) {
     this.api = api;
     this.reader = reader;
     this.settings = settings;
-    this.eviction = new Eviction(api, right);
-    this.words = new PodWords(api, settings.container());
+    this.eviction = new PodEvictor(api, right);
+    this.words = new PodLogReader(api, settings.container());
     this.right = right;
     this.clock = clock;
   }
@@ -65,18 +69,18 @@ final class KubernetesPlatform implements Platform {
   }
 
   @Override
-  public PlatformReading look(ServerSpec server) throws IOException, InterruptedException {
+  public PlatformStatus look(NodeConfig server) throws IOException, InterruptedException {
     return reading(server, reader.read());
   }
 
-  private PlatformReading reading(ServerSpec server, Snapshot now) throws IOException {
-    Optional<PodFacts> pod = now.podOf(server.id());
+  private PlatformStatus reading(NodeConfig server, PodSetSnapshot now) throws IOException {
+    Optional<PodInfo> pod = now.podOf(server.id());
     if (pod.isEmpty()) {
       Instant since = absent.computeIfAbsent(server.id(), _ -> clock.instant());
-      return PodReading.absent(since, whyAbsent(server, now));
+      return PodStateMapper.absent(since, whyAbsent(server, now));
     }
     absent.remove(server.id());
-    return PodReading.of(
+    return PodStateMapper.of(
         pod.get(),
         now.ownerOf(pod.get()),
         now.budgets(),
@@ -84,22 +88,22 @@ final class KubernetesPlatform implements Platform {
         reader::firstSeen);
   }
 
-  private static String whyAbsent(ServerSpec server, Snapshot now) {
+  private static String whyAbsent(NodeConfig server, PodSetSnapshot now) {
     return now.ownerOf(server.id())
         .map(owner -> "%s %s has not made its pod".formatted(owner.kind(), owner.name()))
         .orElse("it has no pod, and nothing says who would make one");
   }
 
   @Override
-  public void restart(ServerSpec server, Optional<Instant> process)
+  public void restart(NodeConfig server, Optional<Instant> process)
       throws IOException, InterruptedException {
-    Snapshot now = reader.read();
-    Optional<PodFacts> found = now.podOf(server.id());
+    PodSetSnapshot now = reader.read();
+    Optional<PodInfo> found = now.podOf(server.id());
     if (found.isEmpty()) {
       return; // whoever owns it makes it
     }
-    PodFacts pod = found.get();
-    PlatformReading reading = reading(server, now);
+    PodInfo pod = found.get();
+    PlatformStatus reading = reading(server, now);
     if (process.isPresent() && isAnother(pod, reading, process.get())) {
       return;
     }
@@ -110,15 +114,15 @@ final class KubernetesPlatform implements Platform {
   }
 
   /** Whether somebody has restarted it since it was decided upon. */
-  private static boolean isAnother(PodFacts pod, PlatformReading now, Instant process) {
+  private static boolean isAnother(PodInfo pod, PlatformStatus now, Instant process) {
     boolean inPlace =
-        now.phase() == Phase.RUNNING
+        now.phase() == ProcessState.RUNNING
             && now.since().isAfter(process)
             && !process.equals(pod.created());
     return pod.created().isAfter(process) || inPlace;
   }
 
-  private void end(PodFacts pod, PlatformReading reading) throws IOException, InterruptedException {
+  private void end(PodInfo pod, PlatformStatus reading) throws IOException, InterruptedException {
     if (reading.forbidden().isPresent()) {
       throw new IOException(reading.forbidden().get());
     }
@@ -143,7 +147,7 @@ final class KubernetesPlatform implements Platform {
   }
 
   /** This very pod, not the next one of its name. */
-  static DeleteOptions only(PodFacts pod) {
+  static DeleteOptions only(PodInfo pod) {
     return new DeleteOptionsBuilder()
         .withNewPreconditions()
         .withUid(pod.uid())
@@ -151,12 +155,12 @@ final class KubernetesPlatform implements Platform {
         .build();
   }
 
-  private void awaitReplacement(ServerSpec server, PodFacts old)
+  private void awaitReplacement(NodeConfig server, PodInfo old)
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + REPLACEMENT_WAIT.toNanos();
     Duration pause = FIRST_PAUSE;
     while (System.nanoTime() < deadline) {
-      Optional<PodFacts> pod = reader.read().podOf(server.id());
+      Optional<PodInfo> pod = reader.read().podOf(server.id());
       if (pod.isPresent() && !pod.get().uid().equals(old.uid())) {
         return;
       }
@@ -167,9 +171,9 @@ final class KubernetesPlatform implements Platform {
   }
 
   @Override
-  public List<String> lastWords(ServerSpec server, int most) {
+  public List<String> lastWords(NodeConfig server, int most) {
     try {
-      Optional<PodFacts> pod = reader.read().podOf(server.id());
+      Optional<PodInfo> pod = reader.read().podOf(server.id());
       return pod.isEmpty() ? List.of() : new ArrayList<>(words.of(pod.get(), most));
     } catch (IOException e) {
       return List.of("(its pod could not be read: " + e.getMessage() + ")");

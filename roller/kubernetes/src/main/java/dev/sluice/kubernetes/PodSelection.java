@@ -1,6 +1,6 @@
 package dev.sluice.kubernetes;
 
-import dev.sluice.planner.reading.Role;
+import dev.sluice.planner.snapshot.Role;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package dev.sluice.kubernetes;
 
-import dev.sluice.kubernetes.Api.Kind;
+import dev.sluice.kubernetes.NamespacedApi.Kind;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodList;
 import io.fabric8.kubernetes.client.informers.ResourceEventHandler;
@@ -26,7 +26,7 @@ final class PodWatch implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(PodWatch.class);
 
-  private final Api api;
+  private final NamespacedApi api;
   private final Runnable changed;
   private final Pace pace;
   private final List<Watched> watched;
@@ -43,7 +43,7 @@ final class PodWatch implements AutoCloseable {
     static final Pace DEFAULT = new Pace(Duration.ofSeconds(30), Duration.ofSeconds(5));
   }
 
-  private PodWatch(Api api, List<PodSelection> selections, Runnable changed, Pace pace) {
+  private PodWatch(NamespacedApi api, List<PodSelection> selections, Runnable changed, Pace pace) {
     this.api = api;
     this.changed = changed;
     this.pace = pace;
@@ -51,7 +51,8 @@ final class PodWatch implements AutoCloseable {
     this.checks = Thread.ofVirtual().name("pod-watch").unstarted(this::check);
   }
 
-  static PodWatch begin(Api api, List<PodSelection> selections, Runnable changed, Pace pace) {
+  static PodWatch begin(
+      NamespacedApi api, List<PodSelection> selections, Runnable changed, Pace pace) {
     var watch = new PodWatch(api, selections, changed, pace);
     watch.watched.forEach(Watched::begin);
     watch.checks.start();
@@ -160,7 +161,7 @@ final class PodWatch implements AutoCloseable {
 
   private boolean watchFailed(Throwable failure) {
     LOG.atWarn()
-        .addKeyValue("why", Api.watchFailure(failure, api.namespace()))
+        .addKeyValue("why", NamespacedApi.watchFailure(failure, api.namespace()))
         .log("Pods are not watched; they are looked at all the same, and watched again soon");
     return true;
   }

@@ -2,7 +2,7 @@ package dev.sluice.kubernetes;
 
 import static java.util.Objects.requireNonNullElse;
 
-import dev.sluice.kubernetes.Api.Kind;
+import dev.sluice.kubernetes.NamespacedApi.Kind;
 import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
 import io.fabric8.kubernetes.api.model.coordination.v1.LeaseBuilder;
 import java.io.Closeable;
@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * thread of its own until it is closed or lost; given up well before others may take it. Any thread
  * may ask whether it is held.
  */
-public final class RollLease implements Right, Closeable {
+public final class RollLease implements LeaseGuard, Closeable {
 
   /** Renewed that often in its duration. */
   private static final int RENEWALS = 5;
@@ -29,7 +29,7 @@ public final class RollLease implements Right, Closeable {
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
   private static final Logger LOG = LoggerFactory.getLogger(RollLease.class);
 
-  private final Api api;
+  private final NamespacedApi api;
   private final String me;
   private final Duration duration;
   private final Consumer<String> onLost;
@@ -39,7 +39,12 @@ public final class RollLease implements Right, Closeable {
   private volatile boolean over;
 
   private RollLease(
-      Api api, Lease lease, String me, Duration duration, long asked, Consumer<String> onLost) {
+      NamespacedApi api,
+      Lease lease,
+      String me,
+      Duration duration,
+      long asked,
+      Consumer<String> onLost) {
     this.api = api;
     this.lease = lease;
     this.me = me;
@@ -55,7 +60,12 @@ public final class RollLease implements Right, Closeable {
    * @param asked when the request for it was sent, of {@link System#nanoTime}
    */
   static RollLease hold(
-      Api api, Lease lease, String me, Duration duration, long asked, Consumer<String> lost) {
+      NamespacedApi api,
+      Lease lease,
+      String me,
+      Duration duration,
+      long asked,
+      Consumer<String> lost) {
     RollLease held = new RollLease(api, lease, me, duration, asked, lost);
     held.thread.start();
     return held;

@@ -1,7 +1,7 @@
 package dev.sluice.kubernetes;
 
-import dev.sluice.kubernetes.Api.Kind;
 import dev.sluice.kubernetes.KubernetesSettings.Action;
+import dev.sluice.kubernetes.NamespacedApi.Kind;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.PodList;
@@ -37,35 +37,35 @@ final class SnapshotReader {
   private static final String STRIMZI_VERSION = "v1beta2";
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotReader.class);
 
-  private final Api api;
+  private final NamespacedApi api;
   private final KubernetesSettings settings;
   private final StrimziGuard strimzi;
-  private final RequestsSeen requests = new RequestsSeen();
+  private final RestartRequestTracker requests = new RestartRequestTracker();
   private final ReentrantLock lock = new ReentrantLock();
-  private @Nullable Snapshot last;
+  private @Nullable PodSetSnapshot last;
   private long lastBegan;
   private long actions;
   private @Nullable Kind budgets;
   private boolean nodesForbidden;
 
-  SnapshotReader(Api api, KubernetesSettings settings) {
+  SnapshotReader(NamespacedApi api, KubernetesSettings settings) {
     this.api = api;
     this.settings = settings;
     this.strimzi = new StrimziGuard(api);
   }
 
   /** What there is now, or was a moment ago. */
-  Snapshot read() throws ApiException, InterruptedException {
+  PodSetSnapshot read() throws ApiException, InterruptedException {
     long now = System.nanoTime();
     lock.lockInterruptibly();
     try {
-      Snapshot shared = last;
+      PodSetSnapshot shared = last;
       if (shared != null && lastBegan - now > -SHARED.toNanos()) {
         return shared;
       }
       long before = actions;
       long began = System.nanoTime();
-      Snapshot fresh = fetch();
+      PodSetSnapshot fresh = fetch();
       if (before == actions) {
         last = fresh;
         lastBegan = began;
@@ -92,35 +92,35 @@ final class SnapshotReader {
     }
   }
 
-  private Snapshot fetch() throws ApiException {
-    Map<String, PodFacts> pods = new LinkedHashMap<>();
+  private PodSetSnapshot fetch() throws ApiException {
+    Map<String, PodInfo> pods = new LinkedHashMap<>();
     for (PodSelection selection : settings.selections()) {
       for (var pod : api.list(Kind.PODS, selection.selector(), PodList.class)) {
-        PodFacts facts = Translation.pod(pod, settings.container());
+        PodInfo facts = ResourceMapper.pod(pod, settings.container());
         if (selection.matches(facts.labels())) {
           pods.putIfAbsent(facts.uid(), facts);
         }
       }
     }
-    List<PodFacts> all = List.copyOf(pods.values());
-    return new Snapshot(settings.selections(), all, owners(all), budgets(), unwell(all));
+    List<PodInfo> all = List.copyOf(pods.values());
+    return new PodSetSnapshot(settings.selections(), all, owners(all), budgets(), unwell(all));
   }
 
-  private Map<String, OwnerFacts> owners(List<PodFacts> pods) throws ApiException {
-    Map<String, OwnerFacts> owners = new TreeMap<>();
+  private Map<String, OwnerInfo> owners(List<PodInfo> pods) throws ApiException {
+    Map<String, OwnerInfo> owners = new TreeMap<>();
     for (String cluster : strimziClusters(pods)) {
       Optional<String> forbidden = strimzi.forbids(cluster);
-      Kind sets = api.preferred(Kinds.STRIMZI_GROUP, "strimzipodsets", STRIMZI_VERSION);
+      Kind sets = api.preferred(OwnerKinds.STRIMZI_GROUP, "strimzipodsets", STRIMZI_VERSION);
       String selector = PodSelection.strimzi(cluster).selector();
       for (GenericKubernetesResource set : api.listGeneric(sets, selector)) {
-        OwnerFacts facts = Translation.podSet(set).withForbidden(forbidden);
+        OwnerInfo facts = ResourceMapper.podSet(set).withForbidden(forbidden);
         owners.put(facts.uid(), facts);
       }
     }
     if (settings.selections().stream().anyMatch(each -> each.strimziCluster().isEmpty())
         || pods.stream().anyMatch(pod -> pod.ofStatefulSet())) {
       for (var set : api.list(Kind.STATEFUL_SETS, "", StatefulSetList.class)) {
-        OwnerFacts facts = StatefulSets.facts(set);
+        OwnerInfo facts = StatefulSets.facts(set);
         owners.put(facts.uid(), facts);
       }
     }
@@ -128,17 +128,17 @@ final class SnapshotReader {
   }
 
   /** Those that were asked for, and those whose pods were found by whatever labels. */
-  private Set<String> strimziClusters(List<PodFacts> pods) {
+  private Set<String> strimziClusters(List<PodInfo> pods) {
     Set<String> clusters = new TreeSet<>();
     settings.selections().forEach(each -> each.strimziCluster().ifPresent(clusters::add));
     pods.stream()
-        .filter(PodFacts::ofStrimzi)
+        .filter(PodInfo::ofStrimzi)
         .flatMap(pod -> PodSelection.strimziCluster(pod.labels()).stream())
         .forEach(clusters::add);
     return clusters;
   }
 
-  private List<BudgetFacts> budgets() throws ApiException {
+  private List<BudgetInfo> budgets() throws ApiException {
     if (settings.action() == Action.DELETE) {
       return List.of();
     }
@@ -147,9 +147,9 @@ final class SnapshotReader {
       kind = api.preferred("policy", "poddisruptionbudgets", "v1");
       budgets = kind;
     }
-    List<BudgetFacts> found = new ArrayList<>();
+    List<BudgetInfo> found = new ArrayList<>();
     for (GenericKubernetesResource budget : api.listGeneric(kind, "")) {
-      found.add(Translation.budget(budget));
+      found.add(ResourceMapper.budget(budget));
     }
     return found;
   }
@@ -157,23 +157,23 @@ final class SnapshotReader {
   /**
    * Only of pods that are not well, and only where nodes may be looked at: it explains, no more.
    */
-  private Map<String, NodeFacts> unwell(List<PodFacts> pods) {
+  private Map<String, KubernetesNodeInfo> unwell(List<PodInfo> pods) {
     List<String> names =
         pods.stream()
             .filter(pod -> !pod.ready() || pod.deletion().isPresent())
-            .map(PodFacts::node)
+            .map(PodInfo::node)
             .filter(name -> !name.isEmpty())
             .distinct()
             .limit(NODES_MAX)
             .toList();
-    Map<String, NodeFacts> unwell = new TreeMap<>();
+    Map<String, KubernetesNodeInfo> unwell = new TreeMap<>();
     for (String name : names) {
       if (nodesForbidden) {
         break;
       }
       try {
         api.getAt("nodes", "/api/v1/nodes/" + name, Node.class)
-            .flatMap(Translation::unwell)
+            .flatMap(ResourceMapper::unwell)
             .ifPresent(node -> unwell.put(name, node));
       } catch (ApiException e) {
         nodesForbidden = e.code() == ApiException.FORBIDDEN;

@@ -39,23 +39,23 @@ final class StatefulSets {
     this.partition = rolling == null ? 0 : requireNonNullElse(rolling.getPartition(), 0);
   }
 
-  static OwnerFacts facts(StatefulSet set) {
+  static OwnerInfo facts(StatefulSet set) {
     return new StatefulSets(set).facts();
   }
 
-  private OwnerFacts facts() {
+  private OwnerInfo facts() {
     var meta = set.getMetadata();
-    return new OwnerFacts(
+    return new OwnerInfo(
         "apps/v1",
-        Kinds.STATEFUL_SET,
+        OwnerKinds.STATEFUL_SET,
         name,
-        Translation.said(meta.getUid()),
+        ResourceMapper.said(meta.getUid()),
         members(),
         keptBack(),
         current ? revision(StatefulSetStatus::getUpdateRevision) : Optional.empty(),
         rolledByItself(),
         requireNonNullElse(meta.getAnnotations(), Map.of()),
-        Translation.annotated(meta));
+        ResourceMapper.annotated(meta));
   }
 
   private SortedMap<String, Map<String, String>> members() {
@@ -92,7 +92,7 @@ final class StatefulSets {
   }
 
   private Optional<String> revision(Function<StatefulSetStatus, String> ofStatus) {
-    return status.flatMap(each -> Translation.present(ofStatus.apply(each)));
+    return status.flatMap(each -> ResourceMapper.present(ofStatus.apply(each)));
   }
 
   /** One that rolls its pods itself, and one whose controller is behind. */

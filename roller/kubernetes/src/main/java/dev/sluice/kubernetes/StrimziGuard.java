@@ -12,9 +12,9 @@ final class StrimziGuard {
   private static final String VERSION = "v1beta2";
   private static final String PAUSED_CONDITION = "ReconciliationPaused";
 
-  private final Api api;
+  private final NamespacedApi api;
 
-  StrimziGuard(Api api) {
+  StrimziGuard(NamespacedApi api) {
     this.api = api;
   }
 

@@ -3,7 +3,7 @@ package dev.sluice.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.kubernetes.KubernetesSettings.Action;
-import dev.sluice.planner.reading.Role;
+import dev.sluice.planner.snapshot.Role;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.nio.file.Path;
 import java.util.List;
@@ -46,7 +46,10 @@ class AccountTest {
       pod.rotate("second");
       server.answerNext(
           PODS, ApiException.UNAUTHORIZED, Map.of(), SimApiServer.failure(401, "expired"));
-      cluster.api().list(Api.Kind.PODS, "app=kafka", io.fabric8.kubernetes.api.model.PodList.class);
+      cluster
+          .api()
+          .list(
+              NamespacedApi.Kind.PODS, "app=kafka", io.fabric8.kubernetes.api.model.PodList.class);
 
       assertThat(server.requestsOf("second")).anyMatch(each -> each.startsWith(PODS));
     }

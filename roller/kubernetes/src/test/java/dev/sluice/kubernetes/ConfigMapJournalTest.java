@@ -3,17 +3,17 @@ package dev.sluice.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.planner.HaltMark;
 import dev.sluice.planner.HaltReason;
+import dev.sluice.planner.HaltSnapshot;
 import dev.sluice.planner.ManagedConfigs;
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Need;
-import dev.sluice.planner.Plan;
+import dev.sluice.planner.NodeHistory;
+import dev.sluice.planner.RequiredAction;
 import dev.sluice.planner.RestartReason;
-import dev.sluice.planner.ServerMemory;
-import dev.sluice.planner.Stage;
-import dev.sluice.planner.configuration.ManagedConfig;
-import dev.sluice.roller.Outcome;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollStage;
+import dev.sluice.planner.config.ManagedConfig;
+import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollRequest;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.io.UncheckedIOException;
@@ -35,7 +35,7 @@ class ConfigMapJournalTest {
 
   private final SimApiServer server = new SimApiServer();
   private final KubernetesClient client = server.client();
-  private final Api api = new Api(client, SimKubelet.NAMESPACE);
+  private final NamespacedApi api = new NamespacedApi(client, SimKubelet.NAMESPACE);
 
   @AfterEach
   void end() {
@@ -47,7 +47,7 @@ class ConfigMapJournalTest {
   void whoever_takes_over_knows_what_was_asked_for_and_what_was_done() throws Exception {
     var journal = open();
     journal.asked(REQUEST);
-    journal.intends(act(1), Memory.EMPTY, memory(1));
+    journal.intends(act(1), RollHistory.EMPTY, memory(1));
     journal.intends(act(2), memory(1), memory(2));
 
     var found = open().unfinished().orElseThrow();
@@ -70,7 +70,7 @@ class ConfigMapJournalTest {
   void what_came_to_its_end_is_not_gone_on_with() throws Exception {
     var journal = open();
     journal.asked(REQUEST);
-    journal.ended(new Outcome.Finished(new Plan.Done(AT, List.of(), List.of())), AT);
+    journal.ended(new RollOutcome.Finished(new RollDecision.Done(AT, List.of(), List.of())), AT);
 
     assertThat(open().unfinished()).isEmpty();
     assertThat(open().lines()).hasSize(2);
@@ -81,9 +81,9 @@ class ConfigMapJournalTest {
     var one = open();
     one.asked(REQUEST);
     var other = open();
-    one.intends(act(1), Memory.EMPTY, memory(1));
+    one.intends(act(1), RollHistory.EMPTY, memory(1));
 
-    assertThatThrownBy(() -> other.intends(act(1), Memory.EMPTY, memory(1)))
+    assertThatThrownBy(() -> other.intends(act(1), RollHistory.EMPTY, memory(1)))
         .isInstanceOf(UncheckedIOException.class)
         .hasMessageContaining("nothing is done that is not in it");
   }
@@ -93,8 +93,9 @@ class ConfigMapJournalTest {
     var journal = open();
     var why = new HaltReason.Loop(1, new RestartReason.RevisionDiffers("a", "b"));
     journal.asked(REQUEST);
-    journal.ended(new Outcome.Halted(new Plan.Halt(AT, List.of(), why), new TreeMap<>()), AT);
-    var mark = new HaltMark(Optional.of(1), true, new TreeMap<>(Map.of(1, "restart: x")));
+    journal.ended(
+        new RollOutcome.Halted(new RollDecision.Halt(AT, List.of(), why), new TreeMap<>()), AT);
+    var mark = new HaltSnapshot(Optional.of(1), true, new TreeMap<>(Map.of(1, "restart: x")));
     journal.marked(mark);
 
     assertThat(open().halted()).isTrue();
@@ -109,7 +110,7 @@ class ConfigMapJournalTest {
     var journal = open();
     journal.asked(REQUEST);
     for (int i = 0; i < ConfigMapJournal.LINES_MAX + 5; i++) {
-      journal.intends(act(1), Memory.EMPTY, memory(1));
+      journal.intends(act(1), RollHistory.EMPTY, memory(1));
     }
 
     assertThat(open().lines()).hasSize(ConfigMapJournal.LINES_MAX);
@@ -120,21 +121,21 @@ class ConfigMapJournalTest {
     return ConfigMapJournal.open(api, "c");
   }
 
-  private static Plan.Act act(int server) {
-    var need = new Need.Restart(List.of(new RestartReason.RevisionDiffers("a", "b")));
-    return new Plan.Act(
+  private static RollDecision.Act act(int server) {
+    var need = new RequiredAction.Restart(List.of(new RestartReason.RevisionDiffers("a", "b")));
+    return new RollDecision.Act(
         AT,
         List.of(),
-        Stage.BROKER,
+        RollStage.BROKER,
         new TreeMap<>(Map.of(server, need)),
         List.of(),
         List.of(),
         List.of());
   }
 
-  private static Memory memory(int server) {
+  private static RollHistory memory(int server) {
     var known =
-        new ServerMemory(
+        new NodeHistory(
             Optional.empty(),
             new TreeMap<>(Map.of("RevisionDiffers", server)),
             List.of(),
@@ -144,6 +145,6 @@ class ConfigMapJournalTest {
             Optional.empty(),
             0,
             Duration.ZERO);
-    return new Memory(new TreeMap<>(Map.of(server, known)), Optional.of(AT), Optional.empty());
+    return new RollHistory(new TreeMap<>(Map.of(server, known)), Optional.of(AT), Optional.empty());
   }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.kubernetes.LeaseRule.Verdict;
+import dev.sluice.kubernetes.LeaseTakeoverRule.Verdict;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +22,7 @@ class LeaseTest {
 
   private final SimApiServer server = new SimApiServer();
   private final KubernetesClient client = server.client();
-  private final Api api = new Api(client, SimKubelet.NAMESPACE);
+  private final NamespacedApi api = new NamespacedApi(client, SimKubelet.NAMESPACE);
   private final List<String> lost = new CopyOnWriteArrayList<>();
 
   @AfterEach
@@ -43,7 +43,9 @@ class LeaseTest {
   })
   void who_renews_holds_and_who_does_not_has_lost(
       String holder, String version, String first, int seconds, Verdict verdict) {
-    assertThat(new LeaseRule(holder, version, LONG).judge("me", first, Duration.ofSeconds(seconds)))
+    assertThat(
+            new LeaseTakeoverRule(holder, version, LONG)
+                .judge("me", first, Duration.ofSeconds(seconds)))
         .isEqualTo(verdict);
   }
 
@@ -71,7 +73,7 @@ class LeaseTest {
           .untilAsserted(
               () ->
                   assertThatThrownBy(() -> second.attempt(lost::add))
-                      .isInstanceOf(LeaseWatch.HeldException.class)
+                      .isInstanceOf(LeaseAcquirer.HeldException.class)
                       .hasMessageContaining("found that first holds the lease"));
     }
   }
@@ -115,7 +117,7 @@ class LeaseTest {
         .close();
   }
 
-  private LeaseWatch watch(String me, Duration duration) {
-    return new LeaseWatch(api, "c", me, duration);
+  private LeaseAcquirer watch(String me, Duration duration) {
+    return new LeaseAcquirer(api, "c", me, duration);
   }
 }

@@ -61,7 +61,7 @@ final class LeaseThief implements PodRoll.Witness {
                 admin
                     .leases()
                     .inNamespace(SimKubelet.NAMESPACE)
-                    .withName(RollNames.of("c"))
+                    .withName(ResourceNames.of("c"))
                     .edit(LeaseThief::mine)
                     .getSpec()
                     .getHolderIdentity()

@@ -6,10 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.KubernetesSettings.Action;
 import dev.sluice.kubernetes.SimKubelet.Fate;
-import dev.sluice.planner.reading.Phase;
-import dev.sluice.planner.reading.PlatformReading;
-import dev.sluice.planner.reading.Role;
-import dev.sluice.roller.ServerSpec;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.Role;
+import dev.sluice.roller.NodeConfig;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudgetBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.time.Clock;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 /** The platform against an API server that keeps objects, and a controller that does as told. */
 class PlatformTest {
 
-  private static final ServerSpec FIRST = spec(0);
+  private static final NodeConfig FIRST = spec(0);
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 
   /** Far more than there are moments in the time that they take. */
@@ -44,7 +44,7 @@ class PlatformTest {
   void three_brokers_run() throws Exception {
     kubelet.set("kafka", 3, "broker");
     for (int id = 0; id < 3; id++) {
-      awaitReading(spec(id), PlatformReading::ready);
+      awaitReading(spec(id), PlatformStatus::ready);
     }
   }
 
@@ -61,10 +61,10 @@ class PlatformTest {
     client.pods().inNamespace(SimKubelet.NAMESPACE).withName("kafka-1").delete();
 
     assertThat(reader(Action.EVICT).read().servers())
-        .extracting(ServerSpec::id)
+        .extracting(NodeConfig::id)
         .containsExactly(0, 1, 2);
-    PlatformReading reading = platform(Action.EVICT).look(spec(1));
-    assertThat(reading.phase()).isEqualTo(Phase.ABSENT);
+    PlatformStatus reading = platform(Action.EVICT).look(spec(1));
+    assertThat(reading.phase()).isEqualTo(ProcessState.ABSENT);
     assertThat(reading.why()).isEqualTo("StatefulSet kafka has not made its pod");
   }
 
@@ -106,9 +106,9 @@ class PlatformTest {
   void a_refused_eviction_is_asked_again_and_told() throws Exception {
     server.forbidEvictions("Cannot evict pod as it would violate the pod's disruption budget.");
     var pod = reader(Action.EVICT).read().podOf(0).orElseThrow();
-    var patience = new Eviction.Patience(Duration.ofSeconds(1), Duration.ofMillis(100));
+    var patience = new PodEvictor.Patience(Duration.ofSeconds(1), Duration.ofMillis(100));
 
-    assertThatThrownBy(() -> new Eviction(api(), () -> held, patience).of(pod))
+    assertThatThrownBy(() -> new PodEvictor(api(), () -> held, patience).of(pod))
         .hasMessageContaining("no eviction of pod kafka-0 was allowed for 1s")
         .hasMessageContaining("disruption budget");
     assertThat(server.requests().stream().filter(each -> each.endsWith("/eviction")).count())
@@ -120,9 +120,9 @@ class PlatformTest {
   void shouldCheckLeaseBeforeEveryEvictionAttempt() throws Exception {
     server.forbidEvictions("Cannot evict pod as it would violate the pod's disruption budget.");
     var pod = reader(Action.EVICT).read().podOf(0).orElseThrow();
-    var patience = new Eviction.Patience(Duration.ofMinutes(1), Duration.ofMillis(1));
+    var patience = new PodEvictor.Patience(Duration.ofMinutes(1), Duration.ofMillis(1));
     var leaseHeld = new AtomicBoolean(true);
-    var eviction = new Eviction(api(), () -> leaseHeld.getAndSet(false), patience);
+    var eviction = new PodEvictor(api(), () -> leaseHeld.getAndSet(false), patience);
 
     var failure = assertThatThrownBy(() -> eviction.of(pod));
 
@@ -194,7 +194,7 @@ class PlatformTest {
     kubelet.fate("kafka-0", new Fate.Unschedulable("0/3 nodes are available: 3 too small."));
     client.pods().inNamespace(SimKubelet.NAMESPACE).withName("kafka-0").delete();
 
-    assertThat(awaitReading(FIRST, reading -> reading.phase() == Phase.CANNOT_START).why())
+    assertThat(awaitReading(FIRST, reading -> reading.phase() == ProcessState.CANNOT_START).why())
         .contains("0/3 nodes are available: 3 too small.");
   }
 
@@ -202,7 +202,7 @@ class PlatformTest {
   void the_last_words_of_a_crashed_server_are_those_of_the_one_before() throws Exception {
     kubelet.fate("kafka-0", new Fate.Crashes(1, "log.dirs is not writable"));
     server.says("kafka-0", "one\ntwo\n");
-    awaitReading(FIRST, reading -> reading.phase() == Phase.CANNOT_START);
+    awaitReading(FIRST, reading -> reading.phase() == ProcessState.CANNOT_START);
 
     assertThat(platform(Action.EVICT).lastWords(FIRST, 10))
         .anyMatch(line -> line.contains("status 1 (Error): log.dirs is not writable"))
@@ -249,12 +249,12 @@ class PlatformTest {
   // --- words of the tests
 
   private static final class PodsDiffer {
-    static boolean inRevision(PlatformReading reading) {
+    static boolean inRevision(PlatformStatus reading) {
       return !reading.revisionRunning().equals(reading.revisionDesired());
     }
   }
 
-  private PlatformReading awaitReading(ServerSpec spec, Predicate<PlatformReading> as) {
+  private PlatformStatus awaitReading(NodeConfig spec, Predicate<PlatformStatus> as) {
     return await("server " + spec.id())
         .atMost(PATIENCE)
         .ignoreExceptions()
@@ -270,8 +270,8 @@ class PlatformTest {
     return new SnapshotReader(api(), settings(action));
   }
 
-  private Api api() {
-    return new Api(client, SimKubelet.NAMESPACE);
+  private NamespacedApi api() {
+    return new NamespacedApi(client, SimKubelet.NAMESPACE);
   }
 
   private static KubernetesSettings settings(Action action) {
@@ -284,7 +284,7 @@ class PlatformTest {
         Optional.empty(), Optional.empty(), List.of(brokers), "kafka", action, Optional.empty());
   }
 
-  private static ServerSpec spec(int id) {
-    return new ServerSpec(id, Set.of(Role.BROKER), Optional.empty());
+  private static NodeConfig spec(int id) {
+    return new NodeConfig(id, Set.of(Role.BROKER), Optional.empty());
   }
 }

@@ -1,16 +1,16 @@
 package dev.sluice.kubernetes;
 
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Patience;
-import dev.sluice.planner.Plan;
-import dev.sluice.planner.Policy;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.RollTimeouts;
 import dev.sluice.roller.Actuator;
 import dev.sluice.roller.Journal;
-import dev.sluice.roller.Look;
 import dev.sluice.roller.LoopSettings;
-import dev.sluice.roller.Outcome;
+import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoop;
+import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollRequest;
 import java.time.Clock;
 import java.time.Duration;
@@ -32,9 +32,9 @@ final class PodRoll {
       new LoopSettings(Duration.ofMillis(50), Duration.ofMinutes(2), Optional.empty());
 
   /** Nothing but readiness is waited for. */
-  private static final Policy POLICY =
-      Policy.DEFAULT.withPatience(
-          new Patience(
+  private static final RollPolicy POLICY =
+      RollPolicy.DEFAULT.withPatience(
+          new RollTimeouts(
               Duration.ofSeconds(30),
               Duration.ofMinutes(5),
               Duration.ofMinutes(10),
@@ -65,23 +65,23 @@ final class PodRoll {
   }
 
   /** Rolls every server until nothing is left to do, or the roll halts. */
-  static Outcome of(Api api, KubernetesSettings settings) throws Exception {
-    return roll(api, settings, Right.ALWAYS, _ -> {}, new AtomicReference<>());
+  static RollOutcome of(NamespacedApi api, KubernetesSettings settings) throws Exception {
+    return roll(api, settings, LeaseGuard.ALWAYS, _ -> {}, new AtomicReference<>());
   }
 
   /** The same by somebody who needs the lease, and goes on with what another began. */
-  static Outcome as(String me, Api api, KubernetesSettings settings, Witness witness)
+  static RollOutcome as(String me, NamespacedApi api, KubernetesSettings settings, Witness witness)
       throws Exception {
     var loop = new AtomicReference<RollLoop>();
     try (var lease =
-        new LeaseWatch(api, CLUSTER, me, LEASE)
+        new LeaseAcquirer(api, CLUSTER, me, LEASE)
             .attempt(
                 why -> {
                   loop.get().stopAfterBatch(why);
                   witness.lost(why);
                 })
             .orElseThrow()) {
-      Right right =
+      LeaseGuard right =
           () -> {
             boolean held = lease.held();
             witness.at(Step.ABOUT_TO_END);
@@ -91,10 +91,10 @@ final class PodRoll {
     }
   }
 
-  private static Outcome roll(
-      Api api,
+  private static RollOutcome roll(
+      NamespacedApi api,
       KubernetesSettings settings,
-      Right right,
+      LeaseGuard right,
       Witness witness,
       AtomicReference<RollLoop> under)
       throws Exception {
@@ -102,7 +102,7 @@ final class PodRoll {
     var platform = new KubernetesPlatform(api, reader, settings, right, Clock.systemUTC());
     var kafka = new SimKafka(platform, reader.read().servers());
     try (var journal = ConfigMapJournal.open(api, CLUSTER);
-        var scribe = new RestartScribe(api, reader, Clock.systemUTC())) {
+        var scribe = new RestartEventPublisher(api, reader, Clock.systemUTC())) {
       var listener = new Witnessed(scribe, witness);
       var loop = new RollLoop(kafka, kafka, journal, listener, QUICK);
       under.set(loop);
@@ -110,11 +110,11 @@ final class PodRoll {
       if (before.isEmpty()) {
         journal.asked(new RollRequest(Instant.now(), Optional.empty(), Set.of()));
       }
-      return loop.run(before.map(Journal.Unfinished::memory).orElse(Memory.EMPTY), POLICY);
+      return loop.run(before.map(Journal.Unfinished::memory).orElse(RollHistory.EMPTY), POLICY);
     }
   }
 
-  private record Witnessed(RestartScribe scribe, Witness witness) implements RollListener {
+  private record Witnessed(RestartEventPublisher scribe, Witness witness) implements RollListener {
 
     @Override
     public void looked(Duration took) {
@@ -122,23 +122,23 @@ final class PodRoll {
     }
 
     @Override
-    public void decided(Look look, Plan plan) {
+    public void decided(Observation look, RollDecision plan) {
       witness.at(Step.DECIDED);
     }
 
     @Override
-    public void acting(Plan.Act act) {
+    public void acting(RollDecision.Act act) {
       scribe.acting(act);
       witness.at(Step.ACTING);
     }
 
     @Override
-    public void acted(Plan.Act act, List<Actuator.Performed> performed) {
+    public void acted(RollDecision.Act act, List<Actuator.Performed> performed) {
       witness.at(Step.ACTED);
     }
 
     @Override
-    public void ended(Outcome outcome) {
+    public void ended(RollOutcome outcome) {
       scribe.ended(outcome);
     }
   }

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.KubernetesSettings.Action;
 import dev.sluice.kubernetes.SimKubelet.Fate;
-import dev.sluice.planner.reading.Role;
-import dev.sluice.roller.Outcome;
+import dev.sluice.planner.snapshot.Role;
+import dev.sluice.roller.RollOutcome;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.time.Duration;
@@ -57,7 +57,7 @@ class PodRollTest {
 
     var outcome = PodRoll.of(api(), settings());
 
-    assertThat(outcome).as(outcome.sentence()).isInstanceOf(Outcome.Finished.class);
+    assertThat(outcome).as(outcome.sentence()).isInstanceOf(RollOutcome.Finished.class);
     assertThat(PODS).allSatisfy(pod -> assertThat(kubelet.made(pod)).isEqualTo(2));
     assertThat(ready()).containsExactlyElementsOf(PODS);
     assertThat(events("RollRestart")).as("one at each pod, one at its owner").hasSize(6);
@@ -87,7 +87,7 @@ class PodRollTest {
 
     var outcome = PodRoll.of(api(), settings());
 
-    assertThat(outcome).as(outcome.sentence()).isInstanceOf(Outcome.Halted.class);
+    assertThat(outcome).as(outcome.sentence()).isInstanceOf(RollOutcome.Halted.class);
     assertThat(outcome.sentence()).contains(said);
     assertThat(PODS.stream().filter(pod -> kubelet.made(pod) > 1)).hasSize(1);
     assertThat(ready()).hasSize(2);
@@ -99,7 +99,7 @@ class PodRollTest {
 
     var mended = PodRoll.of(api(), settings());
 
-    assertThat(mended).as(mended.sentence()).isInstanceOf(Outcome.Finished.class);
+    assertThat(mended).as(mended.sentence()).isInstanceOf(RollOutcome.Finished.class);
     assertThat(ready()).containsExactlyElementsOf(PODS);
     assertThat(PODS)
         .allSatisfy(pod -> assertThat(kubelet.made(pod)).isEqualTo(pod.equals(stuck) ? 3 : 2));
@@ -139,7 +139,7 @@ class PodRollTest {
 
     var outcome = PodRoll.as("first", api(), settings(), thief);
 
-    assertThat(outcome).as(outcome.sentence()).isInstanceOf(Outcome.Stopped.class);
+    assertThat(outcome).as(outcome.sentence()).isInstanceOf(RollOutcome.Stopped.class);
     assertThat(outcome.sentence()).contains("the lease of this cluster was lost: thief took it");
     assertThat(PODS.stream().filter(pod -> kubelet.made(pod) > 1))
         .as("%s", thief)
@@ -147,7 +147,7 @@ class PodRollTest {
 
     var end = PodRoll.as(LeaseThief.NAME, api(), settings(), _ -> {});
 
-    assertThat(end).as("%s: %s", thief, end.sentence()).isInstanceOf(Outcome.Finished.class);
+    assertThat(end).as("%s: %s", thief, end.sentence()).isInstanceOf(RollOutcome.Finished.class);
     assertThat(PODS).allSatisfy(pod -> assertThat(kubelet.made(pod)).as("%s", thief).isEqualTo(2));
   }
 
@@ -172,8 +172,8 @@ class PodRollTest {
         .toList();
   }
 
-  private Api api() {
-    return new Api(client, SimKubelet.NAMESPACE);
+  private NamespacedApi api() {
+    return new NamespacedApi(client, SimKubelet.NAMESPACE);
   }
 
   private static KubernetesSettings settings() {

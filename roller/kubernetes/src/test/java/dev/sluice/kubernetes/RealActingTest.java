@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.KubernetesSettings.Action;
-import dev.sluice.planner.reading.PlatformReading;
-import dev.sluice.roller.Outcome;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollRequest;
 import io.fabric8.kubernetes.api.model.SecretList;
 import io.fabric8.kubernetes.api.model.rbac.RoleBuilder;
@@ -60,7 +60,7 @@ class RealActingTest {
 
     cluster.platform(Action.EVICT).restart(FIRST, Optional.of(before.since()));
 
-    var after = cluster.awaitReading(FIRST, PlatformReading::ready);
+    var after = cluster.awaitReading(FIRST, PlatformStatus::ready);
     assertThat(after.revisionRunning()).isEqualTo(after.revisionDesired()).endsWith("two");
     assertThat(cluster.kubelet().made("kafka-0")).isEqualTo(2);
     assertThat(cluster.kubelet().made("kafka-1")).isEqualTo(1);
@@ -72,7 +72,7 @@ class RealActingTest {
 
     var outcome = PodRoll.of(cluster.api(), RealCluster.settings(Action.EVICT));
 
-    assertThat(outcome).as(outcome.sentence()).isInstanceOf(Outcome.Finished.class);
+    assertThat(outcome).as(outcome.sentence()).isInstanceOf(RollOutcome.Finished.class);
     assertThat(cluster.kubelet().made("kafka-0")).isEqualTo(2);
     assertThat(cluster.kubelet().made("kafka-1")).isEqualTo(2);
   }
@@ -84,8 +84,8 @@ class RealActingTest {
     assertThat(cluster.platform(Action.EVICT).look(FIRST).forbidden().orElse(""))
         .contains("the disruption budget kafka allows no eviction now");
     var pod = cluster.reader(Action.EVICT).read().podOf(0).orElseThrow();
-    var patience = new Eviction.Patience(Duration.ofSeconds(1), Duration.ofMillis(100));
-    assertThatThrownBy(() -> new Eviction(cluster.api(), Right.ALWAYS, patience).of(pod))
+    var patience = new PodEvictor.Patience(Duration.ofSeconds(1), Duration.ofMillis(100));
+    assertThatThrownBy(() -> new PodEvictor(cluster.api(), LeaseGuard.ALWAYS, patience).of(pod))
         .hasMessageContaining("no eviction of pod kafka-0 was allowed for 1s");
     assertThat(cluster.kubelet().made("kafka-0")).isEqualTo(1);
   }
@@ -94,10 +94,13 @@ class RealActingTest {
   void a_deletion_names_one_pod_and_not_the_next_of_its_name() throws Exception {
     var first = cluster.reader(Action.DELETE).read().podOf(0).orElseThrow();
     cluster.platform(Action.DELETE).restart(FIRST, Optional.empty());
-    cluster.awaitReading(FIRST, PlatformReading::ready);
+    cluster.awaitReading(FIRST, PlatformStatus::ready);
 
     assertThatThrownBy(
-            () -> cluster.api().delete(Api.Kind.PODS, first.name(), KubernetesPlatform.only(first)))
+            () ->
+                cluster
+                    .api()
+                    .delete(NamespacedApi.Kind.PODS, first.name(), KubernetesPlatform.only(first)))
         .isInstanceOfSatisfying(
             ApiException.class, e -> assertThat(e.code()).isEqualTo(ApiException.CONFLICT));
     assertThat(cluster.kubelet().made("kafka-0")).isEqualTo(2);
@@ -115,19 +118,19 @@ class RealActingTest {
               assertThat(asked.at()).isBetween(before, Instant.now().plusSeconds(1));
               assertThat(asked.detail()).contains("new disks");
             });
-    new RequestsMet(cluster.api(), cluster.reader(Action.EVICT)).takeAway();
+    new RestartAnnotationCleaner(cluster.api(), cluster.reader(Action.EVICT)).takeAway();
     assertThat(cluster.annotations()).as("not met yet").containsKey(Annotations.RESTART);
     cluster.annotate(Map.of(Annotations.RESTART, "2020-01-01T00:00:00Z"));
-    new RequestsMet(cluster.api(), cluster.reader(Action.EVICT)).takeAway();
+    new RestartAnnotationCleaner(cluster.api(), cluster.reader(Action.EVICT)).takeAway();
     assertThat(cluster.annotations()).as("met").doesNotContainKey(Annotations.RESTART);
   }
 
   @Test
   void of_two_only_one_has_the_lease_and_only_one_writes_the_journal() throws Exception {
     var lost = new ArrayList<String>();
-    var other = new LeaseWatch(cluster.api(), "c", "other", LeaseWatch.DURATION);
+    var other = new LeaseAcquirer(cluster.api(), "c", "other", LeaseAcquirer.DURATION);
     try (var lease =
-        new LeaseWatch(cluster.api(), "c", "one", LeaseWatch.DURATION)
+        new LeaseAcquirer(cluster.api(), "c", "one", LeaseAcquirer.DURATION)
             .attempt(lost::add)
             .orElseThrow()) {
       assertThat(lease.held()).isTrue();
@@ -162,7 +165,7 @@ class RealActingTest {
                           "expected the permission to list pods in namespace kafka, found that it is missing"));
     } finally {
       cluster.apply("base/role", "");
-      cluster.awaitReading(FIRST, PlatformReading::ready);
+      cluster.awaitReading(FIRST, PlatformStatus::ready);
     }
   }
 
@@ -173,12 +176,12 @@ class RealActingTest {
 
     var outcome = PodRoll.as("first", cluster.api(), RealCluster.settings(Action.EVICT), thief);
 
-    assertThat(outcome).as(outcome.sentence()).isInstanceOf(Outcome.Stopped.class);
+    assertThat(outcome).as(outcome.sentence()).isInstanceOf(RollOutcome.Stopped.class);
     assertThat(outcome.sentence()).contains("thief took it");
     assertThat(cluster.kubelet().made("kafka-0") + cluster.kubelet().made("kafka-1")).isEqualTo(2);
     var end =
         PodRoll.as(LeaseThief.NAME, cluster.api(), RealCluster.settings(Action.EVICT), _ -> {});
-    assertThat(end).as(end.sentence()).isInstanceOf(Outcome.Finished.class);
+    assertThat(end).as(end.sentence()).isInstanceOf(RollOutcome.Finished.class);
     assertThat(cluster.kubelet().made("kafka-0")).isEqualTo(2);
     assertThat(cluster.kubelet().made("kafka-1")).isEqualTo(2);
   }
@@ -194,10 +197,10 @@ class RealActingTest {
         var inside = KubernetesCluster.open(RealCluster.settings(Action.EVICT))) {
       var outcome = PodRoll.as("inside", inside.api(), RealCluster.settings(Action.EVICT), _ -> {});
 
-      assertThat(outcome).as(outcome.sentence()).isInstanceOf(Outcome.Finished.class);
+      assertThat(outcome).as(outcome.sentence()).isInstanceOf(RollOutcome.Finished.class);
       assertThat(cluster.kubelet().made("kafka-0")).isEqualTo(2);
       assertThat(cluster.kubelet().made("kafka-1")).isEqualTo(2);
-      assertThatThrownBy(() -> inside.api().list(Api.Kind.SECRETS, "", SecretList.class))
+      assertThatThrownBy(() -> inside.api().list(NamespacedApi.Kind.SECRETS, "", SecretList.class))
           .hasMessageContaining("expected the permission to list secrets in namespace kafka");
     }
   }

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.KubernetesSettings.Action;
-import dev.sluice.planner.reading.PlatformReading;
-import dev.sluice.planner.reading.Role;
-import dev.sluice.roller.ServerSpec;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.Role;
+import dev.sluice.roller.NodeConfig;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.apps.StatefulSetBuilder;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
@@ -41,7 +41,7 @@ final class RealCluster implements AutoCloseable {
 
   static final Path MANIFESTS = Path.of("manifests");
   static final Duration PATIENCE = Duration.ofSeconds(90);
-  static final ServerSpec FIRST = spec(0);
+  static final NodeConfig FIRST = spec(0);
 
   private final Path folder;
   private final RealApiServer server;
@@ -92,8 +92,8 @@ final class RealCluster implements AutoCloseable {
   void twoBrokersRun() {
     kubelet = new SimKubelet(admin, SimKubelet.Processes.NONE);
     kubelet.set("kafka", 2, "broker");
-    awaitReading(FIRST, PlatformReading::ready);
-    awaitReading(spec(1), PlatformReading::ready);
+    awaitReading(FIRST, PlatformStatus::ready);
+    awaitReading(spec(1), PlatformStatus::ready);
   }
 
   void clear() {
@@ -110,8 +110,8 @@ final class RealCluster implements AutoCloseable {
 
   // --- what a roller sees and does
 
-  Api api() {
-    return new Api(roller, SimKubelet.NAMESPACE);
+  NamespacedApi api() {
+    return new NamespacedApi(roller, SimKubelet.NAMESPACE);
   }
 
   SnapshotReader reader(Action action) {
@@ -120,10 +120,10 @@ final class RealCluster implements AutoCloseable {
 
   KubernetesPlatform platform(Action action) {
     return new KubernetesPlatform(
-        api(), reader(action), settings(action), Right.ALWAYS, Clock.systemUTC());
+        api(), reader(action), settings(action), LeaseGuard.ALWAYS, Clock.systemUTC());
   }
 
-  PlatformReading awaitReading(ServerSpec spec, Predicate<PlatformReading> as) {
+  PlatformStatus awaitReading(NodeConfig spec, Predicate<PlatformStatus> as) {
     return await("server " + spec.id())
         .atMost(PATIENCE)
         .ignoreExceptions()
@@ -140,8 +140,8 @@ final class RealCluster implements AutoCloseable {
         Optional.empty(), Optional.empty(), List.of(brokers), "kafka", action, Optional.empty());
   }
 
-  static ServerSpec spec(int id) {
-    return new ServerSpec(id, Set.of(Role.BROKER), Optional.empty());
+  static NodeConfig spec(int id) {
+    return new NodeConfig(id, Set.of(Role.BROKER), Optional.empty());
   }
 
   // --- what an administrator does

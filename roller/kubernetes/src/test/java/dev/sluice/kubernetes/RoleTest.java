@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.KubernetesSettings.Action;
-import dev.sluice.planner.reading.Role;
-import dev.sluice.roller.ServerSpec;
+import dev.sluice.planner.snapshot.Role;
+import dev.sluice.roller.NodeConfig;
 import io.fabric8.kubernetes.api.model.apps.StatefulSetBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.utils.Serialization;
@@ -29,7 +29,7 @@ class RoleTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(90);
   private static final Path ROLE = Path.of("manifests", "base", "role.yaml");
-  private static final ServerSpec FIRST = new ServerSpec(0, Set.of(Role.BROKER), Optional.empty());
+  private static final NodeConfig FIRST = new NodeConfig(0, Set.of(Role.BROKER), Optional.empty());
   private static final String ROLLER = "roller";
   private static final String LONG_AGO = "2020-01-01T00:00:00Z";
 
@@ -43,7 +43,7 @@ class RoleTest {
   private final SimApiServer server = new SimApiServer();
   private final KubernetesClient admin = server.client();
   private final KubernetesClient roller = server.client(ROLLER);
-  private final Api api = new Api(roller, SimKubelet.NAMESPACE);
+  private final NamespacedApi api = new NamespacedApi(roller, SimKubelet.NAMESPACE);
   private final SimKubelet kubelet = new SimKubelet(admin, SimKubelet.Processes.NONE);
 
   @BeforeEach
@@ -56,7 +56,7 @@ class RoleTest {
             () ->
                 platform(Action.EVICT).look(FIRST).ready()
                     && platform(Action.EVICT)
-                        .look(new ServerSpec(1, Set.of(Role.BROKER), Optional.empty()))
+                        .look(new NodeConfig(1, Set.of(Role.BROKER), Optional.empty()))
                         .ready());
   }
 
@@ -88,7 +88,7 @@ class RoleTest {
       var operated = new SimStrimzi(admin);
       operated.kafka(true);
       operated.brokers();
-      new RequestsMet(api, new SnapshotReader(api, strimzi())).takeAway();
+      new RestartAnnotationCleaner(api, new SnapshotReader(api, strimzi())).takeAway();
 
       assertThat(asked()).containsExactlyElementsOf(granted());
     }
@@ -163,7 +163,7 @@ class RoleTest {
   private KubernetesPlatform platform(Action action) {
     var settings = settings(action);
     return new KubernetesPlatform(
-        api, new SnapshotReader(api, settings), settings, Right.ALWAYS, Clock.systemUTC());
+        api, new SnapshotReader(api, settings), settings, LeaseGuard.ALWAYS, Clock.systemUTC());
   }
 
   private static KubernetesSettings settings(Action action) {

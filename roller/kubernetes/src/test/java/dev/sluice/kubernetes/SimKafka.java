@@ -1,25 +1,25 @@
 package dev.sluice.kubernetes;
 
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Plan;
-import dev.sluice.planner.Policy;
-import dev.sluice.planner.configuration.Differences;
-import dev.sluice.planner.reading.Fact;
-import dev.sluice.planner.reading.Partitions;
-import dev.sluice.planner.reading.Phase;
-import dev.sluice.planner.reading.PlatformReading;
-import dev.sluice.planner.reading.QuorumReading;
-import dev.sluice.planner.reading.QuorumReading.Replica;
-import dev.sluice.planner.reading.Reassignments;
-import dev.sluice.planner.reading.RecoveryReading;
-import dev.sluice.planner.reading.Role;
-import dev.sluice.planner.reading.ServerReading;
-import dev.sluice.planner.reading.View;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.RecoveryStatus;
+import dev.sluice.planner.snapshot.Role;
 import dev.sluice.roller.Actuator;
-import dev.sluice.roller.Look;
+import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.Observation;
 import dev.sluice.roller.Observer;
 import dev.sluice.roller.Platform;
-import dev.sluice.roller.ServerSpec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -44,79 +44,79 @@ final class SimKafka implements Observer, Actuator {
   private static final Duration HASTE = Duration.ofMinutes(1);
 
   private final Platform platform;
-  private final List<ServerSpec> servers;
-  private final SortedMap<Integer, PlatformReading> readings = new TreeMap<>();
+  private final List<NodeConfig> servers;
+  private final SortedMap<Integer, PlatformStatus> readings = new TreeMap<>();
   private Duration ahead = Duration.ZERO;
 
-  SimKafka(Platform platform, List<ServerSpec> servers) {
+  SimKafka(Platform platform, List<NodeConfig> servers) {
     this.platform = platform;
     this.servers = List.copyOf(servers);
   }
 
   /** What was seen last, by server. */
-  SortedMap<Integer, PlatformReading> readings() {
+  SortedMap<Integer, PlatformStatus> readings() {
     return readings;
   }
 
   @Override
-  public Look look(Memory memory, Policy policy) throws InterruptedException {
+  public Observation look(RollHistory memory, RollPolicy policy) throws InterruptedException {
     try {
-      for (ServerSpec server : servers) {
+      for (NodeConfig server : servers) {
         readings.put(server.id(), platform.look(server));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    if (readings.values().stream().anyMatch(each -> each.phase() == Phase.CANNOT_START)) {
+    if (readings.values().stream().anyMatch(each -> each.phase() == ProcessState.CANNOT_START)) {
       ahead = ahead.plus(HASTE);
     }
     Instant now = Instant.now().plus(ahead);
-    SortedMap<Integer, ServerReading> seen = new TreeMap<>();
+    SortedMap<Integer, NodeStatus> seen = new TreeMap<>();
     readings.forEach((id, reading) -> seen.put(id, reading(id, reading, now)));
-    return Look.of(
-        new View(
+    return Observation.of(
+        new ClusterSnapshot(
             now,
             seen,
-            Fact.known(quorum(now), now),
-            Fact.known(partitions(), now),
-            Fact.known(Reassignments.NONE, now),
+            Observed.known(quorum(now), now),
+            Observed.known(partitions(), now),
+            Observed.known(Reassignments.NONE, now),
             Optional.empty()));
   }
 
-  private static ServerReading reading(int id, PlatformReading reading, Instant now) {
-    return new ServerReading(
+  private static NodeStatus reading(int id, PlatformStatus reading, Instant now) {
+    return new NodeStatus(
         id,
         Set.of(Role.BROKER),
-        Fact.known(reading, now),
-        Fact.known(RecoveryReading.NOT_RECOVERING, now),
-        Fact.known(reading.ready(), now),
-        Fact.known(!reading.ready(), now),
-        Fact.known(Differences.NONE, now));
+        Observed.known(reading, now),
+        Observed.known(RecoveryStatus.NOT_RECOVERING, now),
+        Observed.known(reading.ready(), now),
+        Observed.known(!reading.ready(), now),
+        Observed.known(ConfigDiff.NONE, now));
   }
 
-  private static QuorumReading quorum(Instant now) {
-    return new QuorumReading(
+  private static QuorumStatus quorum(Instant now) {
+    return new QuorumStatus(
         OptionalInt.of(CONTROLLER),
-        List.of(new Replica(CONTROLLER, QuorumReading.ANY_DIRECTORY, now.toEpochMilli())),
+        List.of(new Replica(CONTROLLER, QuorumStatus.ANY_DIRECTORY, now.toEpochMilli())),
         List.of(),
         Duration.ofSeconds(2));
   }
 
-  private Partitions partitions() {
+  private PartitionTable partitions() {
     int[] all = readings.keySet().stream().mapToInt(id -> id).toArray();
     int[] inSync =
         readings.entrySet().stream()
             .filter(each -> each.getValue().ready())
             .mapToInt(Map.Entry::getKey)
             .toArray();
-    return Partitions.builder().topic("t", all.length - 1).partition(0, all, inSync).build();
+    return PartitionTable.builder().topic("t", all.length - 1).partition(0, all, inSync).build();
   }
 
   @Override
-  public List<Performed> perform(Plan.Act act) throws InterruptedException {
+  public List<Performed> perform(RollDecision.Act act) throws InterruptedException {
     List<Performed> performed = new ArrayList<>();
-    for (ServerSpec server : servers) {
-      PlatformReading reading = readings.get(server.id());
+    for (NodeConfig server : servers) {
+      PlatformStatus reading = readings.get(server.id());
       if (reading != null && act.targets().containsKey(server.id())) {
         performed.add(new Performed(server.id(), restarted(server, reading)));
       }
@@ -124,7 +124,7 @@ final class SimKafka implements Observer, Actuator {
     return performed;
   }
 
-  private Optional<String> restarted(ServerSpec server, PlatformReading reading)
+  private Optional<String> restarted(NodeConfig server, PlatformStatus reading)
       throws InterruptedException {
     try {
       platform.restart(server, Optional.of(reading.since()));
@@ -135,7 +135,7 @@ final class SimKafka implements Observer, Actuator {
   }
 
   @Override
-  public void electPreferred(List<Look.Astray> astray) {}
+  public void electPreferred(List<Observation.Astray> astray) {}
 
   @Override
   public List<String> lastWords(int server) {

@@ -256,7 +256,7 @@ public final class SimKubelet implements AutoCloseable {
                 .withLabels(labels)
                 .addNewOwnerReference()
                 .withApiVersion("apps/v1")
-                .withKind(Kinds.STATEFUL_SET)
+                .withKind(OwnerKinds.STATEFUL_SET)
                 .withName(set.getMetadata().getName())
                 .withUid(set.getMetadata().getUid())
                 .withController(true)

@@ -107,7 +107,7 @@ final class SimStrimzi {
         .editMetadata()
         .addNewOwnerReference()
         .withApiVersion("core.strimzi.io/v1beta2")
-        .withKind(Kinds.STRIMZI_POD_SET)
+        .withKind(OwnerKinds.STRIMZI_POD_SET)
         .withName("mine-broker")
         .withUid(owner)
         .withController(true)

@@ -56,7 +56,7 @@ class StatefulSetsTest {
   }
 
   /** Of its pods, in their order: the first one has another number than nought. */
-  private static List<String> wanted(OwnerFacts set) {
+  private static List<String> wanted(OwnerInfo set) {
     assertThat(set.members()).containsOnlyKeys("kafka-4", "kafka-5", "kafka-6");
     return set.members().keySet().stream()
         .map(pod -> set.revisionOf(pod, "one"))
@@ -64,11 +64,11 @@ class StatefulSetsTest {
         .toList();
   }
 
-  private static OwnerFacts set(String strategy, String updateRevision) {
+  private static OwnerInfo set(String strategy, String updateRevision) {
     return facts(strategy, updateRevision, 2);
   }
 
-  private static OwnerFacts facts(String strategy, String updateRevision, int seen) {
+  private static OwnerInfo facts(String strategy, String updateRevision, int seen) {
     return StatefulSets.facts(
         Serialization.unmarshal(
             """

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.kubernetes.KubernetesSettings.Action;
-import dev.sluice.planner.reading.PlatformReading;
-import dev.sluice.planner.reading.Role;
-import dev.sluice.roller.ServerSpec;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.Role;
+import dev.sluice.roller.NodeConfig;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.time.Clock;
 import java.util.List;
@@ -27,8 +27,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class StrimziPodsTest {
 
-  private static final ServerSpec SERVER =
-      new ServerSpec(SimStrimzi.SERVER, Set.of(Role.BROKER), Optional.empty());
+  private static final NodeConfig SERVER =
+      new NodeConfig(SimStrimzi.SERVER, Set.of(Role.BROKER), Optional.empty());
 
   private final SimApiServer server = new SimApiServer();
   private final KubernetesClient admin = server.client();
@@ -77,7 +77,7 @@ class StrimziPodsTest {
       throws Exception {
     strimzi.kafka(true);
 
-    PlatformReading reading = platform(pods, Action.EVICT).look(SERVER);
+    PlatformStatus reading = platform(pods, Action.EVICT).look(SERVER);
 
     assertThat(reading.revisionRunning()).isEqualTo("one");
     assertThat(reading.revisionDesired()).isEqualTo("two");
@@ -89,7 +89,7 @@ class StrimziPodsTest {
       throws Exception {
     strimzi.kafka(true);
     admin
-        .genericKubernetesResources("core.strimzi.io/v1beta2", Kinds.STRIMZI_POD_SET)
+        .genericKubernetesResources("core.strimzi.io/v1beta2", OwnerKinds.STRIMZI_POD_SET)
         .inNamespace(SimKubelet.NAMESPACE)
         .withName("mine-broker")
         .delete();
@@ -118,9 +118,9 @@ class StrimziPodsTest {
     var settings =
         new KubernetesSettings(
             Optional.empty(), Optional.empty(), List.of(pods), "kafka", action, Optional.empty());
-    var api = new Api(admin, SimKubelet.NAMESPACE);
+    var api = new NamespacedApi(admin, SimKubelet.NAMESPACE);
     return new KubernetesPlatform(
-        api, new SnapshotReader(api, settings), settings, Right.ALWAYS, Clock.systemUTC());
+        api, new SnapshotReader(api, settings), settings, LeaseGuard.ALWAYS, Clock.systemUTC());
   }
 
   private static PodSelection labelled(String key, String value) {

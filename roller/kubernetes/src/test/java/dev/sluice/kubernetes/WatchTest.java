@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.KubernetesSettings.Action;
-import dev.sluice.planner.reading.Role;
+import dev.sluice.planner.snapshot.Role;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.api.model.PodList;
 import io.fabric8.kubernetes.client.ConfigBuilder;
@@ -151,7 +151,7 @@ class WatchTest {
         Map.of(),
         SimApiServer.failure(410, "the provided continue parameter is too old"));
 
-    assertThat(api().list(Api.Kind.PODS, "app=kafka", PodList.class)).hasSize(1);
+    assertThat(api().list(NamespacedApi.Kind.PODS, "app=kafka", PodList.class)).hasSize(1);
     assertThat(asked("continue=next")).isEqualTo(1);
   }
 
@@ -164,7 +164,7 @@ class WatchTest {
         SimApiServer.failure(429, "too many requests"));
     long began = System.nanoTime();
 
-    assertThat(api().list(Api.Kind.PODS, "app=kafka", PodList.class)).hasSize(1);
+    assertThat(api().list(NamespacedApi.Kind.PODS, "app=kafka", PodList.class)).hasSize(1);
     assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofMillis(990));
     assertThat(asked(PODS)).isEqualTo(2);
   }
@@ -200,8 +200,8 @@ class WatchTest {
     return Math.toIntExact(server.requests().stream().filter(each -> each.contains(part)).count());
   }
 
-  private Api api() {
-    return new Api(client, SimKubelet.NAMESPACE);
+  private NamespacedApi api() {
+    return new NamespacedApi(client, SimKubelet.NAMESPACE);
   }
 
   private static KubernetesSettings settings() {

@@ -1,11 +1,11 @@
 package dev.sluice.planner;
 
-import dev.sluice.planner.Assessment.Awaited;
-import dev.sluice.planner.configuration.ConfigChange;
-import dev.sluice.planner.configuration.ConfigChange.Action;
-import dev.sluice.planner.configuration.Differences;
-import dev.sluice.planner.configuration.Operation;
-import dev.sluice.planner.configuration.Scope;
+import dev.sluice.planner.NodeAssessment.Awaited;
+import dev.sluice.planner.config.ConfigChange;
+import dev.sluice.planner.config.ConfigChange.Action;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.config.ConfigUpdateMode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,13 +17,15 @@ import java.util.TreeSet;
 /** Rejects config changes that go beyond what the operator asked for. */
 final class ConfigChecks {
 
-  private final List<Assessment> nodes;
-  private final List<Assessment> selected;
+  private final List<NodeAssessment> nodes;
+  private final List<NodeAssessment> selected;
   private final Map<Integer, List<ConfigChange>> estimatedChanges;
-  private final Policy policy;
+  private final RollPolicy policy;
 
   ConfigChecks(
-      List<Assessment> nodes, Map<Integer, List<ConfigChange>> estimatedChanges, Policy policy) {
+      List<NodeAssessment> nodes,
+      Map<Integer, List<ConfigChange>> estimatedChanges,
+      RollPolicy policy) {
     this.estimatedChanges = estimatedChanges;
     this.nodes = nodes;
     this.selected =
@@ -55,7 +57,7 @@ final class ConfigChecks {
                     + " (not possible for secrets, plugin configs and placeholders)."));
   }
 
-  static List<String> keys(List<Assessment> nodes, Action action) {
+  static List<String> keys(List<NodeAssessment> nodes, Action action) {
     return nodes.stream()
         .flatMap(node -> node.configChanges().stream())
         .filter(change -> change.action() == action)
@@ -65,14 +67,14 @@ final class ConfigChecks {
         .toList();
   }
 
-  private Optional<String> destructiveChange(List<Assessment> candidates) {
+  private Optional<String> destructiveChange(List<NodeAssessment> candidates) {
     Set<String> keys = new TreeSet<>();
     List<String> examples = new ArrayList<>();
-    for (Assessment node : candidates) {
+    for (NodeAssessment node : candidates) {
       for (ConfigChange change : changesOf(node)) {
         boolean unresolved = change.action() == Action.UNRESOLVED;
         if (change.destructive()
-            && (!unresolved || node.need() instanceof Need.Restart)
+            && (!unresolved || node.need() instanceof RequiredAction.Restart)
             && !policy.configApprovals().allowsDestructive(change.key())
             && keys.add(change.key())) {
           String values =
@@ -97,16 +99,16 @@ final class ConfigChecks {
                 .formatted(String.join(" and ", examples), String.join(",", keys)));
   }
 
-  private List<ConfigChange> changesOf(Assessment node) {
-    return node.configuration().isEmpty() && node.need() instanceof Need.Restart
+  private List<ConfigChange> changesOf(NodeAssessment node) {
+    return node.configuration().isEmpty() && node.need() instanceof RequiredAction.Restart
         ? estimatedChanges.getOrDefault(node.server(), List.of())
         : node.configChanges();
   }
 
   private Optional<String> restartDropsDynamicConfigs() {
-    for (Assessment node : selected) {
-      var keys = node.configuration().map(Differences::rejectedAtStartup).orElse(List.of());
-      if (node.need() instanceof Need.Restart && !keys.isEmpty()) {
+    for (NodeAssessment node : selected) {
+      var keys = node.configuration().map(ConfigDiff::rejectedAtStartup).orElse(List.of());
+      if (node.need() instanceof RequiredAction.Restart && !keys.isEmpty()) {
         return Optional.of(
             "Cannot restart node "
                 + node.server()
@@ -124,7 +126,8 @@ final class ConfigChecks {
   private Optional<String> uncheckedStart() {
     return selected.stream()
         .filter(node -> node.positivelyAway() && node.configuration().isEmpty())
-        .filter(node -> node.need() instanceof Need.Restart && node.awaited() != Awaited.YES)
+        .filter(
+            node -> node.need() instanceof RequiredAction.Restart && node.awaited() != Awaited.YES)
         .findFirst()
         .flatMap(
             node ->
@@ -136,9 +139,9 @@ final class ConfigChecks {
   }
 
   private Optional<String> clusterWideChange() {
-    for (Assessment node : selected) {
-      for (Operation operation : node.operations().orElse(List.of())) {
-        if (operation.scope() != Scope.CLUSTER_WIDE) {
+    for (NodeAssessment node : selected) {
+      for (ConfigOperation operation : node.operations().orElse(List.of())) {
+        if (operation.scope() != ConfigUpdateMode.CLUSTER_WIDE) {
           continue;
         }
         String key = operation.key();
@@ -147,7 +150,7 @@ final class ConfigChecks {
               "Cannot change the cluster-wide config %s in a roll that excludes nodes %s."
                   .formatted(key, policy.frozen()));
         }
-        for (Assessment other : nodes) {
+        for (NodeAssessment other : nodes) {
           if (other.broker()
               && other.configuration().isPresent()
               && !desiredValue(other, key).equals(desiredValue(node, key))) {
@@ -161,7 +164,7 @@ final class ConfigChecks {
     return Optional.empty();
   }
 
-  private static Optional<String> desiredValue(Assessment node, String key) {
+  private static Optional<String> desiredValue(NodeAssessment node, String key) {
     return node.configuration().map(config -> config.desiredClusterDefaults().get(key));
   }
 }

@@ -5,4 +5,4 @@ package dev.sluice.planner;
  *
  * @param server its id
  */
-public record Exemption(int server, Rule rule) {}
+public record Exemption(int server, SafetyRule rule) {}

@@ -9,12 +9,12 @@ public sealed interface HaltReason {
   String sentence();
 
   /** A server acted upon is not back in time: no second one is risked. */
-  record DidNotComeBack(int server, Condition condition, Duration withoutProgress)
+  record DidNotComeBack(int server, NodeState condition, Duration withoutProgress)
       implements HaltReason {
     @Override
     public String sentence() {
       return "server %d did not come back after its restart: no progress for %s; it is %s"
-          .formatted(server, Said.duration(withoutProgress), condition.sentence());
+          .formatted(server, PlanFormat.duration(withoutProgress), condition.sentence());
     }
   }
 
@@ -51,7 +51,7 @@ public sealed interface HaltReason {
   }
 
   /** A server is down and a restart would not change what it runs: others may go the same way. */
-  record DownAndCurrent(int server, Condition condition) implements HaltReason {
+  record DownAndCurrent(int server, NodeState condition) implements HaltReason {
     @Override
     public String sentence() {
       return "server %d is %s, and starts from what is desired already; restarting others might lead them the same way"
@@ -77,14 +77,14 @@ public sealed interface HaltReason {
   record ConfigRejected(String sentence) implements HaltReason {}
 
   /** Something is needed, nothing was allowed, and nothing changed. */
-  record NothingMoved(Duration waited, List<Blocked> blocked) implements HaltReason {
+  record NothingMoved(Duration waited, List<BlockedNode> blocked) implements HaltReason {
     public NothingMoved {
       blocked = List.copyOf(blocked);
     }
 
     @Override
     public String sentence() {
-      return "nothing moved for " + Said.duration(waited) + Blocked.said(blocked);
+      return "nothing moved for " + PlanFormat.duration(waited) + BlockedNode.said(blocked);
     }
   }
 }

@@ -1,8 +1,8 @@
 package dev.sluice.planner;
 
-import dev.sluice.planner.configuration.ManagedConfig;
-import dev.sluice.planner.configuration.Operation;
-import dev.sluice.planner.configuration.Scope;
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.config.ManagedConfig;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -28,14 +28,14 @@ public record ManagedConfigs(Map<Integer, Set<ManagedConfig>> byNode) {
   /**
    * Adds the configs that a plan is about to set, and drops those that were replaced or deleted.
    */
-  ManagedConfigs after(Plan plan) {
+  ManagedConfigs after(RollDecision plan) {
     Map<Integer, Set<ManagedConfig>> next = new TreeMap<>();
-    for (Assessment node : plan.servers()) {
+    for (NodeAssessment node : plan.servers()) {
       Set<ManagedConfig> configs = of(node.server());
       if (node.configuration().isPresent()) {
         Set<ManagedConfig> retained = toBeSet(node.configuration().get().operations());
-        if (!(plan instanceof Plan.Act act
-            && act.targets().get(node.server()) instanceof Need.Reconfigure)) {
+        if (!(plan instanceof RollDecision.Act act
+            && act.targets().get(node.server()) instanceof RequiredAction.Reconfigure)) {
           retained.retainAll(configs); // An earlier update may not have reached the node yet.
         }
         retained.addAll(node.configuration().get().managed());
@@ -48,11 +48,11 @@ public record ManagedConfigs(Map<Integer, Set<ManagedConfig>> byNode) {
     return new ManagedConfigs(next);
   }
 
-  private static Set<ManagedConfig> toBeSet(List<Operation> operations) {
+  private static Set<ManagedConfig> toBeSet(List<ConfigOperation> operations) {
     Set<ManagedConfig> configs = new HashSet<>();
-    for (Operation operation : operations) {
-      if (operation instanceof Operation.Set set
-          && set.scope() == Scope.PER_BROKER
+    for (ConfigOperation operation : operations) {
+      if (operation instanceof ConfigOperation.Set set
+          && set.scope() == ConfigUpdateMode.PER_BROKER
           && !set.secret()) {
         configs.add(new ManagedConfig(set.key(), set.value()));
       }

@@ -1,8 +1,8 @@
 package dev.sluice.planner;
 
-import dev.sluice.planner.batching.Puzzle;
-import dev.sluice.planner.reading.Partition;
-import dev.sluice.planner.reading.Partitions;
+import dev.sluice.planner.batching.BatchConstraints;
+import dev.sluice.planner.snapshot.PartitionCursor;
+import dev.sluice.planner.snapshot.PartitionTable;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -21,8 +21,8 @@ final class PartitionSafety {
   /** The most partitions that one block names. */
   static final int NAMED_MAX = 8;
 
-  private final Partitions partitions;
-  private final Map<Integer, Assessment> servers;
+  private final PartitionTable partitions;
+  private final Map<Integer, NodeAssessment> servers;
   private final int margin;
   private final int[] ids;
   private final boolean[] counts;
@@ -32,15 +32,15 @@ final class PartitionSafety {
   private final boolean[] assumedBack;
   private int marginReduced;
   private List<Integer> surveyed = List.of();
-  private SortedMap<Integer, List<Block>> blocks = new TreeMap<>();
-  private Puzzle.Builder puzzle = Puzzle.builder(0);
+  private SortedMap<Integer, List<BlockReason>> blocks = new TreeMap<>();
+  private BatchConstraints.Builder puzzle = BatchConstraints.builder(0);
 
   /**
    * @param assumedBack servers whose replicas are all taken to be in sync, for a look ahead
    */
   PartitionSafety(
-      Partitions partitions,
-      Map<Integer, Assessment> servers,
+      PartitionTable partitions,
+      Map<Integer, NodeAssessment> servers,
       int margin,
       Set<Integer> assumedBack) {
     this.partitions = partitions;
@@ -53,14 +53,14 @@ final class PartitionSafety {
     this.returning = new boolean[ids.length];
     this.assumedBack = new boolean[ids.length];
     for (int i = 0; i < ids.length; i++) {
-      Assessment server = servers.get(ids[i]);
+      NodeAssessment server = servers.get(ids[i]);
       if (server == null) {
         continue; // nobody looks at it: it does not count
       }
       this.assumedBack[i] = assumedBack.contains(ids[i]);
       counts[i] = server.condition().counts() || this.assumedBack[i];
-      boolean notReady = server.condition() instanceof Condition.NotReady;
-      stopped[i] = server.condition() instanceof Condition.NotRunning;
+      boolean notReady = server.condition() instanceof NodeState.NotReady;
+      stopped[i] = server.condition() instanceof NodeState.NotRunning;
       idle[i] = stopped[i] || (notReady && server.fenced());
       returning[i] = stopped[i] || notReady;
     }
@@ -75,13 +75,13 @@ final class PartitionSafety {
    * Why each of these servers, alone, may not be restarted now; nothing for those that may. One
    * pass over all partitions, kept until another set of servers is asked about.
    */
-  SortedMap<Integer, List<Block>> blocks(List<Integer> candidates) {
+  SortedMap<Integer, List<BlockReason>> blocks(List<Integer> candidates) {
     survey(candidates);
     return blocks;
   }
 
   /** Which of these servers may go together, each of which may go alone. */
-  Puzzle puzzle(List<Integer> candidates, int sizeMax) {
+  BatchConstraints puzzle(List<Integer> candidates, int sizeMax) {
     survey(candidates);
     // Brokers that are exempt from the visibility rule may share a hidden partition.
     boolean complete = candidates.stream().allMatch(partitions.visibility()::covers);
@@ -93,10 +93,10 @@ final class PartitionSafety {
       return;
     }
     int[] nodes = nodes(candidates);
-    int[] together = new int[Partition.REPLICAS_MAX];
+    int[] together = new int[PartitionCursor.REPLICAS_MAX];
     Findings thin = new Findings();
     Findings last = new Findings();
-    Puzzle.Builder limits = Puzzle.builder(candidates.size());
+    BatchConstraints.Builder limits = BatchConstraints.builder(candidates.size());
     marginReduced = 0;
     partitions.forEach(
         partition -> {
@@ -111,14 +111,15 @@ final class PartitionSafety {
         });
     blocks = new TreeMap<>();
     thin.named.forEach(
-        (server, named) -> add(server, new Block.PartitionsTooThin(named, thin.count(server))));
+        (server, named) ->
+            add(server, new BlockReason.PartitionsTooThin(named, thin.count(server))));
     last.named.forEach(
-        (server, named) -> add(server, new Block.MayBeLastLeader(named, last.count(server))));
+        (server, named) -> add(server, new BlockReason.MayBeLastLeader(named, last.count(server))));
     puzzle = limits;
     surveyed = List.copyOf(candidates);
   }
 
-  Partitions read() {
+  PartitionTable read() {
     return partitions;
   }
 
@@ -147,7 +148,7 @@ final class PartitionSafety {
     return new NoneToSpare(named, found[0]);
   }
 
-  private boolean loses(Partition partition, int[] nodes) {
+  private boolean loses(PartitionCursor partition, int[] nodes) {
     for (int i = 0; i < partition.size(); i++) {
       int index = partition.index(i);
       if (nodes[index] >= 0 && !stopped[index] && partition.inSync(i)) {
@@ -158,7 +159,7 @@ final class PartitionSafety {
   }
 
   /** The nodes that a restart takes out of a partition's in-sync set; how many. */
-  int members(Partition partition, int[] nodes, int[] into) {
+  int members(PartitionCursor partition, int[] nodes, int[] into) {
     int count = 0;
     for (int i = 0; i < partition.size(); i++) {
       int index = partition.index(i);
@@ -170,11 +171,11 @@ final class PartitionSafety {
   }
 
   /** In-sync replicas that a partition must keep. */
-  int floor(Partition partition) {
+  int floor(PartitionCursor partition) {
     return partition.minimum() + usedMargin(partition);
   }
 
-  int present(Partition partition) {
+  int present(PartitionCursor partition) {
     int present = 0;
     for (int i = 0; i < partition.size(); i++) {
       present += in(partition, i) && counts[partition.index(i)] ? 1 : 0;
@@ -193,12 +194,12 @@ final class PartitionSafety {
     return nodes;
   }
 
-  PartitionStanding standing(Partition partition) {
+  PartitionIsrStatus standing(PartitionCursor partition) {
     SortedMap<Integer, String> missing = new TreeMap<>();
     for (int i = 0; i < partition.size(); i++) {
       int index = partition.index(i);
       if (!in(partition, i) || !counts[index]) {
-        Assessment server = servers.get(ids[index]);
+        NodeAssessment server = servers.get(ids[index]);
         missing.put(
             ids[index],
             server == null
@@ -208,7 +209,7 @@ final class PartitionSafety {
                     : server.condition().sentence());
       }
     }
-    return new PartitionStanding(
+    return new PartitionIsrStatus(
         partition.topic(),
         partition.number(),
         partition.replicas(),
@@ -218,7 +219,7 @@ final class PartitionSafety {
         missing);
   }
 
-  private void look(Partition partition, int[] nodes, Findings thin, Findings last) {
+  private void look(PartitionCursor partition, int[] nodes, Findings thin, Findings last) {
     int present = present(partition);
     int floor = floor(partition);
     for (int i = 0; i < partition.size(); i++) {
@@ -238,26 +239,26 @@ final class PartitionSafety {
     }
   }
 
-  private boolean in(Partition partition, int position) {
+  private boolean in(PartitionCursor partition, int position) {
     return partition.inSync(position) || assumedBack[partition.index(position)];
   }
 
-  private int usedMargin(Partition partition) {
+  private int usedMargin(PartitionCursor partition) {
     return Math.clamp(partition.size() - partition.minimum() - 1, 0, margin);
   }
 
-  private void add(int server, Block block) {
+  private void add(int server, BlockReason block) {
     blocks.computeIfAbsent(server, _ -> new ArrayList<>()).add(block);
   }
 
   /** Partitions found against servers: all counted, a few named. */
   private final class Findings {
-    private final SortedMap<Integer, List<PartitionStanding>> named = new TreeMap<>();
+    private final SortedMap<Integer, List<PartitionIsrStatus>> named = new TreeMap<>();
     private final Map<Integer, Integer> counts = new HashMap<>();
 
-    void add(int server, Partition partition) {
+    void add(int server, PartitionCursor partition) {
       counts.merge(server, 1, Integer::sum);
-      List<PartitionStanding> some = named.computeIfAbsent(server, _ -> new ArrayList<>());
+      List<PartitionIsrStatus> some = named.computeIfAbsent(server, _ -> new ArrayList<>());
       if (some.size() < NAMED_MAX) {
         some.add(standing(partition));
       }

@@ -1,6 +1,6 @@
 package dev.sluice.planner;
 
-import dev.sluice.planner.reading.View;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.util.List;
 
 /** Decides what the roller does next. */
@@ -13,18 +13,19 @@ public final class Planner {
    * view that it was made from, and readings taken before the last action do not decide.
    *
    * @param view what was seen, complete or not
-   * @param memory what {@link Memory#after} made of the plans before
+   * @param memory what {@link RollHistory#after} made of the plans before
    */
-  public static Plan next(View view, Memory memory, Policy policy) {
-    return new Deciding(view, memory, policy).plan();
+  public static RollDecision next(ClusterSnapshot view, RollHistory memory, RollPolicy policy) {
+    return new NextStepPlanner(view, memory, policy).plan();
   }
 
   /**
    * Whether a decision about this view needs its partitions. They are by far the most expensive
    * fact, and nobody describes them when there is nothing to do.
    */
-  public static boolean looksAtPartitions(View view, Memory memory, Policy policy) {
-    return new Deciding(view, memory, policy).looksAtPartitions();
+  public static boolean looksAtPartitions(
+      ClusterSnapshot view, RollHistory memory, RollPolicy policy) {
+    return new NextStepPlanner(view, memory, policy).looksAtPartitions();
   }
 
   /**
@@ -35,17 +36,20 @@ public final class Planner {
    * @param memory what the plan was made from
    * @return who of the batch may not be acted upon now, and why; empty when all may, together
    */
-  public static List<Blocked> recheck(Plan.Act act, View fresh, Memory memory, Policy policy) {
-    return new Deciding(fresh, memory, policy).recheck(act);
+  public static List<BlockedNode> recheck(
+      RollDecision.Act act, ClusterSnapshot fresh, RollHistory memory, RollPolicy policy) {
+    return new NextStepPlanner(fresh, memory, policy).recheck(act);
   }
 
   /** How every server is, as of a view. */
-  public static List<Assessment> assess(View view, Memory memory, Policy policy) {
-    return new Deciding(view, memory, policy).servers();
+  public static List<NodeAssessment> assess(
+      ClusterSnapshot view, RollHistory memory, RollPolicy policy) {
+    return new NextStepPlanner(view, memory, policy).servers();
   }
 
   /** All that is needed, in batches, as it will go when nothing changes meanwhile. */
-  public static Forecast forecast(View view, Memory memory, Policy policy) {
-    return new Forecaster(new Deciding(view, memory, policy), memory, policy).forecast();
+  public static RollPlan forecast(ClusterSnapshot view, RollHistory memory, RollPolicy policy) {
+    return new RollPlanBuilder(new NextStepPlanner(view, memory, policy), memory, policy)
+        .forecast();
   }
 }

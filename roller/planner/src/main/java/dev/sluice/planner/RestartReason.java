@@ -1,6 +1,6 @@
 package dev.sluice.planner;
 
-import dev.sluice.planner.reading.PlatformReading.Kind;
+import dev.sluice.planner.snapshot.PlatformStatus.Kind;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;

@@ -3,8 +3,8 @@ package dev.sluice.planner;
 import static dev.sluice.planner.SimCluster.on;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.configuration.Operation;
-import dev.sluice.planner.configuration.Scope;
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.config.ConfigUpdateMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,7 +52,9 @@ class ConditionsPageTest {
         "ready, a key differs that it takes while running",
         seen ->
             seen.changes(
-                0, new Operation.Set("compression.type", Scope.PER_BROKER, "gzip", false)));
+                0,
+                new ConfigOperation.Set(
+                    "compression.type", ConfigUpdateMode.PER_BROKER, "gzip", false)));
     SEEN.put("ready, a restart is asked for", seen -> seen.asked("a new disk", 0));
     SEEN.put(
         "ready, its configuration cannot be read", seen -> seen.configurationUnreadable(true, 0));
@@ -71,7 +73,7 @@ class ConditionsPageTest {
   @Test
   void the_page_shows_every_condition_and_every_need() {
     String page = String.join("\n", page());
-    Stream.of(Condition.class, Need.class)
+    Stream.of(NodeState.class, RequiredAction.class)
         .flatMap(type -> Stream.of(type.getPermittedSubclasses()))
         .forEach(type -> assertThat(page).contains("| " + type.getSimpleName() + " |"));
   }
@@ -88,7 +90,7 @@ class ConditionsPageTest {
     SEEN.forEach(
         (what, how) -> {
           SimCluster cluster = how.apply(SimCluster.of().brokers(0, 1));
-          lines.add(row(what, cluster, Memory.EMPTY));
+          lines.add(row(what, cluster, RollHistory.EMPTY));
         });
     lines.add(
         row("ready, out of an in-sync set that it was in before our restart", afterRestart(false)));
@@ -102,37 +104,39 @@ class ConditionsPageTest {
         "steady, for brokers that do not run, and for the voters of a lost quorum that do not run.");
     lines.add("");
     int place = 1;
-    for (Stage stage : Stage.values()) {
+    for (RollStage stage : RollStage.values()) {
       lines.add("%d. %s".formatted(place++, stage.sentence()));
     }
     lines.add("");
     lines.add("## What an exemption can skip");
     lines.add("");
-    for (Rule rule : Rule.values()) {
-      if (rule != Rule.FROZEN && rule != Rule.PLATFORM) {
+    for (SafetyRule rule : SafetyRule.values()) {
+      if (rule != SafetyRule.FROZEN && rule != SafetyRule.PLATFORM) {
         lines.add("* `" + rule + "`");
       }
     }
     return lines;
   }
 
-  private record Remembered(SimCluster cluster, Memory memory) {}
+  private record Remembered(SimCluster cluster, RollHistory memory) {}
 
   private static Remembered afterRestart(boolean inSync) {
     SimCluster cluster =
         SimCluster.of().brokers(0, 1, 2).outdated(0).topic("a", 2, on(0, 1, 2), 0, 1, 2);
-    Plan.Act act = (Plan.Act) Planner.next(cluster.view(), Memory.EMPTY, Policy.DEFAULT);
+    RollDecision.Act act =
+        (RollDecision.Act) Planner.next(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
     cluster.perform(act);
     cluster.leavesSync("a", 0).after(Duration.ofMinutes(1));
-    return new Remembered(inSync ? cluster.inSyncAgain("a", 0) : cluster, Memory.EMPTY.after(act));
+    return new Remembered(
+        inSync ? cluster.inSyncAgain("a", 0) : cluster, RollHistory.EMPTY.after(act));
   }
 
   private static String row(String what, Remembered remembered) {
     return row(what, remembered.cluster(), remembered.memory());
   }
 
-  private static String row(String what, SimCluster cluster, Memory memory) {
-    Assessment server = Planner.assess(cluster.view(), memory, Policy.DEFAULT).getFirst();
+  private static String row(String what, SimCluster cluster, RollHistory memory) {
+    NodeAssessment server = Planner.assess(cluster.view(), memory, RollPolicy.DEFAULT).getFirst();
     return "| %s | %s | %s | %s |"
         .formatted(
             what,

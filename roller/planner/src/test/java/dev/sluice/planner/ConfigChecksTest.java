@@ -2,17 +2,17 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.configuration.Actual;
-import dev.sluice.planner.configuration.ActualEntry;
-import dev.sluice.planner.configuration.ActualEntry.Source;
-import dev.sluice.planner.configuration.ConfigApprovals;
-import dev.sluice.planner.configuration.ConfigChange;
-import dev.sluice.planner.configuration.ConfigChange.Action;
-import dev.sluice.planner.configuration.Desired;
-import dev.sluice.planner.configuration.Differences;
-import dev.sluice.planner.configuration.KeyTable;
-import dev.sluice.planner.configuration.Operation;
-import dev.sluice.planner.configuration.Scope;
+import dev.sluice.planner.config.ConfigApprovals;
+import dev.sluice.planner.config.ConfigChange;
+import dev.sluice.planner.config.ConfigChange.Action;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigKeyCatalog;
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.config.CurrentConfig;
+import dev.sluice.planner.config.CurrentConfigEntry;
+import dev.sluice.planner.config.CurrentConfigEntry.Source;
+import dev.sluice.planner.config.DesiredConfig;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ConfigChecksTest {
-  private static final KeyTable KEYS = ParityConfigurationTest.table();
+  private static final ConfigKeyCatalog KEYS = ParityConfigurationTest.table();
   private static final String RETENTION = "log.retention.ms";
   private static final String HOURS = "log.retention.hours";
   private static final String MIN_ISR = "min.insync.replicas";
@@ -30,8 +30,8 @@ class ConfigChecksTest {
 
   private final SimCluster cluster = SimCluster.of().brokers(1, 2);
   private final Map<String, String> file = new TreeMap<>();
-  private final Map<String, ActualEntry> actual = new TreeMap<>();
-  private Policy policy = Policy.DEFAULT;
+  private final Map<String, CurrentConfigEntry> actual = new TreeMap<>();
+  private RollPolicy policy = RollPolicy.DEFAULT;
   private ManagedConfigs managed = ManagedConfigs.NONE;
 
   @ParameterizedTest
@@ -58,19 +58,19 @@ class ConfigChecksTest {
   })
   void shouldRequireApprovalOnlyForDestructiveChange(
       String oldKey, String oldValue, String newKey, String newValue, boolean destructive) {
-    actual.put(oldKey, new ActualEntry(oldValue, Source.STATIC));
+    actual.put(oldKey, new CurrentConfigEntry(oldValue, Source.STATIC));
     file.put(newKey, newValue);
     approve(Set.of(oldKey), Set.of(THREADS));
-    assertThat(plan()).isInstanceOf(destructive ? Plan.Halt.class : Plan.Act.class);
+    assertThat(plan()).isInstanceOf(destructive ? RollDecision.Halt.class : RollDecision.Act.class);
     approve(Set.of(), Set.of(oldKey));
-    assertThat(plan()).isInstanceOf(Plan.Act.class);
+    assertThat(plan()).isInstanceOf(RollDecision.Act.class);
   }
 
   @Test
   void shouldReportOverriddenSynonymAsDrift() {
     // Kafka reports the default as the value of a synonym that is overridden.
-    actual.put(HOURS, new ActualEntry("168", Map.of(Source.STATIC, "24"), false));
-    actual.put(RETENTION, new ActualEntry("-1", Source.DYNAMIC_CLUSTER));
+    actual.put(HOURS, new CurrentConfigEntry("168", Map.of(Source.STATIC, "24"), false));
+    actual.put(RETENTION, new CurrentConfigEntry("-1", Source.DYNAMIC_CLUSTER));
     file.put(HOURS, "24");
     assertThat(compare().changes())
         .containsExactly(
@@ -89,7 +89,7 @@ class ConfigChecksTest {
 
   @Test
   void shouldNotSucceedWhenClusterDefaultHidesEditedValue() {
-    actual.put(THREADS, new ActualEntry("12", Source.DYNAMIC_CLUSTER));
+    actual.put(THREADS, new CurrentConfigEntry("12", Source.DYNAMIC_CLUSTER));
     file.put(THREADS, "16");
     assertThat(plan().sentence())
         .startsWith("halt")
@@ -98,17 +98,17 @@ class ConfigChecksTest {
 
   @Test
   void shouldNotShadowOperatorValueWithListenerConfig() {
-    actual.put("num.network.threads", new ActualEntry("4", Source.DYNAMIC_CLUSTER));
+    actual.put("num.network.threads", new CurrentConfigEntry("4", Source.DYNAMIC_CLUSTER));
     file.put("listener.name.client.num.network.threads", "6");
-    assertThat(plan()).isInstanceOf(Plan.Halt.class);
+    assertThat(plan()).isInstanceOf(RollDecision.Halt.class);
   }
 
   @Test
   void shouldRequireApprovalToDeleteOverrideThatRetainsData() {
-    actual.put(RETENTION, new ActualEntry("-1", Source.DYNAMIC_BROKER));
+    actual.put(RETENTION, new CurrentConfigEntry("-1", Source.DYNAMIC_BROKER));
     approve(Set.of(HOURS), Set.of());
     assertThat(compare().operations())
-        .containsExactly(new Operation.Delete(RETENTION, Scope.PER_BROKER));
+        .containsExactly(new ConfigOperation.Delete(RETENTION, ConfigUpdateMode.PER_BROKER));
     assertThat(plan().sentence()).contains("from -1 to 604800000", "--allow-destructive-config");
   }
 
@@ -116,25 +116,25 @@ class ConfigChecksTest {
   void shouldUpdateOwnValueUntilOperatorChangesIt() {
     for (String value : new String[] {"12", "16"}) {
       file.put(THREADS, value);
-      assertThat(plan()).isInstanceOf(Plan.Act.class);
-      actual.put(THREADS, new ActualEntry(value, Source.DYNAMIC_BROKER));
-      assertThat(plan()).isInstanceOf(Plan.Done.class);
+      assertThat(plan()).isInstanceOf(RollDecision.Act.class);
+      actual.put(THREADS, new CurrentConfigEntry(value, Source.DYNAMIC_BROKER));
+      assertThat(plan()).isInstanceOf(RollDecision.Done.class);
     }
-    actual.put(THREADS, new ActualEntry("12", Source.DYNAMIC_BROKER));
-    assertThat(plan()).isInstanceOf(Plan.Halt.class);
+    actual.put(THREADS, new CurrentConfigEntry("12", Source.DYNAMIC_BROKER));
+    assertThat(plan()).isInstanceOf(RollDecision.Halt.class);
     assertThat(managed).isEqualTo(ManagedConfigs.NONE);
   }
 
   @Test
   void shouldChangeClusterMinIsrOnlyIfAllBrokersAreSelectedAndAgree() {
-    actual.put(MIN_ISR, new ActualEntry("1", Source.DYNAMIC_CLUSTER));
+    actual.put(MIN_ISR, new CurrentConfigEntry("1", Source.DYNAMIC_CLUSTER));
     approve(Set.of(MIN_ISR), Set.of());
     file.put(MIN_ISR, "1");
     cluster.differs(2, compare());
     file.put(MIN_ISR, "2");
     assertThat(plan().sentence()).contains("different desired values");
     cluster.differs(2, compare()).configurationUnreadable(true, 2);
-    assertThat(plan()).isInstanceOf(Plan.Hold.class);
+    assertThat(plan()).isInstanceOf(RollDecision.Hold.class);
     cluster.configurationUnreadable(false, 2);
     assertThat(plan().sentence()).contains("set min.insync.replicas for the cluster");
     policy = policy.withFrozen(Set.of(2));
@@ -144,19 +144,20 @@ class ConfigChecksTest {
   @Test
   void shouldRequireApprovalToRestartWithPlaceholderForRetention() {
     file.put(HOURS, "${env:HOURS}");
-    actual.put(HOURS, new ActualEntry("1", Source.STATIC));
-    assertThat(plan()).isInstanceOf(Plan.Done.class);
+    actual.put(HOURS, new CurrentConfigEntry("1", Source.STATIC));
+    assertThat(plan()).isInstanceOf(RollDecision.Done.class);
     assertThat(compare().toString()).doesNotContain("3600000");
     cluster.allOutdated();
-    assertThat(plan()).isInstanceOf(Plan.Halt.class);
+    assertThat(plan()).isInstanceOf(RollDecision.Halt.class);
   }
 
   @Test
   void shouldDropRestartWhenDestructiveChangeAppearsBeforeIt() {
     cluster.allOutdated();
-    var act = (Plan.Act) plan();
+    var act = (RollDecision.Act) plan();
     file.put(HOURS, "1");
-    assertThat(Planner.recheck(act, cluster.differs(1, compare()).view(), Memory.EMPTY, policy))
+    assertThat(
+            Planner.recheck(act, cluster.differs(1, compare()).view(), RollHistory.EMPTY, policy))
         .isNotEmpty();
   }
 
@@ -165,7 +166,7 @@ class ConfigChecksTest {
     file.put(HOURS, "1");
     policy = policy.withFrozen(Set.of(1));
     cluster.allOutdated();
-    assertThat(plan()).isInstanceOf(Plan.Act.class);
+    assertThat(plan()).isInstanceOf(RollDecision.Act.class);
     assertThat(plan().servers().getFirst().configChanges())
         .extracting(ConfigChange::resulting)
         .containsExactly("604800000");
@@ -176,8 +177,8 @@ class ConfigChecksTest {
   @Test
   void shouldEndHaltOnceChangeIsApproved() {
     file.put(HOURS, "1");
-    var halt = (Plan.Halt) plan();
-    HaltMark mark = HaltMark.of(halt.why(), halt);
+    var halt = (RollDecision.Halt) plan();
+    HaltSnapshot mark = HaltSnapshot.of(halt.why(), halt);
     assertThat(mark.isOver(plan())).isFalse();
     approve(Set.of(), Set.of(HOURS));
     assertThat(mark.isOver(plan())).isTrue();
@@ -187,48 +188,51 @@ class ConfigChecksTest {
   @CsvSource({"DYNAMIC_BROKER, 32, true", "DYNAMIC_CLUSTER, 3, true", "DYNAMIC_BROKER, 16, false"})
   void shouldNotRestartNodeThatWouldRejectItsDynamicConfigs(
       Source source, String threads, boolean halts) {
-    actual.put(THREADS, new ActualEntry(threads, source));
-    assertThat(plan()).isInstanceOf(Plan.Done.class);
+    actual.put(THREADS, new CurrentConfigEntry(threads, source));
+    assertThat(plan()).isInstanceOf(RollDecision.Done.class);
     cluster.allOutdated();
-    assertThat(plan()).isInstanceOf(halts ? Plan.Halt.class : Plan.Act.class);
+    assertThat(plan()).isInstanceOf(halts ? RollDecision.Halt.class : RollDecision.Act.class);
   }
 
   @Test
   void shouldMoveThreadCountOverrideInSteps() {
-    actual.put(THREADS, new ActualEntry("16", Source.DYNAMIC_BROKER));
+    actual.put(THREADS, new CurrentConfigEntry("16", Source.DYNAMIC_BROKER));
     approve(Set.of(THREADS), Set.of());
     file.put(THREADS, "64");
     assertThat(compare().operations())
-        .containsExactly(new Operation.Set(THREADS, Scope.PER_BROKER, "32", false));
+        .containsExactly(
+            new ConfigOperation.Set(THREADS, ConfigUpdateMode.PER_BROKER, "32", false));
   }
 
   @Test
   void shouldCompareStoppedNodeWithItsPeers() {
-    var desired = Desired.of(Map.of(HOURS, "1", "log.dirs", "/own"));
-    var defaults = Actual.of(Map.of(), true, false);
-    var updated = Actual.of(Map.of(HOURS, new ActualEntry("1", Source.STATIC)), true, false);
-    assertThat(Differences.destructiveOnPeers(desired, List.of(defaults), KEYS))
+    var desired = DesiredConfig.of(Map.of(HOURS, "1", "log.dirs", "/own"));
+    var defaults = CurrentConfig.of(Map.of(), true, false);
+    var updated =
+        CurrentConfig.of(Map.of(HOURS, new CurrentConfigEntry("1", Source.STATIC)), true, false);
+    assertThat(ConfigDiff.destructiveOnPeers(desired, List.of(defaults), KEYS))
         .extracting(ConfigChange::key)
         .containsExactly(RETENTION);
-    assertThat(Differences.destructiveOnPeers(desired, List.of(defaults, updated), KEYS)).isEmpty();
+    assertThat(ConfigDiff.destructiveOnPeers(desired, List.of(defaults, updated), KEYS)).isEmpty();
   }
 
   private void approve(Set<String> overwrite, Set<String> destructive) {
     policy = policy.withConfigApprovals(new ConfigApprovals(overwrite, destructive));
   }
 
-  private Differences compare() {
-    return Differences.between(
-        Desired.of(file),
-        Actual.of(actual, true, false),
+  private ConfigDiff compare() {
+    return ConfigDiff.between(
+        DesiredConfig.of(file),
+        CurrentConfig.of(actual, true, false),
         KEYS,
         managed.of(1),
         policy.configApprovals());
   }
 
   /** Returns the first plan of a new roll in which node 1 has the configuration under test. */
-  private Plan plan() {
-    Plan plan = Planner.next(cluster.differs(1, compare()).view(), Memory.EMPTY, policy);
+  private RollDecision plan() {
+    RollDecision plan =
+        Planner.next(cluster.differs(1, compare()).view(), RollHistory.EMPTY, policy);
     managed = managed.after(plan);
     return plan;
   }

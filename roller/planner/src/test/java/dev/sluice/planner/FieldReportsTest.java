@@ -26,9 +26,9 @@ class FieldReportsTest {
     SimCluster cluster =
         SimCluster.of().brokers(0, 1, 2).notReady(0, 1, 2).startedNow(0, 1, 2).allOutdated();
 
-    Plan plan = Planner.next(cluster.view(), Memory.EMPTY, Policy.DEFAULT);
+    RollDecision plan = Planner.next(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
 
-    assertThat(plan).isInstanceOf(Plan.Hold.class);
+    assertThat(plan).isInstanceOf(RollDecision.Hold.class);
     assertThat(plan.sentence()).contains("server 0 is starting");
   }
 
@@ -36,9 +36,11 @@ class FieldReportsTest {
   void nobody_describes_partitions_when_there_is_nothing_to_do() {
     SimCluster cluster = SimCluster.of().brokers(0, 1, 2).topic("t", 2, SimCluster.on(0, 1, 2));
 
-    assertThat(Planner.looksAtPartitions(cluster.view(), Memory.EMPTY, Policy.DEFAULT)).isFalse();
+    assertThat(Planner.looksAtPartitions(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT))
+        .isFalse();
     cluster.outdated(1);
-    assertThat(Planner.looksAtPartitions(cluster.view(), Memory.EMPTY, Policy.DEFAULT)).isTrue();
+    assertThat(Planner.looksAtPartitions(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT))
+        .isTrue();
   }
 
   @Test
@@ -53,12 +55,12 @@ class FieldReportsTest {
     Roll roll =
         Roll.of(
             cluster,
-            Policy.DEFAULT,
-            Memory.EMPTY,
+            RollPolicy.DEFAULT,
+            RollHistory.EMPTY,
             (seen, plan) -> {
               away.forEach(each -> seen.inSyncAgain("t", each));
               away.clear();
-              if (plan instanceof Plan.Act act) {
+              if (plan instanceof RollDecision.Act act) {
                 away.addAll(act.targets().keySet());
                 away.forEach(each -> seen.leavesSync("t", each));
               }

@@ -2,9 +2,9 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.reading.PlatformReading;
-import dev.sluice.planner.reading.ServerReading;
-import dev.sluice.planner.reading.View;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.PlatformStatus;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -16,42 +16,46 @@ class ForbiddenByPlatformTest {
 
   @Test
   void a_server_that_its_platform_would_not_let_go_waits_and_says_why() {
-    View view = forbidden(outdated(), 0, 1);
+    ClusterSnapshot view = forbidden(outdated(), 0, 1);
 
-    assertThat(Planner.next(view, Memory.EMPTY, Policy.DEFAULT).sentence())
+    assertThat(Planner.next(view, RollHistory.EMPTY, RollPolicy.DEFAULT).sentence())
         .startsWith("hold: nothing may be done now")
         .contains("server 0 may not be restarted: " + WHY);
   }
 
   @Test
   void another_that_may_go_goes() {
-    Plan plan = Planner.next(forbidden(outdated(), 0), Memory.EMPTY, Policy.DEFAULT);
+    RollDecision plan =
+        Planner.next(forbidden(outdated(), 0), RollHistory.EMPTY, RollPolicy.DEFAULT);
 
-    assertThat(plan).isInstanceOf(Plan.Act.class);
-    assertThat(((Plan.Act) plan).targets()).containsOnlyKeys(1);
-    assertThat(((Plan.Act) plan).blocked())
-        .contains(new Blocked(0, new Block.ForbiddenByPlatform(WHY)));
+    assertThat(plan).isInstanceOf(RollDecision.Act.class);
+    assertThat(((RollDecision.Act) plan).targets()).containsOnlyKeys(1);
+    assertThat(((RollDecision.Act) plan).blocked())
+        .contains(new BlockedNode(0, new BlockReason.ForbiddenByPlatform(WHY)));
   }
 
   @Test
   void a_platform_that_changed_its_mind_is_heard_before_the_action() {
-    Plan.Act act = (Plan.Act) Planner.next(outdated(), Memory.EMPTY, Policy.DEFAULT);
+    RollDecision.Act act =
+        (RollDecision.Act) Planner.next(outdated(), RollHistory.EMPTY, RollPolicy.DEFAULT);
 
-    assertThat(Planner.recheck(act, forbidden(outdated(), 0, 1), Memory.EMPTY, Policy.DEFAULT))
-        .contains(new Blocked(0, new Block.ForbiddenByPlatform(WHY)));
+    assertThat(
+            Planner.recheck(
+                act, forbidden(outdated(), 0, 1), RollHistory.EMPTY, RollPolicy.DEFAULT))
+        .contains(new BlockedNode(0, new BlockReason.ForbiddenByPlatform(WHY)));
   }
 
-  private static View outdated() {
+  private static ClusterSnapshot outdated() {
     return SimCluster.of().brokers(0, 1).outdated(0, 1).view();
   }
 
-  private static View forbidden(View view, int... servers) {
-    TreeMap<Integer, ServerReading> readings = new TreeMap<>(view.servers());
+  private static ClusterSnapshot forbidden(ClusterSnapshot view, int... servers) {
+    TreeMap<Integer, NodeStatus> readings = new TreeMap<>(view.servers());
     for (int id : servers) {
       readings.computeIfPresent(
           id,
           (_, server) ->
-              new ServerReading(
+              new NodeStatus(
                   id,
                   server.roles(),
                   server.platform().map(ForbiddenByPlatformTest::forbidden),
@@ -60,7 +64,7 @@ class ForbiddenByPlatformTest {
                   server.fenced(),
                   server.configuration()));
     }
-    return new View(
+    return new ClusterSnapshot(
         view.now(),
         readings,
         view.quorum(),
@@ -69,8 +73,8 @@ class ForbiddenByPlatformTest {
         view.anotherRoll());
   }
 
-  private static PlatformReading forbidden(PlatformReading reading) {
-    return new PlatformReading(
+  private static PlatformStatus forbidden(PlatformStatus reading) {
+    return new PlatformStatus(
         reading.phase(),
         reading.since(),
         reading.ready(),

@@ -1,17 +1,17 @@
 package dev.sluice.planner;
 
-import dev.sluice.planner.configuration.Differences;
-import dev.sluice.planner.reading.Fact;
-import dev.sluice.planner.reading.Partitions;
-import dev.sluice.planner.reading.Phase;
-import dev.sluice.planner.reading.PlatformReading;
-import dev.sluice.planner.reading.QuorumReading;
-import dev.sluice.planner.reading.QuorumReading.Replica;
-import dev.sluice.planner.reading.Reassignments;
-import dev.sluice.planner.reading.RecoveryReading;
-import dev.sluice.planner.reading.Role;
-import dev.sluice.planner.reading.ServerReading;
-import dev.sluice.planner.reading.View;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.RecoveryStatus;
+import dev.sluice.planner.snapshot.Role;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -38,8 +38,8 @@ final class Layouts {
   }
 
   /** Each replica in another rack, racks and servers by chance; server s is in rack s % racks. */
-  Partitions rackAware(int partitions, int racks, int replication, int minimum, int unaware) {
-    Partitions.Builder builder = Partitions.builder();
+  PartitionTable rackAware(int partitions, int racks, int replication, int minimum, int unaware) {
+    PartitionTable.Builder builder = PartitionTable.builder();
     for (int i = 0; i < partitions; i++) {
       begin(builder, i, "topic-", minimum);
       int[] chosen = distinct(racks, replication);
@@ -56,8 +56,8 @@ final class Layouts {
     return builder.build();
   }
 
-  Partitions random(int partitions, int replication, int minimum) {
-    Partitions.Builder builder = Partitions.builder();
+  PartitionTable random(int partitions, int replication, int minimum) {
+    PartitionTable.Builder builder = PartitionTable.builder();
     for (int i = 0; i < partitions; i++) {
       begin(builder, i, "topic-", minimum);
       int[] chosen = distinct(servers, replication);
@@ -66,37 +66,38 @@ final class Layouts {
     return builder.build();
   }
 
-  View view(Partitions partitions) {
-    TreeMap<Integer, ServerReading> readings = new TreeMap<>();
-    PlatformReading platform =
-        new PlatformReading(
-            Phase.RUNNING, NOW.minus(Duration.ofDays(1)), true, "", "1", "2", List.of());
+  ClusterSnapshot view(PartitionTable partitions) {
+    TreeMap<Integer, NodeStatus> readings = new TreeMap<>();
+    PlatformStatus platform =
+        new PlatformStatus(
+            ProcessState.RUNNING, NOW.minus(Duration.ofDays(1)), true, "", "1", "2", List.of());
     for (int id = 0; id < servers; id++) {
       readings.put(
           id,
-          new ServerReading(
+          new NodeStatus(
               id,
               Set.of(Role.BROKER),
-              Fact.known(platform, NOW),
-              Fact.known(RecoveryReading.NOT_RECOVERING, NOW),
-              Fact.known(true, NOW),
-              Fact.known(false, NOW),
-              Fact.known(Differences.NONE, NOW)));
+              Observed.known(platform, NOW),
+              Observed.known(RecoveryStatus.NOT_RECOVERING, NOW),
+              Observed.known(true, NOW),
+              Observed.known(false, NOW),
+              Observed.known(ConfigDiff.NONE, NOW)));
     }
-    Replica voter = new Replica(100_000, QuorumReading.ANY_DIRECTORY, NOW.toEpochMilli());
-    return new View(
+    Replica voter = new Replica(100_000, QuorumStatus.ANY_DIRECTORY, NOW.toEpochMilli());
+    return new ClusterSnapshot(
         NOW,
         readings,
-        Fact.known(
-            new QuorumReading(
+        Observed.known(
+            new QuorumStatus(
                 OptionalInt.of(voter.id()), List.of(voter), List.of(), Duration.ofSeconds(2)),
             NOW),
-        Fact.known(partitions, NOW),
-        Fact.known(Reassignments.NONE, NOW),
+        Observed.known(partitions, NOW),
+        Observed.known(Reassignments.NONE, NOW),
         Optional.empty());
   }
 
-  private static void begin(Partitions.Builder builder, int partition, String prefix, int minimum) {
+  private static void begin(
+      PartitionTable.Builder builder, int partition, String prefix, int minimum) {
     if (partition % PARTITIONS_PER_TOPIC == 0) {
       builder.topic(prefix + partition / PARTITIONS_PER_TOPIC, minimum);
     }

@@ -2,10 +2,10 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.Forecast.Limiting;
-import dev.sluice.planner.Forecast.Step;
-import dev.sluice.planner.reading.Partitions;
-import dev.sluice.planner.reading.View;
+import dev.sluice.planner.RollPlan.Limiting;
+import dev.sluice.planner.RollPlan.Step;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.PartitionTable;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -20,14 +20,14 @@ class LayoutsTest {
 
   private static final int SERVERS = 100;
   private static final int PARTITIONS = 100_000;
-  private static final Policy PARALLEL = Policy.DEFAULT.withMaxParallel(SERVERS);
+  private static final RollPolicy PARALLEL = RollPolicy.DEFAULT.withMaxParallel(SERVERS);
 
   @ParameterizedTest
   @CsvSource({"3, 3, 2, 3", "6, 3, 2, 6", "4, 4, 2, 2"})
   void rack_aware_layouts_need_as_few_batches_as_is_possible_without_reading_racks(
       int racks, int replication, int minimum, int batches) {
     Layouts layouts = new Layouts(SERVERS, 1);
-    Forecast forecast =
+    RollPlan forecast =
         forecast(layouts, layouts.rackAware(PARTITIONS, racks, replication, minimum, 0));
     assertThat(forecast.steps()).hasSize(batches);
     assertThat(restarted(forecast)).hasSize(SERVERS);
@@ -36,7 +36,7 @@ class LayoutsTest {
   @Test
   void a_random_layout_with_slack_for_two_needs_at_most_24_batches() {
     Layouts layouts = new Layouts(SERVERS, 1);
-    Forecast forecast = forecast(layouts, layouts.random(PARTITIONS, 3, 1));
+    RollPlan forecast = forecast(layouts, layouts.random(PARTITIONS, 3, 1));
     System.out.println("random, RF 3, minimum 1: " + forecast.steps().size() + " batches");
     assertThat(forecast.steps().size()).isLessThanOrEqualTo(24);
     assertThat(restarted(forecast)).hasSize(SERVERS);
@@ -47,8 +47,8 @@ class LayoutsTest {
   void a_few_partitions_placed_by_hand_cost_little_and_are_named(long seed) {
     int unaware = PARTITIONS / 10_000;
     Layouts layouts = new Layouts(SERVERS, seed);
-    Partitions partitions = layouts.rackAware(PARTITIONS - unaware, 3, 3, 2, unaware);
-    Forecast forecast = forecast(layouts, partitions);
+    PartitionTable partitions = layouts.rackAware(PARTITIONS - unaware, 3, 3, 2, unaware);
+    RollPlan forecast = forecast(layouts, partitions);
     int possible = fewestPossible(partitions);
     System.out.printf(
         "3 racks, 0.01 %% by hand: %d batches, %d are possible%n",
@@ -71,21 +71,21 @@ class LayoutsTest {
   void a_thousand_servers_with_a_million_partitions_are_planned_within_a_second_and_32_mebibytes() {
     Layouts layouts = new Layouts(1_000, 1);
     long before = used();
-    Partitions partitions = layouts.rackAware(1_000_000, 3, 3, 2, 0);
+    PartitionTable partitions = layouts.rackAware(1_000_000, 3, 3, 2, 0);
     long retained = used() - before;
-    View view = layouts.view(partitions);
-    Policy policy = Policy.DEFAULT.withMaxParallel(1_000);
-    Planner.next(view, Memory.EMPTY, policy); // once, for the compiler
+    ClusterSnapshot view = layouts.view(partitions);
+    RollPolicy policy = RollPolicy.DEFAULT.withMaxParallel(1_000);
+    Planner.next(view, RollHistory.EMPTY, policy); // once, for the compiler
     long start = System.nanoTime();
-    Plan next = Planner.next(view, Memory.EMPTY, policy);
+    RollDecision next = Planner.next(view, RollHistory.EMPTY, policy);
     long planned = System.nanoTime();
-    Forecast forecast = Planner.forecast(view, Memory.EMPTY, policy);
+    RollPlan forecast = Planner.forecast(view, RollHistory.EMPTY, policy);
     long forecasted = System.nanoTime();
     System.out.printf(
         "1,000 servers, 1,000,000 partitions: %d bytes (%d retained), next batch of %d in %d ms, forecast of %d batches in %d ms%n",
         partitions.bytes(),
         retained,
-        ((Plan.Act) next).targets().size(),
+        ((RollDecision.Act) next).targets().size(),
         (planned - start) / 1_000_000,
         forecast.steps().size(),
         (forecasted - planned) / 1_000_000);
@@ -95,12 +95,12 @@ class LayoutsTest {
     assertThat(partitions.count()).isEqualTo(1_000_000);
   }
 
-  private static Forecast forecast(Layouts layouts, Partitions partitions) {
-    return Planner.forecast(layouts.view(partitions), Memory.EMPTY, PARALLEL);
+  private static RollPlan forecast(Layouts layouts, PartitionTable partitions) {
+    return Planner.forecast(layouts.view(partitions), RollHistory.EMPTY, PARALLEL);
   }
 
   /** A rack is one batch; two when a partition has two replicas in it; three when it has three. */
-  private static int fewestPossible(Partitions partitions) {
+  private static int fewestPossible(PartitionTable partitions) {
     int[] batches = {1, 1, 1};
     partitions.forEach(
         partition -> {
@@ -113,7 +113,7 @@ class LayoutsTest {
     return batches[0] + batches[1] + batches[2];
   }
 
-  private static Set<Integer> restarted(Forecast forecast) {
+  private static Set<Integer> restarted(RollPlan forecast) {
     Set<Integer> restarted = new TreeSet<>();
     for (Step step : forecast.steps()) {
       restarted.addAll(step.targets().keySet());

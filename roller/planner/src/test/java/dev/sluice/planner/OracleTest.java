@@ -2,7 +2,7 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.Forecast.Step;
+import dev.sluice.planner.RollPlan.Step;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -82,8 +82,8 @@ class OracleTest {
   }
 
   private static int extraBatches(Small small, long seed) {
-    Policy policy = Policy.DEFAULT.withMaxParallel(SERVERS_MAX).curingDownServers();
-    Forecast forecast = Planner.forecast(small.cluster().view(), Memory.EMPTY, policy);
+    RollPolicy policy = RollPolicy.DEFAULT.withMaxParallel(SERVERS_MAX).curingDownServers();
+    RollPlan forecast = Planner.forecast(small.cluster().view(), RollHistory.EMPTY, policy);
     int candidates = 0;
     for (int id = 0; id < small.servers(); id++) {
       candidates |= !small.down().contains(id) && small.safe(1 << id) ? 1 << id : 0;
@@ -96,7 +96,7 @@ class OracleTest {
       restarted |= batch;
     }
     assertThat(restarted).as("servers that may be restarted, seed %d", seed).isEqualTo(candidates);
-    if (forecast.next() instanceof Plan.Act act) {
+    if (forecast.next() instanceof RollDecision.Act act) {
       int batch = act.targets().keySet().stream().mapToInt(id -> 1 << id).sum();
       assertThat(small.safe(batch)).as("next batch, seed %d", seed).isTrue();
     }

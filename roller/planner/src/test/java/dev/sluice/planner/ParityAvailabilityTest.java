@@ -10,17 +10,17 @@ import org.junit.jupiter.api.Test;
 /** What partitions allow: A1 to A11. Every server wants a restart; which of them may go alone? */
 class ParityAvailabilityTest {
 
-  private static List<Integer> rollable(SimCluster cluster, Policy policy) {
-    List<Assessment> servers = Planner.assess(cluster.view(), Memory.EMPTY, policy);
+  private static List<Integer> rollable(SimCluster cluster, RollPolicy policy) {
+    List<NodeAssessment> servers = Planner.assess(cluster.view(), RollHistory.EMPTY, policy);
     TreeSet<Integer> rollable = new TreeSet<>();
     servers.forEach(server -> rollable.add(server.server()));
-    Forecast forecast = Planner.forecast(cluster.view(), Memory.EMPTY, policy);
+    RollPlan forecast = Planner.forecast(cluster.view(), RollHistory.EMPTY, policy);
     forecast.blocked().forEach(blocked -> rollable.remove(blocked.server()));
     return List.copyOf(rollable);
   }
 
   private static List<Integer> rollable(SimCluster cluster) {
-    return rollable(cluster, Policy.DEFAULT);
+    return rollable(cluster, RollPolicy.DEFAULT);
   }
 
   private static SimCluster brokers() {
@@ -38,7 +38,7 @@ class ParityAvailabilityTest {
   void a_partition_with_no_more_replicas_than_its_minimum_holds_nobody() {
     SimCluster cluster = brokers().topic("a", 2, on(0, 1), 0, 1);
     assertThat(rollable(cluster)).containsExactly(0, 1, 2, 3, 4);
-    assertThat(Planner.next(cluster.view(), Memory.EMPTY, Policy.DEFAULT).sentence())
+    assertThat(Planner.next(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT).sentence())
         .contains("1 partition with no replica to spare will be unavailable for about 2m10s");
   }
 
@@ -89,20 +89,22 @@ class ParityAvailabilityTest {
       value = {"A9", "A10", "A11"},
       better = "A look that fails holds what depends on it, says why, and is made again.")
   void brokers_wait_while_their_partitions_cannot_be_seen() {
-    Plan plan = Planner.next(brokers().partitionsSilent(true).view(), Memory.EMPTY, Policy.DEFAULT);
-    assertThat(plan).isInstanceOf(Plan.Hold.class);
+    RollDecision plan =
+        Planner.next(
+            brokers().partitionsSilent(true).view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(plan).isInstanceOf(RollDecision.Hold.class);
     assertThat(plan.sentence())
         .contains("waits until its partitions can be seen: the listing of topics failed");
   }
 
   @Test
   void a_margin_is_used_where_the_replication_factor_allows_and_the_fall_back_is_said() {
-    Policy policy = Policy.DEFAULT.withMargin(1);
+    RollPolicy policy = RollPolicy.DEFAULT.withMargin(1);
     assertThat(rollable(brokers().topic("a", 2, on(0, 1, 2, 3), 0, 1, 2), policy))
         .containsExactly(3, 4);
     SimCluster narrow = brokers().topic("a", 2, on(0, 1, 2), 0, 1, 2);
     assertThat(rollable(narrow, policy)).containsExactly(0, 1, 2, 3, 4);
-    assertThat(Planner.next(narrow.view(), Memory.EMPTY, policy).sentence())
+    assertThat(Planner.next(narrow.view(), RollHistory.EMPTY, policy).sentence())
         .contains("a margin of 1 does not fit the replication factor of 1 partition");
   }
 
@@ -110,23 +112,24 @@ class ParityAvailabilityTest {
   void a_replica_whose_server_is_down_does_not_count_though_it_is_in_sync_by_kafka() {
     SimCluster cluster =
         brokers().current(2).notRunning("it crashed", 2).topic("a", 1, on(0, 2), 0, 2);
-    assertThat(rollable(cluster, Policy.DEFAULT.curingDownServers())).doesNotContain(0);
+    assertThat(rollable(cluster, RollPolicy.DEFAULT.curingDownServers())).doesNotContain(0);
   }
 
   @Test
   void an_eligible_leader_of_a_partition_below_its_minimum_is_held() {
     SimCluster cluster = brokers().topicWithEligible("a", 2, on(0, 1, 2), on(0), 1);
-    Forecast forecast = Planner.forecast(cluster.view(), Memory.EMPTY, Policy.DEFAULT);
+    RollPlan forecast = Planner.forecast(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
     assertThat(forecast.blocked())
         .anyMatch(
-            blocked -> blocked.server() == 1 && blocked.why() instanceof Block.MayBeLastLeader);
+            blocked ->
+                blocked.server() == 1 && blocked.why() instanceof BlockReason.MayBeLastLeader);
   }
 
   @Test
   void what_does_not_run_is_started_though_its_partitions_are_below_their_minimum() {
     SimCluster cluster = brokers().notRunning("no memory", 1).topic("a", 2, on(0, 1, 2), 0);
-    Plan plan = Planner.next(cluster.view(), Memory.EMPTY, Policy.DEFAULT);
-    assertThat(((Plan.Act) plan).targets()).containsOnlyKeys(1);
+    RollDecision plan = Planner.next(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(((RollDecision.Act) plan).targets()).containsOnlyKeys(1);
   }
 
   @Test
@@ -140,7 +143,7 @@ class ParityAvailabilityTest {
   void slack_lets_two_of_four_go_together() {
     SimCluster cluster =
         SimCluster.of().brokers(0, 1, 2, 3).allOutdated().topic("a", 2, on(0, 1, 2, 3), 0, 1, 2, 3);
-    assertThat(Roll.of(cluster, Policy.DEFAULT.withMaxParallel(9)).batches)
+    assertThat(Roll.of(cluster, RollPolicy.DEFAULT.withMaxParallel(9)).batches)
         .containsExactly(List.of(0, 1), List.of(2, 3));
   }
 }

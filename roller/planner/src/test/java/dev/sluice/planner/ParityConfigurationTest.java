@@ -2,15 +2,15 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.configuration.Actual;
-import dev.sluice.planner.configuration.ActualEntry;
-import dev.sluice.planner.configuration.ActualEntry.Source;
-import dev.sluice.planner.configuration.ConfigApprovals;
-import dev.sluice.planner.configuration.Desired;
-import dev.sluice.planner.configuration.Differences;
-import dev.sluice.planner.configuration.KeyTable;
-import dev.sluice.planner.configuration.Operation;
-import dev.sluice.planner.configuration.Scope;
+import dev.sluice.planner.config.ConfigApprovals;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigKeyCatalog;
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.config.CurrentConfig;
+import dev.sluice.planner.config.CurrentConfigEntry;
+import dev.sluice.planner.config.CurrentConfigEntry.Source;
+import dev.sluice.planner.config.DesiredConfig;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -29,15 +29,15 @@ class ParityConfigurationTest {
   private static final String OVERRIDDEN = "log.retention.ms";
 
   private final Map<String, String> desired = new TreeMap<>();
-  private final Map<String, ActualEntry> actual = new TreeMap<>();
+  private final Map<String, CurrentConfigEntry> actual = new TreeMap<>();
 
   private ConfigApprovals approvals = ConfigApprovals.NONE;
 
-  static KeyTable table() {
+  static ConfigKeyCatalog table() {
     try (InputStream in =
         ParityConfigurationTest.class.getResourceAsStream("configuration/kafka-4.4.0.tsv")) {
       String text = new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
-      return KeyTable.parse(text.lines().toList());
+      return ConfigKeyCatalog.parse(text.lines().toList());
     } catch (IOException broken) {
       throw new UncheckedIOException(broken);
     }
@@ -49,7 +49,7 @@ class ParityConfigurationTest {
   }
 
   private ParityConfigurationTest have(String key, String value, Source source) {
-    actual.put(key, new ActualEntry(value, source));
+    actual.put(key, new CurrentConfigEntry(value, source));
     return this;
   }
 
@@ -57,29 +57,33 @@ class ParityConfigurationTest {
     return have(key, value, Source.STATIC);
   }
 
-  private Differences differ(boolean broker, boolean controller) {
-    return Differences.between(
-        Desired.of(desired), Actual.of(actual, broker, controller), table(), Set.of(), approvals);
+  private ConfigDiff differ(boolean broker, boolean controller) {
+    return ConfigDiff.between(
+        DesiredConfig.of(desired),
+        CurrentConfig.of(actual, broker, controller),
+        table(),
+        Set.of(),
+        approvals);
   }
 
   private void allowOverwrite(String key) {
     approvals = new ConfigApprovals(Set.of(key), Set.of());
   }
 
-  private Differences onBroker() {
+  private ConfigDiff onBroker() {
     return differ(true, false);
   }
 
-  private Differences onController() {
+  private ConfigDiff onController() {
     return differ(false, true);
   }
 
-  private Differences onCombined() {
+  private ConfigDiff onCombined() {
     return differ(true, true);
   }
 
-  private static Operation.Set set(String key, Scope scope, String value) {
-    return new Operation.Set(key, scope, value, false);
+  private static ConfigOperation.Set set(String key, ConfigUpdateMode scope, String value) {
+    return new ConfigOperation.Set(key, scope, value, false);
   }
 
   @Test
@@ -90,10 +94,10 @@ class ParityConfigurationTest {
     "3.4 custom property changed"
   })
   void a_key_that_kafka_does_not_know_never_counts() {
-    assertThat(want("my.plugin.key", "1").onBroker()).isEqualTo(Differences.NONE);
-    assertThat(have("my.plugin.key", "2").onBroker()).isEqualTo(Differences.NONE);
+    assertThat(want("my.plugin.key", "1").onBroker()).isEqualTo(ConfigDiff.NONE);
+    assertThat(have("my.plugin.key", "2").onBroker()).isEqualTo(ConfigDiff.NONE);
     desired.clear();
-    assertThat(onBroker()).isEqualTo(Differences.NONE);
+    assertThat(onBroker()).isEqualTo(ConfigDiff.NONE);
   }
 
   @Test
@@ -104,19 +108,19 @@ class ParityConfigurationTest {
                 .have("min.insync.replicas", "2")
                 .onBroker()
                 .operations())
-        .containsExactly(set("min.insync.replicas", Scope.PER_BROKER, "1"));
+        .containsExactly(set("min.insync.replicas", ConfigUpdateMode.PER_BROKER, "1"));
   }
 
   @Test
   @Parity("3.4 changed present value to default")
   void nothing_desired_is_the_same_as_the_default() {
-    assertThat(have("min.insync.replicas", "1").onBroker()).isEqualTo(Differences.NONE);
+    assertThat(have("min.insync.replicas", "1").onBroker()).isEqualTo(ConfigDiff.NONE);
   }
 
   @Test
   @Parity("3.4 controller configuration on a broker")
   void a_key_that_only_controllers_act_on_does_not_count_on_a_broker() {
-    assertThat(quorumKey().onBroker()).isEqualTo(Differences.NONE);
+    assertThat(quorumKey().onBroker()).isEqualTo(ConfigDiff.NONE);
   }
 
   @Test
@@ -148,16 +152,16 @@ class ParityConfigurationTest {
   @Test
   @Parity("3.4 broker configuration on a controller")
   void a_key_of_brokers_does_not_count_on_a_controller() {
-    assertThat(want("log.retention.hours", "72").onController()).isEqualTo(Differences.NONE);
+    assertThat(want("log.retention.hours", "72").onController()).isEqualTo(ConfigDiff.NONE);
   }
 
   @Test
   @Parity("3.4 dynamic configuration of a controller")
   void a_controller_takes_changes_while_running() {
-    Differences differ = want("max.connections", "1000").onController();
+    ConfigDiff differ = want("max.connections", "1000").onController();
     assertThat(differ.readOnly()).isEmpty();
     assertThat(differ.operations())
-        .containsExactly(set("max.connections", Scope.PER_BROKER, "1000"));
+        .containsExactly(set("max.connections", ConfigUpdateMode.PER_BROKER, "1000"));
   }
 
   @Test
@@ -170,11 +174,11 @@ class ParityConfigurationTest {
   })
   void what_makes_a_server_this_server_never_counts() {
     want("advertised.listeners", "PLAIN://a:1").want("node.id", "5").have("node.id", "6");
-    assertThat(onBroker()).isEqualTo(Differences.NONE);
-    assertThat(onController()).isEqualTo(Differences.NONE);
-    assertThat(onCombined()).isEqualTo(Differences.NONE);
+    assertThat(onBroker()).isEqualTo(ConfigDiff.NONE);
+    assertThat(onController()).isEqualTo(ConfigDiff.NONE);
+    assertThat(onCombined()).isEqualTo(ConfigDiff.NONE);
     desired.clear();
-    assertThat(have("advertised.listeners", "PLAIN://a:1").onBroker()).isEqualTo(Differences.NONE);
+    assertThat(have("advertised.listeners", "PLAIN://a:1").onBroker()).isEqualTo(ConfigDiff.NONE);
   }
 
   @Test
@@ -190,11 +194,11 @@ class ParityConfigurationTest {
   @Parity({"3.4 log directories from default to default", "3.4 log directories unchanged"})
   void the_same_log_directories_are_no_difference() {
     assertThat(want("log.dirs", "/a, /b").have("log.dirs", "/a,/b").onBroker())
-        .isEqualTo(Differences.NONE);
+        .isEqualTo(ConfigDiff.NONE);
     desired.clear();
     actual.clear();
     assertThat(have("log.dir", "/tmp/kafka-logs", Source.DEFAULT).onBroker())
-        .isEqualTo(Differences.NONE);
+        .isEqualTo(ConfigDiff.NONE);
   }
 
   @Test
@@ -216,17 +220,17 @@ class ParityConfigurationTest {
   void another_map_of_protocols_is_set_at_the_broker() {
     String key = "listener.security.protocol.map";
     assertThat(want(key, "A:SSL").have(key, "A:PLAINTEXT").onBroker().operations())
-        .containsExactly(set(key, Scope.PER_BROKER, "A:SSL"));
+        .containsExactly(set(key, ConfigUpdateMode.PER_BROKER, "A:SSL"));
     actual.clear();
     allowOverwrite(key);
     assertThat(have(key, "A:PLAINTEXT", Source.DYNAMIC_BROKER).onBroker().operations())
-        .containsExactly(set(key, Scope.PER_BROKER, "A:SSL"));
+        .containsExactly(set(key, ConfigUpdateMode.PER_BROKER, "A:SSL"));
   }
 
   @Test
   @Parity("3.4 more properties changed")
   void every_key_that_differs_is_named() {
-    Differences differ =
+    ConfigDiff differ =
         want("auto.create.topics.enable", "false")
             .want("log.retention.hours", "1")
             .want("num.partitions", "5")
@@ -251,22 +255,23 @@ class ParityConfigurationTest {
                 .have("min.insync.replicas", "2")
                 .onBroker()
                 .operations())
-        .extracting(Operation::scope)
-        .containsExactly(Scope.PER_BROKER, Scope.PER_BROKER);
+        .extracting(ConfigOperation::scope)
+        .containsExactly(ConfigUpdateMode.PER_BROKER, ConfigUpdateMode.PER_BROKER);
   }
 
   @Test
   @Parity("3.4 properties of all scopes changed")
   void keys_of_all_scopes_are_kept_apart() {
-    Differences differ =
+    ConfigDiff differ =
         want("min.insync.replicas", "2")
             .want("log.retention.bytes", "5")
             .want("listener.security.protocol.map", "A:SSL")
             .want("num.partitions", "5")
             .onBroker();
     assertThat(differ.operations())
-        .extracting(Operation::scope)
-        .containsExactlyInAnyOrder(Scope.PER_BROKER, Scope.PER_BROKER, Scope.PER_BROKER);
+        .extracting(ConfigOperation::scope)
+        .containsExactlyInAnyOrder(
+            ConfigUpdateMode.PER_BROKER, ConfigUpdateMode.PER_BROKER, ConfigUpdateMode.PER_BROKER);
     assertThat(differ.readOnly()).containsExactly("num.partitions");
   }
 
@@ -274,7 +279,7 @@ class ParityConfigurationTest {
   @Parity("3.4 metrics reporter configuration equal")
   void equal_texts_are_no_difference() {
     assertThat(want("metric.reporters", "a.B").have("metric.reporters", "a.B").onBroker())
-        .isEqualTo(Differences.NONE);
+        .isEqualTo(ConfigDiff.NONE);
   }
 
   @Test
@@ -283,11 +288,11 @@ class ParityConfigurationTest {
     String key = "cordoned.log.dirs";
     allowOverwrite(key);
     assertThat(want(key, "/a").onBroker().operations())
-        .containsExactly(set(key, Scope.PER_BROKER, "/a"));
-    assertThat(have(key, "/a", Source.DYNAMIC_BROKER).onBroker()).isEqualTo(Differences.NONE);
+        .containsExactly(set(key, ConfigUpdateMode.PER_BROKER, "/a"));
+    assertThat(have(key, "/a", Source.DYNAMIC_BROKER).onBroker()).isEqualTo(ConfigDiff.NONE);
     desired.clear();
     assertThat(onBroker().operations())
-        .containsExactly(new Operation.Delete(key, Scope.PER_BROKER));
+        .containsExactly(new ConfigOperation.Delete(key, ConfigUpdateMode.PER_BROKER));
   }
 
   @Test
@@ -299,9 +304,9 @@ class ParityConfigurationTest {
     assertThat(onBroker().operations()).isEmpty();
     allowOverwrite(OVERRIDDEN);
     assertThat(onBroker().operations())
-        .containsExactly(new Operation.Delete(OVERRIDDEN, Scope.PER_BROKER));
+        .containsExactly(new ConfigOperation.Delete(OVERRIDDEN, ConfigUpdateMode.PER_BROKER));
     assertThat(want(OVERRIDDEN, "2000").onBroker().operations())
-        .containsExactly(set(OVERRIDDEN, Scope.PER_BROKER, "2000"));
+        .containsExactly(set(OVERRIDDEN, ConfigUpdateMode.PER_BROKER, "2000"));
   }
 
   @Test
@@ -313,7 +318,7 @@ class ParityConfigurationTest {
   })
   void numbers_are_compared_as_numbers() {
     have("log.retention.bytes", "102400000");
-    assertThat(want("log.retention.bytes", "1.024E8").onBroker()).isEqualTo(Differences.NONE);
+    assertThat(want("log.retention.bytes", "1.024E8").onBroker()).isEqualTo(ConfigDiff.NONE);
     assertThat(want("log.retention.bytes", "1.025E8").onBroker().operations()).hasSize(1);
     assertThat(want("log.retention.bytes", "many").onBroker().operations()).hasSize(1);
   }
@@ -321,13 +326,14 @@ class ParityConfigurationTest {
   @Test
   void a_secret_is_never_compared_and_never_printed() {
     String secret = "hunter2";
-    Differences differ = want("ssl.keystore.password", secret).onBroker();
+    ConfigDiff differ = want("ssl.keystore.password", secret).onBroker();
     assertThat(differ.operations()).isEmpty();
     assertThat(differ.unknown()).containsExactly("ssl.keystore.password");
-    Operation set = new Operation.Set("ssl.keystore.password", Scope.PER_BROKER, secret, true);
-    List<Object> printed = new ArrayList<>(List.of(set, set.sentence(), Desired.of(desired)));
-    printed.add(new ActualEntry(secret, Source.STATIC));
-    printed.add(new Need.Reconfigure(List.of(set)));
+    ConfigOperation set =
+        new ConfigOperation.Set("ssl.keystore.password", ConfigUpdateMode.PER_BROKER, secret, true);
+    List<Object> printed = new ArrayList<>(List.of(set, set.sentence(), DesiredConfig.of(desired)));
+    printed.add(new CurrentConfigEntry(secret, Source.STATIC));
+    printed.add(new RequiredAction.Reconfigure(List.of(set)));
     printed.add(differ);
     assertThat(printed).allSatisfy(each -> assertThat(each.toString()).doesNotContain(secret));
   }
@@ -336,7 +342,7 @@ class ParityConfigurationTest {
   void a_key_with_a_listener_s_prefix_is_what_it_is_without() {
     assertThat(want("listener.name.internal.ssl.keystore.location", "/k").onBroker().operations())
         .containsExactly(
-            set("listener.name.internal.ssl.keystore.location", Scope.PER_BROKER, "/k"));
+            set("listener.name.internal.ssl.keystore.location", ConfigUpdateMode.PER_BROKER, "/k"));
   }
 
   @Test
@@ -360,7 +366,7 @@ class ParityConfigurationTest {
   @Test
   void shouldSetValueOnItsOwnNodeOnly() {
     assertThat(want("num.io.threads", "16").onBroker().operations())
-        .containsExactly(set("num.io.threads", Scope.PER_BROKER, "16"));
+        .containsExactly(set("num.io.threads", ConfigUpdateMode.PER_BROKER, "16"));
   }
 
   @Test

@@ -3,8 +3,8 @@ package dev.sluice.planner;
 import static dev.sluice.planner.SimCluster.on;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.configuration.Operation;
-import dev.sluice.planner.configuration.Scope;
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.config.ConfigUpdateMode;
 import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.LocalTime;
@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
 /** Behaviours of the public draft of a new roller, 3.7 of the checklist. */
 class ParityNewRollerTest {
 
-  private static final Operation CHANGE =
-      new Operation.Set("compression.type", Scope.PER_BROKER, "gzip", false);
-  private static final Policy PARALLEL = Policy.DEFAULT.withMaxParallel(10);
+  private static final ConfigOperation CHANGE =
+      new ConfigOperation.Set("compression.type", ConfigUpdateMode.PER_BROKER, "gzip", false);
+  private static final RollPolicy PARALLEL = RollPolicy.DEFAULT.withMaxParallel(10);
 
   private static SimCluster separate() {
     return SimCluster.of().brokers(0, 1, 2).controllers(3, 4, 5).active(3);
@@ -64,10 +64,10 @@ class ParityNewRollerTest {
     Roll roll =
         Roll.of(
             cluster.notRunning("bad option", 0, 2, 4),
-            Policy.DEFAULT,
-            Memory.EMPTY,
+            RollPolicy.DEFAULT,
+            RollHistory.EMPTY,
             (seen, plan) -> {
-              if (plan instanceof Plan.Act) {
+              if (plan instanceof RollDecision.Act) {
                 seen.active(1);
               }
             });
@@ -126,10 +126,10 @@ class ParityNewRollerTest {
     Roll roll =
         Roll.of(
             SimCluster.of().brokers(0),
-            Policy.DEFAULT,
-            Memory.EMPTY,
+            RollPolicy.DEFAULT,
+            RollHistory.EMPTY,
             (seen, plan) -> {
-              if (plan instanceof Plan.Act || revision[0] == 1) {
+              if (plan instanceof RollDecision.Act || revision[0] == 1) {
                 seen.desired("r" + ++revision[0]);
               }
             });
@@ -137,10 +137,10 @@ class ParityNewRollerTest {
     Roll again =
         Roll.of(
             SimCluster.of().brokers(0).desired("2"),
-            Policy.DEFAULT,
-            Memory.EMPTY,
+            RollPolicy.DEFAULT,
+            RollHistory.EMPTY,
             (seen, plan) -> {
-              if (plan instanceof Plan.Hold) {
+              if (plan instanceof RollDecision.Hold) {
                 seen.desired("r" + ++revision[0]);
               }
             });
@@ -273,7 +273,8 @@ class ParityNewRollerTest {
       better = "There is no such switch; a server is frozen as a whole, and that is told.")
   void a_frozen_server_is_left_alone_and_told() {
     Roll roll =
-        Roll.of(separate().allOutdated().changes(0, CHANGE), Policy.DEFAULT.withFrozen(Set.of(0)));
+        Roll.of(
+            separate().allOutdated().changes(0, CHANGE), RollPolicy.DEFAULT.withFrozen(Set.of(0)));
     assertThat(roll.changes).isEmpty();
     assertThat(roll.order()).containsExactly(4, 5, 3, 1, 2);
     assertThat(roll.said()).isEqualTo("done: server 0 is frozen by policy");
@@ -352,8 +353,10 @@ class ParityNewRollerTest {
   @Test
   void an_exemption_skips_one_rule_for_one_server_and_is_recorded() {
     SimCluster cluster = SimCluster.of().brokers(0, 1).allOutdated().topic("a", 1, on(0, 1), 0);
-    Policy policy = Policy.DEFAULT.withExemptions(Set.of(new Exemption(0, Rule.PARTITION_MINIMUM)));
-    Plan.Act act = (Plan.Act) Planner.next(cluster.view(), Memory.EMPTY, policy);
+    RollPolicy policy =
+        RollPolicy.DEFAULT.withExemptions(Set.of(new Exemption(0, SafetyRule.PARTITION_MINIMUM)));
+    RollDecision.Act act =
+        (RollDecision.Act) Planner.next(cluster.view(), RollHistory.EMPTY, policy);
     assertThat(act.targets()).containsOnlyKeys(0);
     assertThat(act.exempted()).hasSize(1);
     assertThat(act.sentence()).contains("against the rule, because told so: server 0 is needed");
@@ -365,18 +368,18 @@ class ParityNewRollerTest {
         new MaintenanceWindow(
             Set.of(DayOfWeek.SUNDAY), LocalTime.of(2, 0), Duration.ofMinutes(1), ZoneOffset.UTC);
     SimCluster cluster = SimCluster.of().brokers(0, 1, 2, 3, 4, 5).allOutdated(); // on a Sunday
-    Policy policy = Policy.DEFAULT.withWindows(List.of(window));
-    Plan early = Planner.next(cluster.view(), Memory.EMPTY, policy);
+    RollPolicy policy = RollPolicy.DEFAULT.withWindows(List.of(window));
+    RollDecision early = Planner.next(cluster.view(), RollHistory.EMPTY, policy);
     assertThat(early.sentence()).contains("the next opens at 2026-03-01T02:00:00Z");
-    assertThat(ClusterState.of(early)).isInstanceOf(ClusterState.OutOfWindow.class);
+    assertThat(RollState.of(early)).isInstanceOf(RollState.OutOfWindow.class);
     cluster.after(Duration.ofHours(2));
     Roll roll =
         Roll.of(
             cluster,
             policy,
-            Memory.EMPTY,
+            RollHistory.EMPTY,
             (seen, plan) -> {
-              if (ClusterState.of(plan) instanceof ClusterState.OutOfWindow) {
+              if (RollState.of(plan) instanceof RollState.OutOfWindow) {
                 seen.after(Duration.between(seen.now, window.nextOpening(seen.now)));
               }
             });
@@ -386,48 +389,50 @@ class ParityNewRollerTest {
 
   @Test
   void a_minimum_can_be_lowered_while_its_partition_blocks_everybody() {
-    Operation lower = new Operation.Set("min.insync.replicas", Scope.CLUSTER_WIDE, "1", false);
+    ConfigOperation lower =
+        new ConfigOperation.Set("min.insync.replicas", ConfigUpdateMode.CLUSTER_WIDE, "1", false);
     SimCluster cluster = SimCluster.of().brokers(0, 1, 2).topic("a", 2, on(0, 1, 2), 0);
     assertThat(Roll.of(cluster.changes(0, lower)).changes).containsExactly(List.of(0));
   }
 
   @Test
   void another_roll_holds_everything_by_name() {
-    Plan plan =
+    RollDecision plan =
         Planner.next(
             separate().allOutdated().anotherRoll("the other shift").view(),
-            Memory.EMPTY,
-            Policy.DEFAULT);
+            RollHistory.EMPTY,
+            RollPolicy.DEFAULT);
     assertThat(plan.sentence()).isEqualTo("hold: another roll is under way: the other shift");
   }
 
   @Test
   void readings_that_are_too_old_or_from_before_the_last_action_decide_nothing() {
     SimCluster cluster = SimCluster.of().brokers(0, 1).allOutdated();
-    dev.sluice.planner.reading.View seen = cluster.view();
-    Plan first = Planner.next(seen, Memory.EMPTY, Policy.DEFAULT);
-    Memory memory = Memory.EMPTY.after(first);
-    assertThat(first).isInstanceOf(Plan.Act.class);
-    assertThat(Planner.next(seen, memory, Policy.DEFAULT)).isInstanceOf(Plan.Hold.class);
-    dev.sluice.planner.reading.View old =
-        new dev.sluice.planner.reading.View(
+    dev.sluice.planner.snapshot.ClusterSnapshot seen = cluster.view();
+    RollDecision first = Planner.next(seen, RollHistory.EMPTY, RollPolicy.DEFAULT);
+    RollHistory memory = RollHistory.EMPTY.after(first);
+    assertThat(first).isInstanceOf(RollDecision.Act.class);
+    assertThat(Planner.next(seen, memory, RollPolicy.DEFAULT))
+        .isInstanceOf(RollDecision.Hold.class);
+    dev.sluice.planner.snapshot.ClusterSnapshot old =
+        new dev.sluice.planner.snapshot.ClusterSnapshot(
             seen.now().plusSeconds(31),
             seen.servers(),
             seen.quorum(),
             seen.partitions(),
             seen.reassignments(),
             seen.anotherRoll());
-    assertThat(Planner.next(old, Memory.EMPTY, Policy.DEFAULT).sentence())
+    assertThat(Planner.next(old, RollHistory.EMPTY, RollPolicy.DEFAULT).sentence())
         .contains("is too old to decide on");
   }
 
   @Test
   void a_server_that_was_meant_to_be_restarted_and_was_not_is_restarted_later() {
     SimCluster cluster = SimCluster.of().brokers(0, 1).allOutdated();
-    Plan meant = Planner.next(cluster.view(), Memory.EMPTY, Policy.DEFAULT);
-    Memory journalled = Memory.EMPTY.after(meant); // and the roller ended before it acted
+    RollDecision meant = Planner.next(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    RollHistory journalled = RollHistory.EMPTY.after(meant); // and the roller ended before it acted
     cluster.after(Duration.ofSeconds(30));
-    Roll roll = Roll.of(cluster, Policy.DEFAULT, journalled, (_, _) -> {});
+    Roll roll = Roll.of(cluster, RollPolicy.DEFAULT, journalled, (_, _) -> {});
     assertThat(roll.order()).containsExactly(0, 1);
     assertThat(roll.done()).isTrue();
   }
@@ -435,11 +440,12 @@ class ParityNewRollerTest {
   @Test
   void a_server_that_was_restarted_just_before_the_roller_ended_is_not_restarted_again() {
     SimCluster cluster = SimCluster.of().brokers(0, 1).allOutdated();
-    Plan.Act meant = (Plan.Act) Planner.next(cluster.view(), Memory.EMPTY, Policy.DEFAULT);
-    Memory journalled = Memory.EMPTY.after(meant);
+    RollDecision.Act meant =
+        (RollDecision.Act) Planner.next(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    RollHistory journalled = RollHistory.EMPTY.after(meant);
     cluster.perform(meant);
     cluster.after(Duration.ofSeconds(30));
-    Roll roll = Roll.of(cluster, Policy.DEFAULT, journalled, (_, _) -> {});
+    Roll roll = Roll.of(cluster, RollPolicy.DEFAULT, journalled, (_, _) -> {});
     assertThat(roll.order()).containsExactly(1);
   }
 
@@ -447,19 +453,21 @@ class ParityNewRollerTest {
   void a_server_is_back_only_when_it_is_in_its_in_sync_sets_again() {
     SimCluster cluster = SimCluster.of().brokers(0, 1, 2).outdated(0);
     cluster.topic("a", 2, on(0, 1, 2), 0, 1, 2);
-    Plan.Act act = (Plan.Act) Planner.next(cluster.view(), Memory.EMPTY, Policy.DEFAULT);
-    Memory memory = Memory.EMPTY.after(act);
+    RollDecision.Act act =
+        (RollDecision.Act) Planner.next(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    RollHistory memory = RollHistory.EMPTY.after(act);
     cluster.perform(act);
     cluster.leavesSync("a", 0).after(Duration.ofSeconds(60));
-    Plan waiting = Planner.next(cluster.view(), memory, Policy.DEFAULT);
+    RollDecision waiting = Planner.next(cluster.view(), memory, RollPolicy.DEFAULT);
     assertThat(waiting.sentence()).contains("not yet back in the in-sync sets of 1 partition");
     memory = memory.after(waiting);
     cluster.inSyncAgain("a", 0).after(Duration.ofSeconds(6));
-    Plan watching = Planner.next(cluster.view(), memory, Policy.DEFAULT);
+    RollDecision watching = Planner.next(cluster.view(), memory, RollPolicy.DEFAULT);
     assertThat(watching.sentence()).contains("being watched");
     memory = memory.after(watching);
     cluster.after(Duration.ofSeconds(10));
-    assertThat(Planner.next(cluster.view(), memory, Policy.DEFAULT)).isInstanceOf(Plan.Done.class);
+    assertThat(Planner.next(cluster.view(), memory, RollPolicy.DEFAULT))
+        .isInstanceOf(RollDecision.Done.class);
   }
 
   @Test
@@ -474,28 +482,29 @@ class ParityNewRollerTest {
   void a_voter_that_does_not_serve_and_has_fallen_behind_may_go_though_no_majority_is_left() {
     SimCluster cluster = SimCluster.of().controllers(0, 1, 2, 3).active(0).notReady(1, 3);
     cluster.behind(1, 60_000).behind(3, 60_000);
-    Plan plan = Planner.next(cluster.view(), Memory.EMPTY, Policy.DEFAULT);
-    assertThat(((Plan.Act) plan).targets()).containsOnlyKeys(1);
-    Plan voting = Planner.next(cluster.behind(1, 0).view(), Memory.EMPTY, Policy.DEFAULT);
-    assertThat(((Plan.Act) voting).targets()).containsOnlyKeys(3);
+    RollDecision plan = Planner.next(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(((RollDecision.Act) plan).targets()).containsOnlyKeys(1);
+    RollDecision voting =
+        Planner.next(cluster.behind(1, 0).view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(((RollDecision.Act) voting).targets()).containsOnlyKeys(3);
   }
 
   @Test
   void a_broker_that_does_not_serve_is_freed_by_being_fenced_and_not_by_its_probe_alone() {
     SimCluster cluster = SimCluster.of().brokers(0, 1).notReady(0).topic("a", 1, on(0, 1), 0);
-    assertThat(Planner.next(cluster.view(), Memory.EMPTY, Policy.DEFAULT))
-        .isInstanceOf(Plan.Hold.class);
-    assertThat(Planner.next(cluster.fenced(true, 0).view(), Memory.EMPTY, Policy.DEFAULT))
-        .isInstanceOf(Plan.Act.class);
+    assertThat(Planner.next(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT))
+        .isInstanceOf(RollDecision.Hold.class);
+    assertThat(Planner.next(cluster.fenced(true, 0).view(), RollHistory.EMPTY, RollPolicy.DEFAULT))
+        .isInstanceOf(RollDecision.Act.class);
   }
 
   @Test
   void when_nobody_answers_only_what_positively_does_not_serve_is_restarted_one_by_one() {
     SimCluster cluster = SimCluster.of().controllers(0, 1, 2).notReady(0, 1, 2).quorumSilent(true);
-    Plan plan = Planner.next(cluster.view(), Memory.EMPTY, Policy.DEFAULT);
-    assertThat(((Plan.Act) plan).targets()).containsOnlyKeys(0);
-    assertThat(Planner.next(cluster.probeSilent(2).view(), Memory.EMPTY, Policy.DEFAULT))
-        .isInstanceOf(Plan.Hold.class);
+    RollDecision plan = Planner.next(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(((RollDecision.Act) plan).targets()).containsOnlyKeys(0);
+    assertThat(Planner.next(cluster.probeSilent(2).view(), RollHistory.EMPTY, RollPolicy.DEFAULT))
+        .isInstanceOf(RollDecision.Hold.class);
   }
 
   @Test
@@ -504,10 +513,10 @@ class ParityNewRollerTest {
     Roll roll =
         Roll.of(
             cluster,
-            Policy.DEFAULT,
-            Memory.EMPTY,
+            RollPolicy.DEFAULT,
+            RollHistory.EMPTY,
             (nodes, plan) -> {
-              if (plan instanceof Plan.Act act) {
+              if (plan instanceof RollDecision.Act act) {
                 nodes.changes(1 - act.targets().firstKey(), CHANGE);
               }
             });
@@ -525,10 +534,14 @@ class ParityNewRollerTest {
 
   @Test
   void shouldDropReconfigurationWhoseOperationsAreOutdated() {
-    Operation other = new Operation.Set("num.io.threads", Scope.PER_BROKER, "16", false);
+    ConfigOperation other =
+        new ConfigOperation.Set("num.io.threads", ConfigUpdateMode.PER_BROKER, "16", false);
     SimCluster cluster = SimCluster.of().brokers(0).changes(0, CHANGE, other);
-    var act = (Plan.Act) Planner.next(cluster.view(), Memory.EMPTY, Policy.DEFAULT);
-    assertThat(Planner.recheck(act, cluster.changes(0, other).view(), Memory.EMPTY, Policy.DEFAULT))
+    var act =
+        (RollDecision.Act) Planner.next(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(
+            Planner.recheck(
+                act, cluster.changes(0, other).view(), RollHistory.EMPTY, RollPolicy.DEFAULT))
         .isNotEmpty();
   }
 }

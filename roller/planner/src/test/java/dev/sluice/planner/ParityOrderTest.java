@@ -3,8 +3,8 @@ package dev.sluice.planner;
 import static dev.sluice.planner.SimCluster.on;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.configuration.Operation;
-import dev.sluice.planner.configuration.Scope;
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.config.ConfigUpdateMode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -15,8 +15,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Order, failures and recovery: P01 to P43. */
 class ParityOrderTest {
 
-  private static final Operation CHANGE =
-      new Operation.Set("compression.type", Scope.CLUSTER_WIDE, "gzip", false);
+  private static final ConfigOperation CHANGE =
+      new ConfigOperation.Set("compression.type", ConfigUpdateMode.CLUSTER_WIDE, "gzip", false);
 
   private static SimCluster controllers() {
     return SimCluster.of().controllers(0, 1, 2, 3, 4).active(2).allOutdated();
@@ -77,7 +77,7 @@ class ParityOrderTest {
     SimCluster cluster = brokers().notReady(sick).neverReadyAgain(sick);
     Roll first = Roll.of(cluster);
     assertThat(first.order()).containsExactly(sick);
-    Roll second = Roll.of(cluster, Policy.DEFAULT, first.memory, (_, _) -> {});
+    Roll second = Roll.of(cluster, RollPolicy.DEFAULT, first.memory, (_, _) -> {});
     assertThat(second.order()).isEmpty();
     assertThat(second.halt()).isInstanceOf(HaltReason.DidNotComeBack.class);
   }
@@ -92,7 +92,8 @@ class ParityOrderTest {
     Roll roll = Roll.of(controllers().notReady(2).neverReadyAgain(2));
     assertThat(roll.order()).containsExactly(2);
     assertThat(roll.halt()).isInstanceOf(HaltReason.DidNotComeBack.class);
-    assertThat(Roll.of(roll.cluster, Policy.DEFAULT, roll.memory, (_, _) -> {}).order()).isEmpty();
+    assertThat(Roll.of(roll.cluster, RollPolicy.DEFAULT, roll.memory, (_, _) -> {}).order())
+        .isEmpty();
   }
 
   @Test
@@ -157,8 +158,8 @@ class ParityOrderTest {
   private static Roll rollWithSilentQuorum(SimCluster cluster) {
     return Roll.of(
         cluster.quorumSilent(true),
-        Policy.DEFAULT,
-        Memory.EMPTY,
+        RollPolicy.DEFAULT,
+        RollHistory.EMPTY,
         (seen, _) -> seen.quorumSilent(false));
   }
 
@@ -181,10 +182,10 @@ class ParityOrderTest {
     Roll roll =
         Roll.of(
             cluster,
-            Policy.DEFAULT,
-            Memory.EMPTY,
+            RollPolicy.DEFAULT,
+            RollHistory.EMPTY,
             (seen, plan) -> {
-              if (plan instanceof Plan.Act act && act.targets().containsKey(4)) {
+              if (plan instanceof RollDecision.Act act && act.targets().containsKey(4)) {
                 seen.inSyncAgain("orders", 2);
               }
             });
@@ -199,10 +200,10 @@ class ParityOrderTest {
     Roll roll =
         Roll.of(
             cluster,
-            Policy.DEFAULT,
-            Memory.EMPTY,
+            RollPolicy.DEFAULT,
+            RollHistory.EMPTY,
             (seen, plan) -> {
-              if (plan instanceof Plan.Act act && act.targets().containsKey(4)) {
+              if (plan instanceof RollDecision.Act act && act.targets().containsKey(4)) {
                 seen.inSyncAgain("orders", 2);
               }
             });
@@ -215,10 +216,10 @@ class ParityOrderTest {
     Roll roll =
         Roll.of(
             controllers().behind(3, 3_000).behind(4, 3_000),
-            Policy.DEFAULT,
-            Memory.EMPTY,
+            RollPolicy.DEFAULT,
+            RollHistory.EMPTY,
             (seen, plan) -> {
-              if (plan instanceof Plan.Act act && act.targets().containsKey(4)) {
+              if (plan instanceof RollDecision.Act act && act.targets().containsKey(4)) {
                 seen.behind(3, 0).behind(4, 0);
               }
             });
@@ -245,7 +246,7 @@ class ParityOrderTest {
         .contains(
             "server 1 is needed by orders-0 (in sync {1} of {1, 9}, minimum 1; missing: 9, which"
                 + " nobody looks at)");
-    assertThat(Roll.of(cluster, Policy.DEFAULT, roll.memory, (_, _) -> {}).order()).isEmpty();
+    assertThat(Roll.of(cluster, RollPolicy.DEFAULT, roll.memory, (_, _) -> {}).order()).isEmpty();
   }
 
   @Test
@@ -266,7 +267,8 @@ class ParityOrderTest {
   void shouldRestartNodeWithUnreadableConfigOnlyWhenExempted() {
     assertThat(Roll.of(brokers().configurationUnreadable(true, 1)).order())
         .containsExactly(0, 2, 3, 4);
-    Policy exempt = Policy.DEFAULT.withExemptions(Set.of(new Exemption(1, Rule.UNKNOWN)));
+    RollPolicy exempt =
+        RollPolicy.DEFAULT.withExemptions(Set.of(new Exemption(1, SafetyRule.UNKNOWN)));
     assertThat(Roll.of(brokers().configurationUnreadable(true, 1), exempt).order())
         .containsExactly(0, 1, 2, 3, 4);
     assertThat(Roll.of(combined().configurationUnreadable(true, 1), exempt).order())
@@ -303,10 +305,11 @@ class ParityOrderTest {
   @Test
   @Parity("P28")
   void operations_keep_their_scope() {
-    Operation atBroker = new Operation.Delete("log.retention.ms", Scope.PER_BROKER);
+    ConfigOperation atBroker =
+        new ConfigOperation.Delete("log.retention.ms", ConfigUpdateMode.PER_BROKER);
     Roll roll = Roll.of(SimCluster.of().brokers(0).changes(0, CHANGE, atBroker));
     assertThat(roll.acts.getFirst().targets().get(0))
-        .isEqualTo(new Need.Reconfigure(List.of(CHANGE, atBroker)));
+        .isEqualTo(new RequiredAction.Reconfigure(List.of(CHANGE, atBroker)));
   }
 
   @Test
@@ -453,10 +456,10 @@ class ParityOrderTest {
     Roll young =
         Roll.of(
             SimCluster.of().brokers(0, 1).notRunning("", 1).startedNow(1).outdated(0),
-            Policy.DEFAULT,
-            Memory.EMPTY,
+            RollPolicy.DEFAULT,
+            RollHistory.EMPTY,
             (seen, plan) -> {
-              if (plan instanceof Plan.Act) {
+              if (plan instanceof RollDecision.Act) {
                 seen.readyAgain(1);
               }
             });
@@ -470,8 +473,8 @@ class ParityOrderTest {
     Roll roll =
         Roll.of(
             brokers(),
-            Policy.DEFAULT,
-            Memory.EMPTY,
+            RollPolicy.DEFAULT,
+            RollHistory.EMPTY,
             (seen, plan) -> {
               boolean first = plan.at().isBefore(SimCluster.START.plus(Duration.ofHours(1)));
               if (first) {

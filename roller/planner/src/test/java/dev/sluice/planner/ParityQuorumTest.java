@@ -2,8 +2,8 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.reading.QuorumReading;
-import dev.sluice.planner.reading.QuorumReading.Replica;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
@@ -22,8 +22,8 @@ class ParityQuorumTest {
   }
 
   private static boolean mayGo(SimCluster cluster, int id) {
-    return Planner.next(cluster.outdated(id).view(), Memory.EMPTY, Policy.DEFAULT)
-        instanceof Plan.Act;
+    return Planner.next(cluster.outdated(id).view(), RollHistory.EMPTY, RollPolicy.DEFAULT)
+        instanceof RollDecision.Act;
   }
 
   @Test
@@ -72,7 +72,7 @@ class ParityQuorumTest {
   @Parity(value = "Q8", better = "The look failed, which holds the controllers and says why.")
   void nobody_may_go_when_the_quorum_cannot_be_described() {
     SimCluster cluster = quorum(3).quorumSilent(true).outdated(2);
-    assertThat(Planner.next(cluster.view(), Memory.EMPTY, Policy.DEFAULT).sentence())
+    assertThat(Planner.next(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT).sentence())
         .contains("server 2 waits until the metadata quorum can be seen: no controller answered");
   }
 
@@ -80,7 +80,7 @@ class ParityQuorumTest {
   @Parity("Q9")
   void the_only_voter_may_go_and_the_time_without_a_quorum_is_announced() {
     SimCluster cluster = quorum(1).outdated(1);
-    assertThat(Planner.next(cluster.view(), Memory.EMPTY, Policy.DEFAULT).sentence())
+    assertThat(Planner.next(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT).sentence())
         .contains("no quorum for about 40s");
   }
 
@@ -115,9 +115,9 @@ class ParityQuorumTest {
     assertThat(mayGo(quorum(3).quorum(reading(150)), 2)).isFalse();
   }
 
-  private static QuorumReading reading(long lag) {
-    UUID any = QuorumReading.ANY_DIRECTORY;
-    return new QuorumReading(
+  private static QuorumStatus reading(long lag) {
+    UUID any = QuorumStatus.ANY_DIRECTORY;
+    return new QuorumStatus(
         OptionalInt.of(1),
         List.of(
             new Replica(1, any, 10_000),
@@ -130,8 +130,8 @@ class ParityQuorumTest {
   @Test
   void a_voter_that_runs_with_another_directory_only_observes() {
     UUID lost = new UUID(7, 7);
-    QuorumReading reading =
-        new QuorumReading(
+    QuorumStatus reading =
+        new QuorumStatus(
             OptionalInt.of(1),
             List.of(
                 new Replica(1, new UUID(1, 1), 10_000),
@@ -146,17 +146,18 @@ class ParityQuorumTest {
   @Test
   void voters_of_a_lost_quorum_that_do_not_run_are_started_together() {
     SimCluster cluster = quorum(3).allOutdated().notRunning("bad option", 2, 3).noLeader();
-    Plan plan = Planner.next(cluster.view(), Memory.EMPTY, Policy.DEFAULT);
-    assertThat(((Plan.Act) plan).targets()).containsOnlyKeys(2, 3);
-    Plan withLeader = Planner.next(cluster.active(1).view(), Memory.EMPTY, Policy.DEFAULT);
-    assertThat(((Plan.Act) withLeader).targets()).containsOnlyKeys(2);
+    RollDecision plan = Planner.next(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(((RollDecision.Act) plan).targets()).containsOnlyKeys(2, 3);
+    RollDecision withLeader =
+        Planner.next(cluster.active(1).view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(((RollDecision.Act) withLeader).targets()).containsOnlyKeys(2);
   }
 
   /** Those that run are not touched: what is unseen may be well. */
   @Test
   void voters_that_do_not_run_are_started_together_when_nobody_describes_the_quorum() {
     SimCluster cluster = quorum(5).allOutdated().notRunning("killed", 3, 4, 5).quorumSilent(true);
-    Plan plan = Planner.next(cluster.view(), Memory.EMPTY, Policy.DEFAULT);
-    assertThat(((Plan.Act) plan).targets()).containsOnlyKeys(3, 4, 5);
+    RollDecision plan = Planner.next(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(((RollDecision.Act) plan).targets()).containsOnlyKeys(3, 4, 5);
   }
 }

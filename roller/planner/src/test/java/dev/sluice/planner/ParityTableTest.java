@@ -37,33 +37,33 @@ class ParityTableTest {
           same(
               "P42 a pod stuck in CrashLoopBackOff, ImagePullBackOff, InvalidImageName",
               KUBERNETES,
-              "PodReadingTest.a_pod_has_the_phase_that_its_parts_show"),
+              "PodStateMapperTest.a_pod_has_the_phase_that_its_parts_show"),
           new PodRow(
               "P42 a pod stuck in ContainerCreating",
               "It is on its way until `startGrace` is over: time decides, not a list of reasons.",
               KUBERNETES,
-              "PodReadingTest.a_pod_has_the_phase_that_its_parts_show"),
+              "PodStateMapperTest.a_pod_has_the_phase_that_its_parts_show"),
           same(
               "P43, 3.5 a revision differs, of a set or of each pod",
               KUBERNETES,
-              "PodReadingTest.a_revision_is_compared_with_what_the_owner_wants"),
+              "PodStateMapperTest.a_revision_is_compared_with_what_the_owner_wants"),
           same(
               "P43, 3.5 another revision of Strimzi's pod set",
               KUBERNETES,
-              "PodReadingTest.a_revision_of_strimzi_is_an_annotation_of_each_pod"),
+              "PodStateMapperTest.a_revision_of_strimzi_is_an_annotation_of_each_pod"),
           same(
               "3.5 manual roll: without an annotation nobody rolls",
               KUBERNETES,
-              "PodReadingTest.what_asks_for_nothing_is_no_request"),
+              "PodStateMapperTest.what_asks_for_nothing_is_no_request"),
           same(
               "3.5 manual roll: an annotation of a pod",
               KUBERNETES,
-              "PodReadingTest.a_request_on_a_pod_lasts_as_long_as_the_pod"),
+              "PodStateMapperTest.a_request_on_a_pod_lasts_as_long_as_the_pod"),
           new PodRow(
               "3.5 manual roll: an annotation of the set",
               "Each pod that was started since is done, also after a crash of the roller.",
               KUBERNETES,
-              "PodReadingTest.a_request_on_an_owner_has_the_time_that_is_known_best"),
+              "PodStateMapperTest.a_request_on_an_owner_has_the_time_that_is_known_best"),
           new PodRow(
               "3.5 partially rolled after a crash",
               "Another replica goes on, and restarts nothing twice.",
@@ -72,7 +72,7 @@ class ParityTableTest {
           same(
               "3.5 an event for every restart, with its reasons",
               KUBERNETES,
-              "RestartScribeTest.a_restart_leaves_events_at_pod_and_owner_with_its_reasons"),
+              "RestartEventPublisherTest.a_restart_leaves_events_at_pod_and_owner_with_its_reasons"),
           same(
               "S3 a crash loop, S4 an image that cannot be fetched, S5 no node: one pod is down",
               REAL,

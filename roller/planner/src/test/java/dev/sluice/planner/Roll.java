@@ -12,22 +12,22 @@ final class Roll {
 
   final List<List<Integer>> batches = new ArrayList<>();
   final List<List<Integer>> changes = new ArrayList<>();
-  final List<Plan.Act> acts = new ArrayList<>();
-  final List<Plan> plans = new ArrayList<>();
+  final List<RollDecision.Act> acts = new ArrayList<>();
+  final List<RollDecision> plans = new ArrayList<>();
   final SimCluster cluster;
-  Memory memory;
+  RollHistory memory;
 
-  private Roll(SimCluster cluster, Memory memory) {
+  private Roll(SimCluster cluster, RollHistory memory) {
     this.cluster = cluster;
     this.memory = memory;
   }
 
-  static Roll of(SimCluster cluster, Policy policy) {
-    return of(cluster, policy, Memory.EMPTY, (_, _) -> {});
+  static Roll of(SimCluster cluster, RollPolicy policy) {
+    return of(cluster, policy, RollHistory.EMPTY, (_, _) -> {});
   }
 
   static Roll of(SimCluster cluster) {
-    return of(cluster, Policy.DEFAULT);
+    return of(cluster, RollPolicy.DEFAULT);
   }
 
   /**
@@ -36,22 +36,25 @@ final class Roll {
    * @param meanwhile what else happens, after each plan
    */
   static Roll of(
-      SimCluster cluster, Policy policy, Memory memory, BiConsumer<SimCluster, Plan> meanwhile) {
+      SimCluster cluster,
+      RollPolicy policy,
+      RollHistory memory,
+      BiConsumer<SimCluster, RollDecision> meanwhile) {
     Roll roll = new Roll(cluster, memory);
     for (int look = 0; look < LOOKS_MAX; look++) {
-      Plan plan = Planner.next(cluster.view(), roll.memory, policy);
+      RollDecision plan = Planner.next(cluster.view(), roll.memory, policy);
       roll.plans.add(plan);
       roll.memory = roll.memory.after(plan);
       meanwhile.accept(cluster, plan);
       switch (plan) {
-        case Plan.Act act -> {
+        case RollDecision.Act act -> {
           roll.acts.add(act);
-          (act.stage() == Stage.RECONFIGURE ? roll.changes : roll.batches)
+          (act.stage() == RollStage.RECONFIGURE ? roll.changes : roll.batches)
               .add(List.copyOf(act.targets().keySet()));
           cluster.perform(act);
         }
-        case Plan.Hold _ -> {}
-        case Plan.Done _, Plan.Halt _ -> {
+        case RollDecision.Hold _ -> {}
+        case RollDecision.Done _, RollDecision.Halt _ -> {
           return roll;
         }
       }
@@ -61,7 +64,7 @@ final class Roll {
         "the roll did not end; its last plan: " + roll.plans.getLast().sentence());
   }
 
-  Plan last() {
+  RollDecision last() {
     return plans.getLast();
   }
 
@@ -71,12 +74,12 @@ final class Roll {
   }
 
   boolean done() {
-    return last() instanceof Plan.Done;
+    return last() instanceof RollDecision.Done;
   }
 
   /** Why it halted. */
   HaltReason halt() {
-    return last() instanceof Plan.Halt(_, _, HaltReason why)
+    return last() instanceof RollDecision.Halt(_, _, HaltReason why)
         ? why
         : new HaltReason.NothingMoved(Duration.ZERO, List.of());
   }

@@ -1,20 +1,20 @@
 package dev.sluice.planner;
 
-import dev.sluice.planner.configuration.Differences;
-import dev.sluice.planner.configuration.Operation;
-import dev.sluice.planner.reading.Fact;
-import dev.sluice.planner.reading.Partitions;
-import dev.sluice.planner.reading.Phase;
-import dev.sluice.planner.reading.PlatformReading;
-import dev.sluice.planner.reading.PlatformReading.Asked;
-import dev.sluice.planner.reading.PlatformReading.Kind;
-import dev.sluice.planner.reading.QuorumReading;
-import dev.sluice.planner.reading.QuorumReading.Replica;
-import dev.sluice.planner.reading.Reassignments;
-import dev.sluice.planner.reading.RecoveryReading;
-import dev.sluice.planner.reading.Role;
-import dev.sluice.planner.reading.ServerReading;
-import dev.sluice.planner.reading.View;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.PlatformStatus.Asked;
+import dev.sluice.planner.snapshot.PlatformStatus.Kind;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.RecoveryStatus;
+import dev.sluice.planner.snapshot.Role;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ final class SimCluster {
   private static final class Server {
     int id;
     Set<Role> roles = EnumSet.noneOf(Role.class);
-    Phase phase = Phase.RUNNING;
+    ProcessState phase = ProcessState.RUNNING;
     Instant since = START.minus(Duration.ofDays(1));
     boolean ready = true;
     boolean neverReady;
@@ -48,13 +48,13 @@ final class SimCluster {
     String running = "1";
     String desired = "1";
     final List<Asked> asked = new ArrayList<>();
-    Optional<RecoveryReading> recovery = Optional.of(RecoveryReading.NOT_RECOVERING);
+    Optional<RecoveryStatus> recovery = Optional.of(RecoveryStatus.NOT_RECOVERING);
     boolean platformSilent;
     boolean answers = true;
     boolean fenced;
     boolean configurationUnreadable;
     boolean refusesChanges;
-    List<Operation> operations = List.of();
+    List<ConfigOperation> operations = List.of();
     List<String> readOnly = List.of();
   }
 
@@ -66,14 +66,14 @@ final class SimCluster {
       List<Integer> eligible) {}
 
   private final SortedMap<Integer, Server> servers = new TreeMap<>();
-  private final SortedMap<Integer, Differences> differences = new TreeMap<>();
+  private final SortedMap<Integer, ConfigDiff> differences = new TreeMap<>();
   private final SortedMap<Integer, Long> lag = new TreeMap<>();
   private final List<Topic> topics = new ArrayList<>();
   private final SortedMap<Integer, String> reassigned = new TreeMap<>();
   private int active = -1;
   private boolean quorumSilent;
   private Optional<String> another = Optional.empty();
-  private Optional<QuorumReading> quorum = Optional.empty();
+  private Optional<QuorumStatus> quorum = Optional.empty();
   private boolean partitionsSilent;
   Instant now = START;
 
@@ -124,7 +124,7 @@ final class SimCluster {
     return this;
   }
 
-  SimCluster quorum(QuorumReading reading) {
+  SimCluster quorum(QuorumStatus reading) {
     quorum = Optional.of(reading);
     return this;
   }
@@ -176,10 +176,10 @@ final class SimCluster {
         server -> {
           server.neverReady = false;
           server.ready = true;
-          server.phase = Phase.RUNNING;
+          server.phase = ProcessState.RUNNING;
           server.stuckAtStart = false;
           server.platformSilent = false;
-          server.recovery = Optional.of(RecoveryReading.NOT_RECOVERING);
+          server.recovery = Optional.of(RecoveryStatus.NOT_RECOVERING);
         });
     return this;
   }
@@ -188,7 +188,7 @@ final class SimCluster {
     each(
         ids,
         server -> {
-          server.phase = why.isEmpty() ? Phase.ABSENT : Phase.CANNOT_START;
+          server.phase = why.isEmpty() ? ProcessState.ABSENT : ProcessState.CANNOT_START;
           server.ready = false;
           server.why = why;
         });
@@ -206,13 +206,13 @@ final class SimCluster {
   }
 
   SimCluster recovering(int id, int logs, int segments) {
-    server(id).recovery = Optional.of(new RecoveryReading(true, logs, segments));
+    server(id).recovery = Optional.of(new RecoveryStatus(true, logs, segments));
     server(id).ready = false;
     return this;
   }
 
   SimCluster recovered(int id) {
-    server(id).recovery = Optional.of(RecoveryReading.NOT_RECOVERING);
+    server(id).recovery = Optional.of(RecoveryStatus.NOT_RECOVERING);
     server(id).ready = true;
     return this;
   }
@@ -247,12 +247,12 @@ final class SimCluster {
     return this;
   }
 
-  SimCluster changes(int id, Operation... operations) {
+  SimCluster changes(int id, ConfigOperation... operations) {
     server(id).operations = List.of(operations);
     return this;
   }
 
-  SimCluster differs(int id, Differences config) {
+  SimCluster differs(int id, ConfigDiff config) {
     differences.put(id, config);
     return this;
   }
@@ -330,29 +330,31 @@ final class SimCluster {
 
   // --- when
 
-  View view() {
-    SortedMap<Integer, ServerReading> readings = new TreeMap<>();
+  ClusterSnapshot view() {
+    SortedMap<Integer, NodeStatus> readings = new TreeMap<>();
     servers.forEach((id, server) -> readings.put(id, reading(server)));
-    return new View(
+    return new ClusterSnapshot(
         now,
         readings,
         quorumSilent
-            ? Fact.missing("no controller answered within 10s")
-            : Fact.known(quorumReading(), now),
+            ? Observed.missing("no controller answered within 10s")
+            : Observed.known(quorumReading(), now),
         partitionsSilent
-            ? Fact.missing("the listing of topics failed")
-            : Fact.known(partitions(), now),
-        Fact.known(new Reassignments(reassigned), now),
+            ? Observed.missing("the listing of topics failed")
+            : Observed.known(partitions(), now),
+        Observed.known(new Reassignments(reassigned), now),
         another);
   }
 
-  void perform(Plan.Act act) {
-    for (Map.Entry<Integer, Need> target : act.targets().entrySet()) {
+  void perform(RollDecision.Act act) {
+    for (Map.Entry<Integer, RequiredAction> target : act.targets().entrySet()) {
       switch (target.getValue()) {
-        case Need.Restart _ -> restart(server(target.getKey()));
-        case Need.Reconfigure _ when !server(target.getKey()).refusesChanges ->
+        case RequiredAction.Restart _ -> restart(server(target.getKey()));
+        case RequiredAction.Reconfigure _ when !server(target.getKey()).refusesChanges ->
             server(target.getKey()).operations = List.of();
-        case Need.Reconfigure _, Need.Nothing _, Need.Undetermined _ -> {}
+        case RequiredAction.Reconfigure _,
+            RequiredAction.Nothing _,
+            RequiredAction.Undetermined _ -> {}
       }
     }
   }
@@ -361,23 +363,23 @@ final class SimCluster {
     server.since = now.plusMillis(1);
     server.running = server.keepsRevision ? server.running : server.desired;
     server.readOnly = server.keepsRevision ? server.readOnly : List.of();
-    server.phase = server.stuckAtStart ? Phase.CANNOT_START : Phase.RUNNING;
+    server.phase = server.stuckAtStart ? ProcessState.CANNOT_START : ProcessState.RUNNING;
     server.ready =
         !server.neverReady
             && !server.stuckAtStart
-            && !server.recovery.map(RecoveryReading::recovering).orElse(false);
+            && !server.recovery.map(RecoveryStatus::recovering).orElse(false);
     server.answers = true;
     server.fenced = false;
   }
 
-  private ServerReading reading(Server server) {
-    return new ServerReading(
+  private NodeStatus reading(Server server) {
+    return new NodeStatus(
         server.id,
         server.roles,
         server.platformSilent
-            ? Fact.missing("no answer within 10s")
-            : Fact.known(
-                new PlatformReading(
+            ? Observed.missing("no answer within 10s")
+            : Observed.known(
+                new PlatformStatus(
                     server.phase,
                     server.since,
                     server.ready,
@@ -388,19 +390,19 @@ final class SimCluster {
                 now),
         server
             .recovery
-            .map(reading -> Fact.known(reading, now))
-            .orElseGet(() -> Fact.missing("the agent is silent")),
-        Fact.known(server.answers, now),
-        Fact.known(server.fenced, now),
+            .map(reading -> Observed.known(reading, now))
+            .orElseGet(() -> Observed.missing("the agent is silent")),
+        Observed.known(server.answers, now),
+        Observed.known(server.fenced, now),
         server.configurationUnreadable
-            ? Fact.missing("describing it failed")
-            : Fact.known(
+            ? Observed.missing("describing it failed")
+            : Observed.known(
                 differences.getOrDefault(
-                    server.id, Differences.of(server.operations, server.readOnly)),
+                    server.id, ConfigDiff.of(server.operations, server.readOnly)),
                 now));
   }
 
-  private QuorumReading quorumReading() {
+  private QuorumStatus quorumReading() {
     if (quorum.isPresent()) {
       return quorum.get();
     }
@@ -411,20 +413,20 @@ final class SimCluster {
                 each ->
                     new Replica(
                         each.getKey(),
-                        QuorumReading.ANY_DIRECTORY,
-                        each.getValue() < 0 ? QuorumReading.NEVER : leading - each.getValue()))
+                        QuorumStatus.ANY_DIRECTORY,
+                        each.getValue() < 0 ? QuorumStatus.NEVER : leading - each.getValue()))
             .toList();
     // A cluster of brokers alone has its controllers where this view does not look.
     boolean elsewhere = voters.isEmpty();
-    return new QuorumReading(
+    return new QuorumStatus(
         elsewhere ? OptionalInt.of(-2) : active < 0 ? OptionalInt.empty() : OptionalInt.of(active),
         elsewhere ? List.of(new Replica(-2, new UUID(0, 0), leading)) : voters,
         List.of(),
         FETCH_TIMEOUT);
   }
 
-  private Partitions partitions() {
-    Partitions.Builder builder = Partitions.builder();
+  private PartitionTable partitions() {
+    PartitionTable.Builder builder = PartitionTable.builder();
     for (Topic topic : topics) {
       builder.topic(topic.name(), topic.minimum());
       builder.partition(0, ids(topic.replicas()), ids(topic.inSync()), ids(topic.eligible()));

@@ -3,10 +3,10 @@ package dev.sluice.planner;
 import static dev.sluice.planner.SimCluster.on;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.reading.Fact;
-import dev.sluice.planner.reading.Partitions;
-import dev.sluice.planner.reading.View;
-import dev.sluice.planner.reading.Visibility;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.Visibility;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -16,14 +16,16 @@ class VisibilityTest {
 
   private static final Visibility DENIED =
       new Visibility(List.of("Describe on Topic payments"), Map.of());
-  private static final Policy EXEMPT =
-      Policy.DEFAULT
+  private static final RollPolicy EXEMPT =
+      RollPolicy.DEFAULT
           .withMaxParallel(2)
           .withExemptions(
-              Set.of(new Exemption(0, Rule.VISIBILITY), new Exemption(1, Rule.VISIBILITY)));
+              Set.of(
+                  new Exemption(0, SafetyRule.VISIBILITY),
+                  new Exemption(1, SafetyRule.VISIBILITY)));
 
   private final SimCluster cluster = SimCluster.of().brokers(0, 1, 2).outdated(0, 1);
-  private final Partitions.Builder partitions = Partitions.builder();
+  private final PartitionTable.Builder partitions = PartitionTable.builder();
 
   @Test
   void shouldHaltBeforeRestartingControllers() {
@@ -34,50 +36,53 @@ class VisibilityTest {
   @Test
   void shouldStartStoppedBrokerDespiteMissingAcls() {
     cluster.notRunning("crashed", 1);
-    assertThat(((Plan.Act) plan(DENIED)).targets()).containsOnlyKeys(1);
+    assertThat(((RollDecision.Act) plan(DENIED)).targets()).containsOnlyKeys(1);
   }
 
   @Test
   void shouldBlockOnlyUnverifiedBroker() {
-    var act = (Plan.Act) plan(new Visibility(List.of(), Map.of(0, "timed out")));
+    var act = (RollDecision.Act) plan(new Visibility(List.of(), Map.of(0, "timed out")));
     assertThat(act.targets()).containsOnlyKeys(1);
   }
 
   @Test
   void shouldDropBatchWhenAclIsRevokedBeforeRecheck() {
-    var act = (Plan.Act) plan(Visibility.COMPLETE);
-    assertThat(Planner.recheck(act, view(DENIED), Memory.EMPTY, Policy.DEFAULT)).isNotEmpty();
+    var act = (RollDecision.Act) plan(Visibility.COMPLETE);
+    assertThat(Planner.recheck(act, view(DENIED), RollHistory.EMPTY, RollPolicy.DEFAULT))
+        .isNotEmpty();
   }
 
   @Test
   void shouldRestartExemptBrokersOneAtATime() {
-    var act = (Plan.Act) Planner.next(view(DENIED), Memory.EMPTY, EXEMPT);
+    var act = (RollDecision.Act) Planner.next(view(DENIED), RollHistory.EMPTY, EXEMPT);
     assertThat(act.targets()).hasSize(1);
     assertThat(act.exempted())
         .extracting(blocked -> blocked.why().rule())
-        .containsExactly(Rule.VISIBILITY);
+        .containsExactly(SafetyRule.VISIBILITY);
   }
 
   @Test
   void shouldProtectVisiblePartitionsOfExemptBrokers() {
     partitions.topic("app", 2).partition(0, on(0, 1, 2), on(0, 1));
-    assertThat(Planner.next(view(DENIED), Memory.EMPTY, EXEMPT)).isInstanceOf(Plan.Hold.class);
+    assertThat(Planner.next(view(DENIED), RollHistory.EMPTY, EXEMPT))
+        .isInstanceOf(RollDecision.Hold.class);
   }
 
   @Test
   void shouldStayHaltedUntilAclsAreGranted() {
-    var halt = (Plan.Halt) plan(DENIED);
-    var mark = HaltMark.of(halt.why(), halt);
+    var halt = (RollDecision.Halt) plan(DENIED);
+    var mark = HaltSnapshot.of(halt.why(), halt);
     assertThat(mark.isOver(plan(DENIED))).isFalse();
     assertThat(mark.isOver(plan(Visibility.COMPLETE))).isTrue();
   }
 
-  private Plan plan(Visibility visibility) {
-    return Planner.next(view(visibility), Memory.EMPTY, Policy.DEFAULT);
+  private RollDecision plan(Visibility visibility) {
+    return Planner.next(view(visibility), RollHistory.EMPTY, RollPolicy.DEFAULT);
   }
 
-  private View view(Visibility visibility) {
-    View view = cluster.view();
-    return view.withPartitions(Fact.known(partitions.visibility(visibility).build(), view.now()));
+  private ClusterSnapshot view(Visibility visibility) {
+    ClusterSnapshot view = cluster.view();
+    return view.withPartitions(
+        Observed.known(partitions.visibility(visibility).build(), view.now()));
   }
 }

@@ -1,6 +1,6 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.Plan;
+import dev.sluice.planner.RollDecision;
 import java.util.List;
 import java.util.Optional;
 
@@ -11,10 +11,10 @@ public interface Actuator {
    * Acts on all servers of a batch at once. Comes back when all is done, or after a bound while the
    * rest goes on by itself: what became of it is seen by the next look.
    */
-  List<Performed> perform(Plan.Act act) throws InterruptedException;
+  List<Performed> perform(RollDecision.Act act) throws InterruptedException;
 
   /** Gives partitions back to their preferred leaders, as far as possible. */
-  void electPreferred(List<Look.Astray> astray) throws InterruptedException;
+  void electPreferred(List<Observation.Astray> astray) throws InterruptedException;
 
   /** What a server said last, for a person who has to find out why it does not come back. */
   List<String> lastWords(int server);

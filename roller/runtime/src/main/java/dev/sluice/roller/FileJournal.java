@@ -5,8 +5,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.planner.ManagedConfigs;
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Plan;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollHistory;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -32,7 +32,7 @@ public final class FileJournal implements Journal {
   public static final long BYTES_MAX = 64L << 20;
 
   private final ObjectMapper mapper = new ObjectMapper();
-  private final JournalLines lines = new JournalLines();
+  private final JournalCodec lines = new JournalCodec();
   private final Path file;
   private FileChannel channel;
   private ManagedConfigs managedConfigs;
@@ -126,17 +126,17 @@ public final class FileJournal implements Journal {
   @Override
   public void asked(RollRequest request) {
     setAsideWhenLarge();
-    append(JournalLines.asked(request));
+    append(JournalCodec.asked(request));
   }
 
   @Override
-  public void intends(Plan.Act act, Memory before, Memory after) {
-    append(JournalLines.acts(act, before, after));
+  public void intends(RollDecision.Act act, RollHistory before, RollHistory after) {
+    append(JournalCodec.acts(act, before, after));
   }
 
   @Override
-  public void ended(Outcome outcome, Instant at) {
-    append(JournalLines.ended(outcome, at));
+  public void ended(RollOutcome outcome, Instant at) {
+    append(JournalCodec.ended(outcome, at));
   }
 
   @Override

@@ -1,8 +1,8 @@
 package dev.sluice.roller;
 
 import dev.sluice.planner.ManagedConfigs;
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Plan;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollHistory;
 import java.io.Closeable;
 import java.time.Instant;
 import java.util.Optional;
@@ -28,15 +28,15 @@ public interface Journal extends Closeable {
   void asked(RollRequest request);
 
   /** A batch is about to be acted upon. */
-  void intends(Plan.Act act, Memory before, Memory after);
+  void intends(RollDecision.Act act, RollHistory before, RollHistory after);
 
   /** A roll ended, or paused until somebody asks again. */
-  void ended(Outcome outcome, Instant at);
+  void ended(RollOutcome outcome, Instant at);
 
   /**
    * A roll that did not come to its end.
    *
    * @param memory what it knew; nothing when it halted, since a person has looked in between
    */
-  record Unfinished(RollRequest request, Memory memory) {}
+  record Unfinished(RollRequest request, RollHistory memory) {}
 }

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.sluice.planner.ManagedConfigs;
-import dev.sluice.planner.configuration.ManagedConfig;
+import dev.sluice.planner.config.ManagedConfig;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Map;

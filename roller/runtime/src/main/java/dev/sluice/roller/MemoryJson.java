@@ -4,12 +4,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Progress;
+import dev.sluice.planner.NodeHistory;
+import dev.sluice.planner.NodeHistory.Outstanding;
+import dev.sluice.planner.RestartProgress;
 import dev.sluice.planner.RestartReason;
-import dev.sluice.planner.ServerMemory;
-import dev.sluice.planner.ServerMemory.Outstanding;
-import dev.sluice.planner.reading.PlatformReading.Kind;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.snapshot.PlatformStatus.Kind;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ final class MemoryJson {
   private MemoryJson() {}
 
   /** What is to be laid over {@code before} to have {@code after}. */
-  static ObjectNode changes(Memory before, Memory after) {
+  static ObjectNode changes(RollHistory before, RollHistory after) {
     ObjectNode node = NODES.objectNode();
     put(node, "lastActed", after.lastActed());
     put(node, "blockedSince", after.blockedSince());
@@ -42,16 +42,17 @@ final class MemoryJson {
     return node;
   }
 
-  static Memory laidOver(Memory before, JsonNode changes) {
-    SortedMap<Integer, ServerMemory> servers = new TreeMap<>(before.servers());
+  static RollHistory laidOver(RollHistory before, JsonNode changes) {
+    SortedMap<Integer, NodeHistory> servers = new TreeMap<>(before.servers());
     changes
         .path("servers")
         .properties()
         .forEach(each -> servers.put(Integer.valueOf(each.getKey()), read(each.getValue())));
-    return new Memory(servers, instant(changes, "lastActed"), instant(changes, "blockedSince"));
+    return new RollHistory(
+        servers, instant(changes, "lastActed"), instant(changes, "blockedSince"));
   }
 
-  private static ObjectNode write(ServerMemory server) {
+  private static ObjectNode write(NodeHistory server) {
     ObjectNode node = NODES.objectNode();
     server.outstanding().ifPresent(out -> node.set("outstanding", write(out)));
     ObjectNode restarts = node.putObject("restarts");
@@ -73,13 +74,13 @@ final class MemoryJson {
     return node;
   }
 
-  private static ServerMemory read(JsonNode node) {
+  private static NodeHistory read(JsonNode node) {
     SortedMap<String, Integer> restarts = new TreeMap<>();
     node.path("restarts")
         .properties()
         .forEach(each -> restarts.put(each.getKey(), each.getValue().asInt()));
     JsonNode progress = node.path("progress");
-    return new ServerMemory(
+    return new NodeHistory(
         Optional.of(node.path("outstanding"))
             .filter(JsonNode::isObject)
             .map(MemoryJson::outstanding),
@@ -89,7 +90,7 @@ final class MemoryJson {
         instant(node, "reconfiguredAt"),
         progress.isObject()
             ? Optional.of(
-                new Progress(
+                new RestartProgress(
                     progress.path("stage").asInt(),
                     progress.path("left").asLong(),
                     Instant.parse(progress.path("at").asText())))

@@ -1,7 +1,7 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Policy;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollPolicy;
 
 /** Sees the cluster. */
 @FunctionalInterface
@@ -13,5 +13,5 @@ public interface Observer {
    * @param memory together with the policy says whether partitions are needed, by far the most
    *     expensive part
    */
-  Look look(Memory memory, Policy policy) throws InterruptedException;
+  Observation look(RollHistory memory, RollPolicy policy) throws InterruptedException;
 }

@@ -1,6 +1,6 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.reading.PlatformReading;
+import dev.sluice.planner.snapshot.PlatformStatus;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -21,7 +21,7 @@ public interface Platform {
    *
    * @throws IOException if it cannot be told, with a message that can follow a colon
    */
-  PlatformReading look(ServerSpec server) throws IOException, InterruptedException;
+  PlatformStatus look(NodeConfig server) throws IOException, InterruptedException;
 
   /**
    * Stops a server gracefully, gives it its time, and starts it; starts it when it does not run.
@@ -31,9 +31,9 @@ public interface Platform {
    *     asks twice, not knowing what became of the first time, restarts once
    * @throws IOException if it could not be asked for, or failed
    */
-  void restart(ServerSpec server, Optional<Instant> process)
+  void restart(NodeConfig server, Optional<Instant> process)
       throws IOException, InterruptedException;
 
   /** What a server said last, at most so many lines; empty when the platform cannot tell. */
-  List<String> lastWords(ServerSpec server, int most);
+  List<String> lastWords(NodeConfig server, int most);
 }

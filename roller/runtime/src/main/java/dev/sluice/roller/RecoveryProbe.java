@@ -1,6 +1,6 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.reading.RecoveryReading;
+import dev.sluice.planner.snapshot.RecoveryStatus;
 import java.io.IOException;
 
 /**
@@ -21,5 +21,5 @@ public interface RecoveryProbe {
    *
    * @throws IOException if it cannot be told
    */
-  RecoveryReading look(ServerSpec server) throws IOException, InterruptedException;
+  RecoveryStatus look(NodeConfig server) throws IOException, InterruptedException;
 }

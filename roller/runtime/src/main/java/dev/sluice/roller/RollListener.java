@@ -1,8 +1,8 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.Blocked;
-import dev.sluice.planner.Forecast;
-import dev.sluice.planner.Plan;
+import dev.sluice.planner.BlockedNode;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollPlan;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
@@ -18,20 +18,20 @@ public interface RollListener {
    *
    * @param ahead works it out, each time and on the thread that asks; for any thread
    */
-  default void foresaw(Supplier<Forecast> ahead) {}
+  default void foresaw(Supplier<RollPlan> ahead) {}
 
   /** A look was taken and a plan was made of it. */
-  default void decided(Look look, Plan plan) {}
+  default void decided(Observation look, RollDecision plan) {}
 
   /** A second look spoke against a plan. */
-  default void dropped(Plan.Act act, List<Blocked> objections) {}
+  default void dropped(RollDecision.Act act, List<BlockedNode> objections) {}
 
   /** A batch is written down and acted upon now. */
-  default void acting(Plan.Act act) {}
+  default void acting(RollDecision.Act act) {}
 
   /** It was acted upon. */
-  default void acted(Plan.Act act, List<Actuator.Performed> performed) {}
+  default void acted(RollDecision.Act act, List<Actuator.Performed> performed) {}
 
   /** It is over. */
-  default void ended(Outcome outcome) {}
+  default void ended(RollOutcome outcome) {}
 }

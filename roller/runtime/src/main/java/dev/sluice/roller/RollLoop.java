@@ -1,15 +1,15 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.Assessment;
-import dev.sluice.planner.Assessment.Awaited;
-import dev.sluice.planner.Blocked;
+import dev.sluice.planner.BlockedNode;
 import dev.sluice.planner.HaltReason;
-import dev.sluice.planner.HoldReason;
 import dev.sluice.planner.MaintenanceWindow;
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Plan;
+import dev.sluice.planner.NodeAssessment;
+import dev.sluice.planner.NodeAssessment.Awaited;
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.Policy;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.WaitReason;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
@@ -32,7 +32,7 @@ public final class RollLoop {
   private final Journal journal;
   private final RollListener listener;
   private final LoopSettings settings;
-  private final OtherHands otherHands;
+  private final ExternalRestartDetector otherHands;
   private final Set<Integer> electedSinceRestart = new HashSet<>();
   private final CountDownLatch stop = new CountDownLatch(1);
   private volatile String whyStop = "";
@@ -48,7 +48,7 @@ public final class RollLoop {
     this.journal = journal;
     this.listener = listener;
     this.settings = settings;
-    this.otherHands = new OtherHands(settings.quiet());
+    this.otherHands = new ExternalRestartDetector(settings.quiet());
   }
 
   /** From now on no batch begins; the one under way is followed to its end. */
@@ -64,36 +64,36 @@ public final class RollLoop {
    * @throws java.io.UncheckedIOException if the journal cannot be written; nothing was acted upon
    *     since
    */
-  public Outcome run(Memory remembered, Policy policy) throws InterruptedException {
-    Memory memory = remembered.withManagedConfigs(journal.managedConfigs());
+  public RollOutcome run(RollHistory remembered, RollPolicy policy) throws InterruptedException {
+    RollHistory memory = remembered.withManagedConfigs(journal.managedConfigs());
     while (true) {
       long began = System.nanoTime();
-      Look look = look(memory, policy);
-      Plan plan = Planner.next(look.view(), memory, policy);
+      Observation look = look(memory, policy);
+      RollDecision plan = Planner.next(look.view(), memory, policy);
       foretell(look, memory, policy);
       listener.decided(look, plan);
       giveBackLeadership(look, plan);
-      if (!(plan instanceof Plan.Act)) {
+      if (!(plan instanceof RollDecision.Act)) {
         maybeSaveManagedConfigs(memory.after(plan));
       }
       switch (plan) {
-        case Plan.Done done -> {
-          return ended(new Outcome.Finished(done), plan.at());
+        case RollDecision.Done done -> {
+          return ended(new RollOutcome.Finished(done), plan.at());
         }
-        case Plan.Halt halt -> {
-          return ended(new Outcome.Halted(halt, lastWords(halt.why())), plan.at());
+        case RollDecision.Halt halt -> {
+          return ended(new RollOutcome.Halted(halt, lastWords(halt.why())), plan.at());
         }
-        case Plan.Hold hold when mayStop(hold) && stops(plan.at()) -> {
-          return ended(new Outcome.Stopped(whyStop), plan.at());
+        case RollDecision.Hold hold when mayStop(hold) && stops(plan.at()) -> {
+          return ended(new RollOutcome.Stopped(whyStop), plan.at());
         }
-        case Plan.Hold hold -> {
+        case RollDecision.Hold hold -> {
           memory = memory.after(hold);
           pause(began);
         }
-        case Plan.Act _ when stops(plan.at()) -> {
-          return ended(new Outcome.Stopped(whyStop), plan.at());
+        case RollDecision.Act _ when stops(plan.at()) -> {
+          return ended(new RollOutcome.Stopped(whyStop), plan.at());
         }
-        case Plan.Act act -> {
+        case RollDecision.Act act -> {
           if (mayStillAct(act, memory, policy)) {
             memory = act(act, memory);
           } else {
@@ -104,36 +104,36 @@ public final class RollLoop {
     }
   }
 
-  private void foretell(Look look, Memory memory, Policy policy) {
+  private void foretell(Observation look, RollHistory memory, RollPolicy policy) {
     listener.foresaw(() -> Planner.forecast(look.view(), memory, policy));
   }
 
-  private Look look(Memory memory, Policy policy) throws InterruptedException {
+  private Observation look(RollHistory memory, RollPolicy policy) throws InterruptedException {
     long began = System.nanoTime();
-    Look look = observer.look(memory, policy);
+    Observation look = observer.look(memory, policy);
     listener.looked(Duration.ofNanos(System.nanoTime() - began));
     return look.with(otherHands.look(look.view(), memory));
   }
 
   /** A plan that a fresh look speaks against is dropped as if it had not been made. */
-  private boolean mayStillAct(Plan.Act act, Memory memory, Policy policy)
+  private boolean mayStillAct(RollDecision.Act act, RollHistory memory, RollPolicy policy)
       throws InterruptedException {
-    Look fresh = look(memory, policy);
+    Observation fresh = look(memory, policy);
     // The observation can take long enough for a stop request or a deadline to intervene.
     Instant now = fresh.view().now();
     if (fresh.view().anotherRoll().isPresent()
         || !MaintenanceWindow.permits(policy.windows(), now)) {
       return false;
     }
-    List<Blocked> objections = Planner.recheck(act, fresh.view(), memory, policy);
+    List<BlockedNode> objections = Planner.recheck(act, fresh.view(), memory, policy);
     if (!objections.isEmpty()) {
       listener.dropped(act, objections);
     }
     return objections.isEmpty() && !stops(now);
   }
 
-  private Memory act(Plan.Act act, Memory before) throws InterruptedException {
-    Memory after = before.after(act);
+  private RollHistory act(RollDecision.Act act, RollHistory before) throws InterruptedException {
+    RollHistory after = before.after(act);
     maybeSaveManagedConfigs(after);
     journal.intends(act, before, after);
     electedSinceRestart.removeAll(act.targets().keySet());
@@ -142,23 +142,23 @@ public final class RollLoop {
     return after;
   }
 
-  private void maybeSaveManagedConfigs(Memory memory) {
+  private void maybeSaveManagedConfigs(RollHistory memory) {
     if (!memory.managedConfigs().equals(journal.managedConfigs())) {
       journal.saveManagedConfigs(memory.managedConfigs());
     }
   }
 
   /** Servers that came back lead again what they led before; others are left alone. */
-  private void giveBackLeadership(Look look, Plan plan) throws InterruptedException {
+  private void giveBackLeadership(Observation look, RollDecision plan) throws InterruptedException {
     Set<Integer> back =
         plan.servers().stream()
             .filter(server -> server.awaited() == Awaited.RETURNED && server.broker())
-            .map(Assessment::server)
+            .map(NodeAssessment::server)
             .filter(id -> !electedSinceRestart.contains(id))
             .collect(Collectors.toSet());
     // A node is reported as returned again whenever the next plan is dropped.
     electedSinceRestart.addAll(back);
-    List<Look.Astray> theirs =
+    List<Observation.Astray> theirs =
         look.astray().stream().filter(each -> back.contains(each.preferred())).toList();
     if (!theirs.isEmpty()) {
       actuator.electPreferred(theirs);
@@ -166,8 +166,8 @@ public final class RollLoop {
   }
 
   /** Nobody is left half-way: a stop waits for servers that are on their way back. */
-  private static boolean mayStop(Plan.Hold hold) {
-    return !(hold.why() instanceof HoldReason.AwaitingReturn);
+  private static boolean mayStop(RollDecision.Hold hold) {
+    return !(hold.why() instanceof WaitReason.AwaitingReturn);
   }
 
   private boolean stops(Instant now) {
@@ -208,7 +208,7 @@ public final class RollLoop {
     return words;
   }
 
-  private Outcome ended(Outcome outcome, Instant at) {
+  private RollOutcome ended(RollOutcome outcome, Instant at) {
     journal.ended(outcome, at);
     listener.ended(outcome);
     return outcome;

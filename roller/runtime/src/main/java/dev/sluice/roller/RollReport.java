@@ -1,6 +1,6 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.Stage;
+import dev.sluice.planner.RollStage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -33,7 +33,7 @@ public record RollReport(
    *
    * @param servers by id
    */
-  public record Batch(Instant at, Stage stage, List<Action> servers) {
+  public record Batch(Instant at, RollStage stage, List<Action> servers) {
     public Batch {
       servers = List.copyOf(servers);
     }

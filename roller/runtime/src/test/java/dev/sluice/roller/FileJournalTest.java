@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.planner.ManagedConfigs;
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Policy;
-import dev.sluice.planner.Progress;
+import dev.sluice.planner.NodeHistory;
+import dev.sluice.planner.RestartProgress;
 import dev.sluice.planner.RestartReason;
-import dev.sluice.planner.ServerMemory;
-import dev.sluice.planner.configuration.ManagedConfig;
-import dev.sluice.planner.reading.PlatformReading.Kind;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.config.ManagedConfig;
+import dev.sluice.planner.snapshot.PlatformStatus.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,18 +61,18 @@ class FileJournalTest {
             new RestartReason.Asked(Kind.CERTIFICATE, "ca", AT),
             new RestartReason.DoesNotServe("silent"));
     var full =
-        new ServerMemory(
-            Optional.of(new ServerMemory.Outstanding(AT, Optional.of(AT), reasons, 7)),
+        new NodeHistory(
+            Optional.of(new NodeHistory.Outstanding(AT, Optional.of(AT), reasons, 7)),
             new TreeMap<>(Map.of("Asked BY_HAND", 2)),
             reasons,
             3,
             Optional.of(AT),
-            Optional.of(new Progress(2, Long.MAX_VALUE, AT)),
+            Optional.of(new RestartProgress(2, Long.MAX_VALUE, AT)),
             Optional.of(AT),
             4,
             Duration.ofMillis(12_345));
     var empty =
-        new ServerMemory(
+        new NodeHistory(
             Optional.empty(),
             new TreeMap<>(),
             List.of(),
@@ -83,14 +83,14 @@ class FileJournalTest {
             0,
             Duration.ZERO);
     var memory =
-        new Memory(
-            new TreeMap<Integer, ServerMemory>(Map.of(1, full, 2, empty)),
+        new RollHistory(
+            new TreeMap<Integer, NodeHistory>(Map.of(1, full, 2, empty)),
             Optional.of(AT),
             Optional.of(AT));
 
-    var changes = MemoryJson.changes(Memory.EMPTY, memory);
+    var changes = MemoryJson.changes(RollHistory.EMPTY, memory);
 
-    assertThat(MemoryJson.laidOver(Memory.EMPTY, changes)).isEqualTo(memory);
+    assertThat(MemoryJson.laidOver(RollHistory.EMPTY, changes)).isEqualTo(memory);
     assertThat(MemoryJson.changes(memory, memory).path("servers")).isEmpty();
   }
 
@@ -155,7 +155,7 @@ class FileJournalTest {
       var loop =
           new RollLoop(cluster, cluster, journal, new RollListener() {}, LoopSettings.DEFAULT);
       loop.stopAfterBatch("a test");
-      loop.run(Memory.EMPTY, Policy.DEFAULT);
+      loop.run(RollHistory.EMPTY, RollPolicy.DEFAULT);
       assertThat(journal.unfinished().orElseThrow().request()).isEqualTo(cluster.request);
     }
     try (var journal = FileJournal.open(file())) {
@@ -166,7 +166,7 @@ class FileJournalTest {
               journal,
               new RollListener() {},
               new LoopSettings(Duration.ofMillis(1), Duration.ZERO, Optional.empty()));
-      loop.run(journal.unfinished().orElseThrow().memory(), Policy.DEFAULT);
+      loop.run(journal.unfinished().orElseThrow().memory(), RollPolicy.DEFAULT);
       assertThat(journal.unfinished()).isEmpty();
     }
     try (var journal = FileJournal.open(file())) {

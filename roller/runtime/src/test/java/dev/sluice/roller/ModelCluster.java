@@ -1,22 +1,22 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Plan;
-import dev.sluice.planner.Policy;
-import dev.sluice.planner.configuration.Differences;
-import dev.sluice.planner.reading.Fact;
-import dev.sluice.planner.reading.Partitions;
-import dev.sluice.planner.reading.Phase;
-import dev.sluice.planner.reading.PlatformReading;
-import dev.sluice.planner.reading.PlatformReading.Asked;
-import dev.sluice.planner.reading.PlatformReading.Kind;
-import dev.sluice.planner.reading.QuorumReading;
-import dev.sluice.planner.reading.QuorumReading.Replica;
-import dev.sluice.planner.reading.Reassignments;
-import dev.sluice.planner.reading.RecoveryReading;
-import dev.sluice.planner.reading.Role;
-import dev.sluice.planner.reading.ServerReading;
-import dev.sluice.planner.reading.View;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.PlatformStatus.Asked;
+import dev.sluice.planner.snapshot.PlatformStatus.Kind;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.RecoveryStatus;
+import dev.sluice.planner.snapshot.Role;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -54,20 +54,20 @@ final class ModelCluster implements Observer, Actuator {
   }
 
   @Override
-  public Look look(Memory memory, Policy policy) {
+  public Observation look(RollHistory memory, RollPolicy policy) {
     now = now.plus(LOOK);
-    SortedMap<Integer, ServerReading> servers = new TreeMap<>();
+    SortedMap<Integer, NodeStatus> servers = new TreeMap<>();
     processes.keySet().forEach(id -> servers.put(id, reading(id)));
-    Look look =
-        new Look(
-            new View(
+    Observation look =
+        new Observation(
+            new ClusterSnapshot(
                 now,
                 servers,
-                Fact.known(quorum(), now),
-                Fact.known(partitions(), now),
-                Fact.known(Reassignments.NONE, now),
+                Observed.known(quorum(), now),
+                Observed.known(partitions(), now),
+                Observed.known(Reassignments.NONE, now),
                 Optional.empty()),
-            List.of(new Look.Astray("t", 0, 1)),
+            List.of(new Observation.Astray("t", 0, 1)),
             List.of());
     afterLook.run();
     return look;
@@ -81,14 +81,14 @@ final class ModelCluster implements Observer, Actuator {
     return now.isAfter(process(id).plus(AWAY)) && !failing.equals(Optional.of(id));
   }
 
-  private ServerReading reading(int id) {
+  private NodeStatus reading(int id) {
     boolean up = up(id);
-    return new ServerReading(
+    return new NodeStatus(
         id,
         EnumSet.allOf(Role.class),
-        Fact.known(
-            new PlatformReading(
-                Phase.RUNNING,
+        Observed.known(
+            new PlatformStatus(
+                ProcessState.RUNNING,
                 process(id).minus(behind),
                 up,
                 "",
@@ -96,30 +96,29 @@ final class ModelCluster implements Observer, Actuator {
                 "",
                 List.of(new Asked(Kind.BY_HAND, "a test", request.requestedAt()))),
             now),
-        Fact.known(RecoveryReading.NOT_RECOVERING, now),
-        Fact.known(up, now),
-        Fact.known(!up, now),
-        Fact.known(Differences.NONE, now));
+        Observed.known(RecoveryStatus.NOT_RECOVERING, now),
+        Observed.known(up, now),
+        Observed.known(!up, now),
+        Observed.known(ConfigDiff.NONE, now));
   }
 
-  private QuorumReading quorum() {
-    return new QuorumReading(
+  private QuorumStatus quorum() {
+    return new QuorumStatus(
         OptionalInt.of(1),
         processes.keySet().stream()
-            .map(
-                id -> new Replica(id, QuorumReading.ANY_DIRECTORY, up(id) ? now.toEpochMilli() : 0))
+            .map(id -> new Replica(id, QuorumStatus.ANY_DIRECTORY, up(id) ? now.toEpochMilli() : 0))
             .toList(),
         List.of(),
         Duration.ofSeconds(2));
   }
 
-  private Partitions partitions() {
+  private PartitionTable partitions() {
     int[] inSync = processes.keySet().stream().filter(this::up).mapToInt(id -> id).toArray();
-    return Partitions.builder().topic("t", 2).partition(0, new int[] {1, 2, 3}, inSync).build();
+    return PartitionTable.builder().topic("t", 2).partition(0, new int[] {1, 2, 3}, inSync).build();
   }
 
   @Override
-  public List<Performed> perform(Plan.Act act) {
+  public List<Performed> perform(RollDecision.Act act) {
     beforeActing.run();
     List<Performed> performed = new ArrayList<>();
     act.targets()
@@ -134,7 +133,7 @@ final class ModelCluster implements Observer, Actuator {
   }
 
   @Override
-  public void electPreferred(List<Look.Astray> astray) {
+  public void electPreferred(List<Observation.Astray> astray) {
     astray.forEach(each -> done.add("elect " + each.preferred()));
   }
 

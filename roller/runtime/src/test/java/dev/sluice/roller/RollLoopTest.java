@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
-import dev.sluice.planner.HoldReason;
 import dev.sluice.planner.MaintenanceWindow;
 import dev.sluice.planner.ManagedConfigs;
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Plan;
-import dev.sluice.planner.Policy;
-import dev.sluice.planner.reading.Fact;
-import dev.sluice.planner.reading.View;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.WaitReason;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.Observed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -38,11 +38,11 @@ class RollLoopTest {
       new LoopSettings(Duration.ofMillis(1), Duration.ofMinutes(2), Optional.empty());
 
   private final ModelCluster cluster = new ModelCluster();
-  private final List<Plan> plans = new ArrayList<>();
+  private final List<RollDecision> plans = new ArrayList<>();
   private final RollListener listener =
       new RollListener() {
         @Override
-        public void decided(Look look, Plan plan) {
+        public void decided(Observation look, RollDecision plan) {
           plans.add(plan);
         }
       };
@@ -57,20 +57,21 @@ class RollLoopTest {
     return new RollLoop(cluster, cluster, journal, listener, QUICK);
   }
 
-  private Outcome roll() throws IOException, InterruptedException {
+  private RollOutcome roll() throws IOException, InterruptedException {
     try (var journal = FileJournal.open(file())) {
       var before = journal.unfinished();
       if (before.isEmpty()) {
         journal.asked(cluster.request);
       }
       return loop(journal)
-          .run(before.map(Journal.Unfinished::memory).orElse(Memory.EMPTY), Policy.DEFAULT);
+          .run(
+              before.map(Journal.Unfinished::memory).orElse(RollHistory.EMPTY), RollPolicy.DEFAULT);
     }
   }
 
   @Test
   void every_server_is_restarted_once_and_the_active_controller_last() throws Exception {
-    assertThat(roll()).isInstanceOf(Outcome.Finished.class);
+    assertThat(roll()).isInstanceOf(RollOutcome.Finished.class);
     assertThat(cluster.done.stream().filter(each -> each.startsWith("restart")))
         .containsExactly("restart 2", "restart 3", "restart 1");
   }
@@ -125,7 +126,7 @@ class RollLoopTest {
     try {
       dying.roll();
     } catch (IllegalStateException _) {
-      assertThat(dying.roll()).isInstanceOf(Outcome.Finished.class);
+      assertThat(dying.roll()).isInstanceOf(RollOutcome.Finished.class);
     }
     assertThat(dying.cluster.done.stream().filter(each -> each.startsWith("restart")))
         .as("died at step " + step)
@@ -136,7 +137,7 @@ class RollLoopTest {
   void a_server_that_does_not_come_back_halts_and_its_last_words_are_told() throws Exception {
     cluster.beforeActing = () -> cluster.failing = Optional.of(2);
 
-    var halted = (Outcome.Halted) roll();
+    var halted = (RollOutcome.Halted) roll();
 
     assertThat(halted.lastWords()).containsOnlyKeys(2);
     assertThat(cluster.done).containsExactly("restart 2");
@@ -151,10 +152,12 @@ class RollLoopTest {
             cluster.processes.put(3, cluster.now);
           }
         };
-    assertThat(roll()).isInstanceOf(Outcome.Finished.class);
+    assertThat(roll()).isInstanceOf(RollOutcome.Finished.class);
     assertThat(plans)
         .filteredOn(
-            plan -> plan instanceof Plan.Hold hold && hold.why() instanceof HoldReason.AnotherRoll)
+            plan ->
+                plan instanceof RollDecision.Hold hold
+                    && hold.why() instanceof WaitReason.AnotherRoll)
         .isNotEmpty();
   }
 
@@ -165,8 +168,9 @@ class RollLoopTest {
       var loop = loop(journal);
       cluster.beforeActing = () -> loop.stopAfterBatch("a test");
 
-      assertThat(loop.run(Memory.EMPTY, Policy.DEFAULT)).isInstanceOf(Outcome.Stopped.class);
-      assertThat(plans.getLast()).isNotInstanceOf(Plan.Hold.class);
+      assertThat(loop.run(RollHistory.EMPTY, RollPolicy.DEFAULT))
+          .isInstanceOf(RollOutcome.Stopped.class);
+      assertThat(plans.getLast()).isNotInstanceOf(RollDecision.Hold.class);
     }
     assertThat(cluster.done.stream().filter(each -> each.startsWith("restart"))).hasSize(1);
   }
@@ -178,7 +182,8 @@ class RollLoopTest {
       var until = QUICK.withUntil(Optional.of(cluster.now));
       var loop = new RollLoop(cluster, cluster, journal, listener, until);
 
-      assertThat(loop.run(Memory.EMPTY, Policy.DEFAULT)).isInstanceOf(Outcome.Stopped.class);
+      assertThat(loop.run(RollHistory.EMPTY, RollPolicy.DEFAULT))
+          .isInstanceOf(RollOutcome.Stopped.class);
     }
     assertThat(cluster.done).isEmpty();
   }
@@ -194,7 +199,8 @@ class RollLoopTest {
             }
           };
 
-      assertThat(loop.run(Memory.EMPTY, Policy.DEFAULT)).isInstanceOf(Outcome.Stopped.class);
+      assertThat(loop.run(RollHistory.EMPTY, RollPolicy.DEFAULT))
+          .isInstanceOf(RollOutcome.Stopped.class);
     }
     assertThat(cluster.done).isEmpty();
   }
@@ -206,7 +212,8 @@ class RollLoopTest {
       var until = QUICK.withUntil(Optional.of(cluster.now.plusSeconds(7)));
       var loop = new RollLoop(cluster, cluster, journal, listener, until);
 
-      assertThat(loop.run(Memory.EMPTY, Policy.DEFAULT)).isInstanceOf(Outcome.Stopped.class);
+      assertThat(loop.run(RollHistory.EMPTY, RollPolicy.DEFAULT))
+          .isInstanceOf(RollOutcome.Stopped.class);
     }
     assertThat(cluster.done).isEmpty();
   }
@@ -222,9 +229,9 @@ class RollLoopTest {
     try (var journal = FileJournal.open(file())) {
       var until = QUICK.withUntil(Optional.of(cluster.now.plusSeconds(60)));
       new RollLoop(cluster, cluster, journal, listener, until)
-          .run(Memory.EMPTY, Policy.DEFAULT.withWindows(List.of(window)));
+          .run(RollHistory.EMPTY, RollPolicy.DEFAULT.withWindows(List.of(window)));
     }
-    assertThat(plans.getFirst()).isInstanceOf(Plan.Act.class);
+    assertThat(plans.getFirst()).isInstanceOf(RollDecision.Act.class);
     assertThat(cluster.done).isEmpty();
   }
 
@@ -232,7 +239,7 @@ class RollLoopTest {
   void servers_whose_clocks_are_behind_are_restarted_once_all_the_same() throws Exception {
     cluster.behind = Duration.ofMinutes(10);
 
-    assertThat(roll()).isInstanceOf(Outcome.Finished.class);
+    assertThat(roll()).isInstanceOf(RollOutcome.Finished.class);
     assertThat(restarts()).containsExactly("restart 2", "restart 3", "restart 1");
   }
 
@@ -244,7 +251,8 @@ class RollLoopTest {
       var loop = loop(journal);
       cluster.afterLook = () -> loop.stopAfterBatch("a test");
 
-      assertThat(loop.run(Memory.EMPTY, Policy.DEFAULT)).isInstanceOf(Outcome.Stopped.class);
+      assertThat(loop.run(RollHistory.EMPTY, RollPolicy.DEFAULT))
+          .isInstanceOf(RollOutcome.Stopped.class);
     }
     assertThat(plans.getLast().sentence()).contains("so the clocks differ");
   }
@@ -258,7 +266,7 @@ class RollLoopTest {
           }
         };
 
-    assertThat(roll()).isInstanceOf(Outcome.Finished.class);
+    assertThat(roll()).isInstanceOf(RollOutcome.Finished.class);
     assertThat(restarts()).containsExactly("restart 2", "restart 3", "restart 1");
   }
 
@@ -275,18 +283,19 @@ class RollLoopTest {
     var polls = new AtomicInteger();
     Observer observer =
         (memory, policy) -> {
-          View view = cluster.look(memory, policy).view();
+          ClusterSnapshot view = cluster.look(memory, policy).view();
           boolean fail =
               cluster.done.contains("elect 2")
                   && polls.incrementAndGet() < 10
                   && polls.get() % 2 == 1;
-          return new Look(
-              fail ? view.withQuorum(Fact.missing("timed out")) : view,
-              List.of(new Look.Astray("t", 0, 2)),
+          return new Observation(
+              fail ? view.withQuorum(Observed.missing("timed out")) : view,
+              List.of(new Observation.Astray("t", 0, 2)),
               List.of());
         };
     try (var journal = FileJournal.open(file())) {
-      new RollLoop(observer, cluster, journal, listener, QUICK).run(Memory.EMPTY, Policy.DEFAULT);
+      new RollLoop(observer, cluster, journal, listener, QUICK)
+          .run(RollHistory.EMPTY, RollPolicy.DEFAULT);
     }
     assertThat(cluster.done).containsOnlyOnce("elect 2");
   }
@@ -322,12 +331,12 @@ class RollLoopTest {
             }
 
             @Override
-            public void intends(Plan.Act act, Memory before, Memory after) {
+            public void intends(RollDecision.Act act, RollHistory before, RollHistory after) {
               throw new UncheckedIOException(new IOException("No space left on device"));
             }
 
             @Override
-            public void ended(Outcome outcome, java.time.Instant at) {
+            public void ended(RollOutcome outcome, java.time.Instant at) {
               throw new UncheckedIOException(new IOException("No space left on device"));
             }
 
@@ -335,7 +344,7 @@ class RollLoopTest {
             public void close() {}
           };
 
-      assertThatThrownBy(() -> loop(full).run(Memory.EMPTY, Policy.DEFAULT))
+      assertThatThrownBy(() -> loop(full).run(RollHistory.EMPTY, RollPolicy.DEFAULT))
           .isInstanceOf(UncheckedIOException.class);
     }
     assertThat(cluster.done).isEmpty();

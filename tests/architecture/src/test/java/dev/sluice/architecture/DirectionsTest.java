@@ -21,7 +21,7 @@ class DirectionsTest {
   private static final String KUBERNETES = "dev.sluice.kubernetes..";
   private static final String FILTER_API = "dev.sluice.filter..";
   private static final String FILTERS = "dev.sluice.filters..";
-  private static final String EMBEDDED = "dev.sluice.embedded..";
+  private static final String EMBEDDED = "dev.sluice.localcluster..";
   private static final String AUDIT = "dev.sluice.audit..";
   private static final String APP = "dev.sluice.app..";
   private static final String SIMULATION = "dev.sluice.simulation..";

@@ -36,7 +36,7 @@ class FencesTest {
             "dev.sluice.proxy",
             "dev.sluice.roller",
             "dev.sluice.kubernetes",
-            "dev.sluice.embedded",
+            "dev.sluice.localcluster",
             "dev.sluice.app");
   }
 

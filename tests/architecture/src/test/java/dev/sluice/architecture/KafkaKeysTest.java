@@ -22,7 +22,7 @@ class KafkaKeysTest {
 
   private static final Path TABLE =
       Path.of(
-          "../../roller/planner/src/main/resources/dev/sluice/planner/configuration/kafka-4.4.0.tsv");
+          "../../roller/planner/src/main/resources/dev/sluice/planner/config/kafka-4.4.0.tsv");
 
   /** Kafka has no table of this; these are the parts of it that a controller runs. */
   private static final List<String> READ_BY_CONTROLLERS =

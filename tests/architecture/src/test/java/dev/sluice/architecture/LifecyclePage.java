@@ -1,13 +1,13 @@
 package dev.sluice.architecture;
 
-import dev.sluice.lifecycle.Action;
-import dev.sluice.lifecycle.ClusterEvent;
-import dev.sluice.lifecycle.ClusterState;
-import dev.sluice.lifecycle.ClusterState.Kind;
 import dev.sluice.lifecycle.Edge;
-import dev.sluice.lifecycle.Lifecycle;
+import dev.sluice.lifecycle.LifecycleAction;
+import dev.sluice.lifecycle.LifecycleEvent;
+import dev.sluice.lifecycle.LifecycleStateMachine;
 import dev.sluice.lifecycle.Specimens;
-import dev.sluice.lifecycle.Step;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.lifecycle.VirtualClusterState.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -124,37 +124,37 @@ final class LifecyclePage {
   }
 
   private interface Pair {
-    void show(ClusterState state, ClusterEvent event, Step step);
+    void show(VirtualClusterState state, LifecycleEvent event, TransitionResult step);
   }
 
   private static void forEveryPair(Pair pair) {
     for (var state : Specimens.states().values()) {
       for (var event : Specimens.events().values()) {
-        pair.show(state, event, Lifecycle.on(state, event));
+        pair.show(state, event, LifecycleStateMachine.on(state, event));
       }
     }
   }
 
-  private static String answer(Step step) {
+  private static String answer(TransitionResult step) {
     return switch (step) {
-      case Step.Moved moved -> "**" + moved.state().kind().label() + "**";
-      case Step.Noted _ -> "noted";
-      case Step.Stayed _ -> "stayed";
-      case Step.Refused _ -> "refused";
+      case TransitionResult.Moved moved -> "**" + moved.state().kind().label() + "**";
+      case TransitionResult.Noted _ -> "noted";
+      case TransitionResult.Stayed _ -> "stayed";
+      case TransitionResult.Refused _ -> "refused";
     };
   }
 
-  private static String actions(Step step) {
+  private static String actions(TransitionResult step) {
     return step.actions().isEmpty()
         ? "none"
         : step.actions().stream().map(LifecyclePage::name).collect(Collectors.joining(", "));
   }
 
-  private static String name(ClusterEvent event) {
+  private static String name(LifecycleEvent event) {
     return words(event.getClass().getSimpleName());
   }
 
-  private static String name(Action action) {
+  private static String name(LifecycleAction action) {
     return words(action.getClass().getSimpleName());
   }
 

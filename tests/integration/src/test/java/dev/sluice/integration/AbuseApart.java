@@ -3,10 +3,10 @@ package dev.sluice.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.embedded.Authority;
-import dev.sluice.embedded.ClusterPlan;
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.embedded.FreePorts;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.TestCertificateAuthority;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
 import java.net.URI;
@@ -74,13 +74,13 @@ final class AbuseApart implements AutoCloseable {
   }
 
   private static EmbeddedCluster start() throws InterruptedException {
-    return EmbeddedCluster.start(ClusterPlan.combined(SERVERS));
+    return EmbeddedCluster.start(LocalClusterConfig.combined(SERVERS));
   }
 
   // ---- the proxy -----------------------------------------------------------------------------
 
   private String configuration(Path folder) {
-    var issued = Authority.create(folder, "abuse").issue("gateway", "ip:127.0.0.1");
+    var issued = TestCertificateAuthority.create(folder, "abuse").issue("gateway", "ip:127.0.0.1");
     var tls =
         "        tls: { key: { certificateFile: %s, privateKeyFile: %s } }\n"
             .formatted(

@@ -5,14 +5,14 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.AuditPlan;
-import dev.sluice.audit.Load;
+import dev.sluice.audit.ClientSelection;
+import dev.sluice.audit.LoadProfile;
 import dev.sluice.audit.LogbackSource;
-import dev.sluice.audit.Selection;
-import dev.sluice.audit.ledger.Lap;
-import dev.sluice.audit.ledger.Measure;
-import dev.sluice.audit.ledger.Window;
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.proxy.NetworkSpec;
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditPhase;
+import dev.sluice.audit.ledger.IntervalStats;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.proxy.NetworkConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -39,20 +39,21 @@ class AbuseIT {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  private static final int FEW_RECORDS = Load.DEFAULT.recordsPerSecond() / 4;
-  private static final int MANY_RECORDS = Load.DEFAULT.recordsPerSecond() * 20;
+  private static final int FEW_RECORDS = LoadProfile.DEFAULT.recordsPerSecond() / 4;
+  private static final int MANY_RECORDS = LoadProfile.DEFAULT.recordsPerSecond() * 20;
 
   @TempDir Path folder;
 
   @Test
   void others_notice_nothing_of_a_few_abuses(EmbeddedCluster kafka) throws Exception {
-    abuse(kafka, NetworkSpec.DEFAULT, Selection.parse("java-classic"), FEW, FEW_RECORDS);
+    abuse(kafka, NetworkConfig.DEFAULT, ClientSelection.parse("java-classic"), FEW, FEW_RECORDS);
   }
 
   @Test
   @Tag("acceptance")
   void others_notice_nothing_of_any_abuse(EmbeddedCluster kafka) throws Exception {
-    abuse(kafka, AbuseStage.IMPATIENT, Selection.ALL, EnumSet.allOf(Abuse.class), MANY_RECORDS);
+    abuse(
+        kafka, AbuseStage.IMPATIENT, ClientSelection.ALL, EnumSet.allOf(Abuse.class), MANY_RECORDS);
   }
 
   /**
@@ -61,7 +62,11 @@ class AbuseIT {
    * @param records of each producer that pass during each of them
    */
   private void abuse(
-      EmbeddedCluster kafka, NetworkSpec network, Selection clients, Set<Abuse> abuses, int records)
+      EmbeddedCluster kafka,
+      NetworkConfig network,
+      ClientSelection clients,
+      Set<Abuse> abuses,
+      int records)
       throws Exception {
     try (var leaks = Leaks.watched();
         var stage = new AbuseStage(kafka, network, folder)) {
@@ -73,7 +78,7 @@ class AbuseIT {
       try (var audit = Audit.start(plan, new LogbackSource())) {
         audit.skipped().forEach(client -> System.out.println("SKIPPED: " + client));
         assertThat(audit.awaitWarm(System.out::println)).as("clients without progress").isEmpty();
-        audit.enter(Window.EVENT);
+        audit.enter(AuditPhase.EVENT);
         var _ = audit.lap();
         for (var abuse : abuses) {
           during(abuse, stage, audit, records);
@@ -117,12 +122,12 @@ class AbuseIT {
   /**
    * But for warnings, of which transactions have some at all times: these are judged at the end.
    */
-  private static Set<String> noticed(SortedMap<String, Lap> laps) {
+  private static Set<String> noticed(SortedMap<String, IntervalStats> laps) {
     var noticed = new TreeSet<String>();
     laps.forEach(
         (client, lap) ->
             lap.kinds().keySet().stream()
-                .filter(kind -> !kind.startsWith(Measure.WARNINGS.shown()))
+                .filter(kind -> !kind.startsWith(AuditMetric.WARNINGS.shown()))
                 .forEach(kind -> noticed.add(client + ": " + kind)));
     return noticed;
   }

@@ -3,20 +3,20 @@ package dev.sluice.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.embedded.Authority;
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.embedded.FreePorts;
 import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.TestCertificateAuthority;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.LimitsSpec;
-import dev.sluice.proxy.NetworkSpec;
-import dev.sluice.proxy.VirtualClusterSpec;
-import dev.sluice.proxy.tls.Choice;
-import dev.sluice.proxy.tls.KeySpec;
-import dev.sluice.proxy.tls.NamedFile;
-import dev.sluice.proxy.tls.Secret;
-import dev.sluice.proxy.tls.TlsSpec;
-import dev.sluice.proxy.tls.TrustSpec;
+import dev.sluice.proxy.LimitsConfig;
+import dev.sluice.proxy.NetworkConfig;
+import dev.sluice.proxy.VirtualClusterConfig;
+import dev.sluice.proxy.tls.AllowDenyList;
+import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.tls.KeyConfig;
+import dev.sluice.proxy.tls.PasswordSource;
+import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.proxy.tls.TrustConfig;
 import io.micrometer.core.instrument.Counter;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,16 +39,16 @@ final class AbuseStage implements AutoCloseable {
   private static final Duration SOON = Duration.ofSeconds(5);
 
   /** So that those who only wait for something meet it while they are looked at. */
-  static final NetworkSpec IMPATIENT =
-      new NetworkSpec(
-          NetworkSpec.DEFAULT_WORKER_THREADS,
-          NetworkSpec.DEFAULT_SHUTDOWN_TIMEOUT,
-          NetworkSpec.DEFAULT_IDLE_TIMEOUT,
+  static final NetworkConfig IMPATIENT =
+      new NetworkConfig(
+          NetworkConfig.DEFAULT_WORKER_THREADS,
+          NetworkConfig.DEFAULT_SHUTDOWN_TIMEOUT,
+          NetworkConfig.DEFAULT_IDLE_TIMEOUT,
           SOON,
           SOON,
           SOON,
           SOON,
-          NetworkSpec.DEFAULT_REPEATED_LOG_INTERVAL);
+          NetworkConfig.DEFAULT_REPEATED_LOG_INTERVAL);
 
   private static final String ABUSED = "abused";
   private static final String SECURED = "secured";
@@ -56,8 +56,8 @@ final class AbuseStage implements AutoCloseable {
   private static final String REFUSED = "refused";
   private static final String PASSWORD = "not-secret";
 
-  private static final LimitsSpec LIMITS =
-      new LimitsSpec(LargeTopic.LARGE + (8 << 20), MOST_CONNECTIONS, 16);
+  private static final LimitsConfig LIMITS =
+      new LimitsConfig(LargeTopic.LARGE + (8 << 20), MOST_CONNECTIONS, 16);
 
   private final MoodyUpstream upstream = new MoodyUpstream();
   private final RunningProxy proxy;
@@ -66,7 +66,7 @@ final class AbuseStage implements AutoCloseable {
   /**
    * @param folder for keys
    */
-  AbuseStage(EmbeddedCluster kafka, NetworkSpec network, Path folder) throws Exception {
+  AbuseStage(EmbeddedCluster kafka, NetworkConfig network, Path folder) throws Exception {
     proxy =
         RunningProxy.start(
             List.of(
@@ -81,18 +81,23 @@ final class AbuseStage implements AutoCloseable {
     large = new LargeTopic(kafka);
   }
 
-  private static VirtualClusterSpec showing(VirtualClusterSpec spec, Path folder) {
-    var issued = Authority.create(folder, "abuse").issue("gateway", "ip:127.0.0.1");
+  private static VirtualClusterConfig showing(VirtualClusterConfig spec, Path folder) {
+    var issued = TestCertificateAuthority.create(folder, "abuse").issue("gateway", "ip:127.0.0.1");
     var pair =
-        new KeySpec.Pair(
-            NamedFile.now(issued.certificates(folder.resolve("gateway.crt"))),
-            NamedFile.now(issued.privateKey(folder.resolve("gateway.key"), PASSWORD)),
-            Optional.of(new Secret.Given(PASSWORD)));
+        new KeyConfig.Pair(
+            FileReference.now(issued.certificates(folder.resolve("gateway.crt"))),
+            FileReference.now(issued.privateKey(folder.resolve("gateway.key"), PASSWORD)),
+            Optional.of(new PasswordSource.Given(PASSWORD)));
     return SecureProxy.showing(
-        spec, new TlsSpec(Optional.of(pair), new TrustSpec.Platform(), Choice.USUAL, Choice.USUAL));
+        spec,
+        new TlsConfig(
+            Optional.of(pair),
+            new TrustConfig.Platform(),
+            AllowDenyList.USUAL,
+            AllowDenyList.USUAL));
   }
 
-  private static VirtualClusterSpec at(Endpoint broker, VirtualClusterSpec spec) {
+  private static VirtualClusterConfig at(Endpoint broker, VirtualClusterConfig spec) {
     return spec.withUpstream(List.of(broker), Optional.empty()).withLimits(LIMITS);
   }
 

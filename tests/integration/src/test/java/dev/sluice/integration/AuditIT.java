@@ -6,14 +6,14 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.AuditPlan;
-import dev.sluice.audit.Load;
+import dev.sluice.audit.ClientSelection;
+import dev.sluice.audit.LoadProfile;
 import dev.sluice.audit.LogbackSource;
 import dev.sluice.audit.ReportTable;
-import dev.sluice.audit.Selection;
+import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
-import dev.sluice.audit.ledger.Limits;
-import dev.sluice.audit.ledger.Window;
-import dev.sluice.embedded.EmbeddedCluster;
+import dev.sluice.audit.ledger.AuditThresholds;
+import dev.sluice.localcluster.EmbeddedCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -55,7 +55,8 @@ class AuditIT {
     }
     assumeTrue(there, "clients of other languages are not set up");
     try (var proxy = RunningProxy.inFrontOf(kafka, "orders")) {
-      var plan = AuditPlan.of(proxy.bootstrapServers("orders")).withClients(Selection.PROGRAMS);
+      var plan =
+          AuditPlan.of(proxy.bootstrapServers("orders")).withClients(ClientSelection.PROGRAMS);
 
       assertClean(audit(plan.withPrograms(PROGRAMS), 6, OF_OTHERS));
     }
@@ -65,7 +66,7 @@ class AuditIT {
   @Tag("acceptance")
   void no_client_loses_anything_through_the_proxy(EmbeddedCluster kafka) throws Exception {
     try (var proxy = RunningProxy.inFrontOf(kafka, "orders")) {
-      var plan = AuditPlan.of(proxy.bootstrapServers("orders")).withClients(Selection.ALL);
+      var plan = AuditPlan.of(proxy.bootstrapServers("orders")).withClients(ClientSelection.ALL);
 
       assertClean(audit(plan.withPrograms(PROGRAMS), 60, OF_ALL));
     }
@@ -74,7 +75,7 @@ class AuditIT {
   @Test
   @Tag("acceptance")
   void no_client_loses_anything_without_a_proxy(EmbeddedCluster kafka) throws Exception {
-    var plan = AuditPlan.of(kafka.bootstrapServers()).withClients(Selection.ALL);
+    var plan = AuditPlan.of(kafka.bootstrapServers()).withClients(ClientSelection.ALL);
 
     assertClean(audit(plan.withPrograms(PROGRAMS), 60, OF_ALL));
   }
@@ -84,7 +85,7 @@ class AuditIT {
       audit.skipped().forEach(client -> System.out.println("SKIPPED: " + client));
       assertThat(audit.awaitWarm(System.out::println)).as("clients without progress").isEmpty();
       awaitLoad(audit, seconds / 3, producers);
-      audit.enter(Window.EVENT);
+      audit.enter(AuditPhase.EVENT);
       awaitLoad(audit, seconds * 2 / 3, producers);
       return audit.finish();
     }
@@ -92,13 +93,14 @@ class AuditIT {
 
   /** As many records as so many seconds are worth: a machine that is full takes longer. */
   private static void awaitLoad(Audit audit, int seconds, int producers) {
-    long enough = audit.sent() + (long) seconds * Load.DEFAULT.recordsPerSecond() * producers;
+    long enough =
+        audit.sent() + (long) seconds * LoadProfile.DEFAULT.recordsPerSecond() * producers;
     var patience = Clients.PATIENCE.plusSeconds(10L * seconds);
     await().atMost(patience).until(audit::sent, sent -> sent >= enough);
   }
 
   static void assertClean(AuditReport report) {
-    var verdict = Limits.DEFAULT.judge(report);
+    var verdict = AuditThresholds.DEFAULT.judge(report);
     var table = String.join("\n", ReportTable.lines(report, verdict));
     System.out.println(table);
     assertThat(verdict.breaches()).as(table).isEmpty();

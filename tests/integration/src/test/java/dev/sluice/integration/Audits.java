@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.AuditPlan;
+import dev.sluice.audit.ClientSelection;
 import dev.sluice.audit.LogbackSource;
-import dev.sluice.audit.Selection;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
@@ -26,7 +26,7 @@ record Audits(Audit orders, Audit neighbour) implements AutoCloseable {
   private static final int PRODUCERS = 3;
 
   /** All are warm when this comes back. */
-  static Audits start(RunningProxy proxy, Selection ofOrders, Selection ofNeighbour)
+  static Audits start(RunningProxy proxy, ClientSelection ofOrders, ClientSelection ofNeighbour)
       throws Exception {
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var orders = threads.submit(() -> warm(proxy, ReloadStage.ORDERS, ofOrders));
@@ -49,7 +49,7 @@ record Audits(Audit orders, Audit neighbour) implements AutoCloseable {
     }
   }
 
-  private static Audit warm(RunningProxy proxy, String name, Selection clients)
+  private static Audit warm(RunningProxy proxy, String name, ClientSelection clients)
       throws InterruptedException {
     var plan = AuditPlan.of(proxy.bootstrapServers(name)).withClients(clients);
     var audit = Audit.start(plan, new LogbackSource());

@@ -1,6 +1,6 @@
 package dev.sluice.integration;
 
-import dev.sluice.embedded.EmbeddedCluster;
+import dev.sluice.localcluster.EmbeddedCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package dev.sluice.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.management.Browser;
-import dev.sluice.embedded.ClusterPlan;
-import dev.sluice.embedded.FreePorts;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.LocalClusterConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -58,7 +58,7 @@ class DashboardIT {
   @Test
   void states_change_on_the_page_while_real_clusters_live_through_them() throws Exception {
     port = FreePorts.inARow(PORTS);
-    try (var bench = RollBench.start(ClusterPlan.combined(3), folder)) {
+    try (var bench = RollBench.start(LocalClusterConfig.combined(3), folder)) {
       var file = write(bench, "20s", port + OTHER);
       try (var _ = SluiceProcess.start("proxy", "-c", file.toString());
           var _ = new Producing()) {

@@ -4,8 +4,8 @@ import static dev.sluice.integration.Clients.done;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.protocol.Apis;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -112,11 +112,11 @@ class EveryApiIT {
 
   private DynamicTest roundTrip(ApiKeys api, short version) {
     var treatment =
-        Apis.responseTreatment(api.id, version).name().toLowerCase(java.util.Locale.ROOT);
+        ApiRegistry.responseTreatment(api.id, version).name().toLowerCase(java.util.Locale.ROOT);
     return DynamicTest.dynamicTest(
         api.name + " v" + version + " (" + treatment + ")",
         () -> {
-          assertThat(Apis.known(api.id, version)).isTrue();
+          assertThat(ApiRegistry.known(api.id, version)).isTrue();
           var request = plainest(api, version);
           try (var through = new RawClient(node(1));
               var directly = new RawClient(broker)) {
@@ -231,7 +231,7 @@ class EveryApiIT {
       var request = new FindCoordinatorRequestData().setCoordinatorKeys(List.of("group", "other"));
       var answer =
           (FindCoordinatorResponseData)
-              client.ask(request, Apis.newest(ApiKeys.FIND_COORDINATOR.id));
+              client.ask(request, ApiRegistry.newest(ApiKeys.FIND_COORDINATOR.id));
       return answer.coordinators().stream().allMatch(one -> one.errorCode() == 0);
     }
   }
@@ -368,7 +368,7 @@ class EveryApiIT {
   }
 
   private static List<Short> versionsOf(ApiKeys api) {
-    return IntStream.rangeClosed(Apis.oldest(api.id), Apis.newest(api.id))
+    return IntStream.rangeClosed(ApiRegistry.oldest(api.id), ApiRegistry.newest(api.id))
         .mapToObj(version -> (short) version)
         .toList();
   }
@@ -396,7 +396,8 @@ class EveryApiIT {
     try (var client = new RawClient(node(id))) {
       var request = new MetadataRequestData().setAllowAutoTopicCreation(false);
       request.setTopics(List.of(new MetadataRequestData.MetadataRequestTopic().setName(topic)));
-      var answer = (MetadataResponseData) client.ask(request, Apis.newest(ApiKeys.METADATA.id));
+      var answer =
+          (MetadataResponseData) client.ask(request, ApiRegistry.newest(ApiKeys.METADATA.id));
       var described = Objects.requireNonNull(answer.topics().find(topic));
       return described.errorCode() == 0
           && described.partitions().getFirst().leaderId() > 0

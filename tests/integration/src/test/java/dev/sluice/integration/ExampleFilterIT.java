@@ -4,8 +4,8 @@ import static dev.sluice.integration.Clients.done;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.embedded.FreePorts;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

@@ -8,12 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.sluice.embedded.EmbeddedCluster;
 import dev.sluice.filter.Settings;
 import dev.sluice.filters.prefix.TopicPrefixFactory;
 import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.proxy.FilterSpec;
-import dev.sluice.proxy.VirtualClusterSpec;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.proxy.FilterConfig;
+import dev.sluice.proxy.VirtualClusterConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -92,11 +92,11 @@ class FilterIT {
     all = new Clients(proxy.bootstrapServers("all"));
   }
 
-  static VirtualClusterSpec under(String prefix, VirtualClusterSpec spec) {
+  static VirtualClusterConfig under(String prefix, VirtualClusterConfig spec) {
     var factory = new TopicPrefixFactory();
     var settings = Settings.of(factory.settings(), Map.of("prefix", prefix));
     return spec.withFilters(
-        List.of(new FilterSpec("prefix", factory, settings, FilterSpec.DEFAULT_TIME_LIMIT)));
+        List.of(new FilterConfig("prefix", factory, settings, FilterConfig.DEFAULT_TIME_LIMIT)));
   }
 
   @AfterEach

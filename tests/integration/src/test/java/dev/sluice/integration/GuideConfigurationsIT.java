@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.app.guide.Block;
-import dev.sluice.embedded.ClusterPlan;
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.embedded.FreePorts;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.LocalClusterConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -47,7 +47,7 @@ class GuideConfigurationsIT {
       System.err.println("SKIPPED: GuideConfigurationsIT, needs kcat and names of its own");
     }
     assumeTrue(there, "kcat, and names of one's own");
-    try (var kafka = EmbeddedCluster.start(ClusterPlan.combined(1))) {
+    try (var kafka = EmbeddedCluster.start(LocalClusterConfig.combined(1))) {
       var servers = kafka.bootstrapServers();
       var broker = servers.substring(servers.lastIndexOf(':'));
       var shell =

@@ -4,24 +4,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.embedded.FreePorts;
-import dev.sluice.filter.Exchange;
+import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.Filter;
+import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.FilterFactory;
-import dev.sluice.filter.FilterScope;
-import dev.sluice.filter.RequestVerdict;
+import dev.sluice.filter.FilterFactoryContext;
+import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
-import dev.sluice.filter.Wanted;
 import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.FilterSpec;
-import dev.sluice.proxy.GatewaySpec;
-import dev.sluice.proxy.GatewaySpec.NodeIdRange;
-import dev.sluice.proxy.GatewaySpec.Nodes;
-import dev.sluice.proxy.GatewaySpec.ProxyProtocol;
-import dev.sluice.proxy.VirtualClusterSpec;
+import dev.sluice.proxy.FilterConfig;
+import dev.sluice.proxy.GatewayConfig;
+import dev.sluice.proxy.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.GatewayConfig.Nodes;
+import dev.sluice.proxy.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.VirtualClusterConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -125,17 +125,17 @@ class HaproxyIT {
     }
   }
 
-  private static RunningProxy serving(VirtualClusterSpec spec) {
+  private static RunningProxy serving(VirtualClusterConfig spec) {
     var proxy = RunningProxy.start(List.of(spec), FailurePolicy.DEFAULT);
     proxy.awaitServing();
     return proxy;
   }
 
-  private VirtualClusterSpec gateway(EmbeddedCluster kafka, ProxyProtocol mode) {
+  private VirtualClusterConfig gateway(EmbeddedCluster kafka, ProxyProtocol mode) {
     return RunningProxy.spec("orders", kafka)
         .withGateways(
             List.of(
-                new GatewaySpec(
+                new GatewayConfig(
                     "balanced",
                     Optional.of(GATEWAY),
                     new Endpoint(BALANCER, port),
@@ -196,10 +196,10 @@ class HaproxyIT {
   private static final class Sources implements FilterFactory {
     private final Set<String> addresses = new ConcurrentSkipListSet<>();
 
-    VirtualClusterSpec on(VirtualClusterSpec spec) {
+    VirtualClusterConfig on(VirtualClusterConfig spec) {
       var settings = Settings.of(settings(), Map.of());
       return spec.withFilters(
-          List.of(new FilterSpec("sources", this, settings, FilterSpec.DEFAULT_TIME_LIMIT)));
+          List.of(new FilterConfig("sources", this, settings, FilterConfig.DEFAULT_TIME_LIMIT)));
     }
 
     @Override
@@ -213,17 +213,18 @@ class HaproxyIT {
     }
 
     @Override
-    public Filter create(Settings settings, FilterScope scope) {
+    public Filter create(Settings settings, FilterFactoryContext scope) {
       return new Filter() {
         @Override
-        public Wanted wanted() {
-          return Wanted.NOTHING.andRequests(ApiKeys.PRODUCE).andRequests(ApiKeys.FETCH);
+        public ApiSelector wanted() {
+          return ApiSelector.NOTHING.andRequests(ApiKeys.PRODUCE).andRequests(ApiKeys.FETCH);
         }
 
         @Override
-        public CompletionStage<RequestVerdict> onRequest(Exchange exchange, ApiMessage request) {
+        public CompletionStage<RequestFilterResult> onRequest(
+            FilterContext exchange, ApiMessage request) {
           addresses.add(exchange.client().getAddress().getHostAddress());
-          return RequestVerdict.forward(request);
+          return RequestFilterResult.forward(request);
         }
       };
     }

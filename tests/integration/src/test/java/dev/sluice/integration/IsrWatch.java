@@ -1,6 +1,6 @@
 package dev.sluice.integration;
 
-import dev.sluice.embedded.EmbeddedCluster;
+import dev.sluice.localcluster.EmbeddedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.sluice.integration;
 
-import dev.sluice.embedded.ClusterPlan;
-import dev.sluice.embedded.EmbeddedCluster;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.LocalClusterConfig;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ParameterContext;
@@ -29,7 +29,7 @@ public final class KafkaCluster implements ParameterResolver {
 
   private static EmbeddedCluster start() {
     try {
-      return EmbeddedCluster.start(ClusterPlan.combined(3));
+      return EmbeddedCluster.start(LocalClusterConfig.combined(3));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while a cluster started", e);

@@ -1,6 +1,6 @@
 package dev.sluice.integration;
 
-import dev.sluice.embedded.KafkaClasspath;
+import dev.sluice.localcluster.KafkaClasspath;
 import java.nio.file.Path;
 
 /** The Kafka releases whose broker and client jars the build provides, oldest first. */

@@ -3,7 +3,7 @@ package dev.sluice.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.sluice.embedded.EmbeddedCluster;
+import dev.sluice.localcluster.EmbeddedCluster;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -3,7 +3,7 @@ package dev.sluice.integration;
 import static dev.sluice.integration.Clients.done;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.embedded.EmbeddedCluster;
+import dev.sluice.localcluster.EmbeddedCluster;
 import java.io.IOException;
 import java.net.Socket;
 import java.util.ArrayList;

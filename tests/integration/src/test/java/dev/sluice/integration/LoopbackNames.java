@@ -1,6 +1,5 @@
 package dev.sluice.integration;
 
-import dev.sluice.app.configuration.Configuration;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.net.spi.InetAddressResolver;

@@ -5,11 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.audit.LogSource;
 import dev.sluice.audit.LogbackSource;
-import dev.sluice.audit.ledger.LogWitness;
-import dev.sluice.audit.ledger.Measure;
-import dev.sluice.audit.ledger.Occurrences;
-import dev.sluice.audit.ledger.Window;
-import dev.sluice.embedded.EmbeddedCluster;
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditPhase;
+import dev.sluice.audit.ledger.ClientIncidents;
+import dev.sluice.audit.ledger.ClientLogCollector;
+import dev.sluice.localcluster.EmbeddedCluster;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -44,12 +44,12 @@ final class MovingLoad implements AutoCloseable {
   private final AtomicInteger acknowledged = new AtomicInteger();
   private final AtomicInteger sent = new AtomicInteger();
   private final AtomicBoolean stopped = new AtomicBoolean();
-  private final Occurrences noticed = new Occurrences();
+  private final ClientIncidents noticed = new ClientIncidents();
   private final LogSource.Tap tap;
   private final Thread thread;
 
   MovingLoad(Clients clients) {
-    var log = new LogWitness(CLIENT);
+    var log = new ClientLogCollector(CLIENT);
     log.register(CLIENT, noticed);
     tap = new LogbackSource().listen(log);
     producer =
@@ -113,10 +113,10 @@ final class MovingLoad implements AutoCloseable {
             .formatted(
                 moves,
                 sent.get(),
-                noticed.count(Measure.REBOOTSTRAPS, Window.WARMING),
-                noticed.kinds(Window.WARMING)));
+                noticed.count(AuditMetric.REBOOTSTRAPS, AuditPhase.WARMING),
+                noticed.kinds(AuditPhase.WARMING)));
     assertThat(failures).isEmpty();
-    assertThat(noticed.count(Measure.REBOOTSTRAPS, Window.WARMING))
+    assertThat(noticed.count(AuditMetric.REBOOTSTRAPS, AuditPhase.WARMING))
         .as("re-bootstraps: one each time, and perhaps another")
         .isLessThanOrEqualTo(2L * moves);
     var all = new TreeMap<String, List<Integer>>();

@@ -6,12 +6,12 @@ import dev.sluice.audit.Audit;
 import dev.sluice.audit.AuditPlan;
 import dev.sluice.audit.LogbackSource;
 import dev.sluice.audit.ReportTable;
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
+import dev.sluice.audit.ledger.AuditThresholds;
 import dev.sluice.audit.ledger.ClientReport;
-import dev.sluice.audit.ledger.Lap;
-import dev.sluice.audit.ledger.Limits;
-import dev.sluice.audit.ledger.Measure;
-import dev.sluice.audit.ledger.Window;
+import dev.sluice.audit.ledger.IntervalStats;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * @param laps of each event, what each client noticed from it on to the next
  * @param report of the whole
  */
-record Noticed(List<SortedMap<String, Lap>> laps, AuditReport report) {
+record Noticed(List<SortedMap<String, IntervalStats>> laps, AuditReport report) {
 
   /** The Java client's own notice that it was asked to pause, since 4.4. */
   static final Predicate<String> THROTTLE_NOTICE = kind -> kind.contains(" is throttled for ");
@@ -48,7 +48,7 @@ record Noticed(List<SortedMap<String, Lap>> laps, AuditReport report) {
 
   /** Runs the load and lets it happen so many times. */
   static Noticed of(AuditPlan plan, int events, Event event) throws Exception {
-    var laps = new ArrayList<SortedMap<String, Lap>>();
+    var laps = new ArrayList<SortedMap<String, IntervalStats>>();
     try (var audit = Audit.start(plan, new LogbackSource())) {
       audit.skipped().forEach(client -> System.out.println("SKIPPED: " + client));
       var cold = audit.awaitWarm(System.out::println);
@@ -56,7 +56,7 @@ record Noticed(List<SortedMap<String, Lap>> laps, AuditReport report) {
         throw new AssertionError("expected every client to make progress, found none of " + cold);
       }
       awaitLoad(audit, plan, BASELINE_SECONDS);
-      audit.enter(Window.EVENT);
+      audit.enter(AuditPhase.EVENT);
       for (int i = 0; i < events; i++) {
         audit.lap();
         event.happen(i);
@@ -80,7 +80,7 @@ record Noticed(List<SortedMap<String, Lap>> laps, AuditReport report) {
 
   /** What no event may do to any client. */
   List<String> breaches() {
-    return Limits.DEFAULT.judge(report).breaches();
+    return AuditThresholds.DEFAULT.judge(report).breaches();
   }
 
   /**
@@ -92,7 +92,7 @@ record Noticed(List<SortedMap<String, Lap>> laps, AuditReport report) {
   List<String> breachesOfClosing() {
     var breaches = breachesOtherThanExceptions();
     breaches.removeIf(breach -> breach.startsWith(SHARE + ": duplicated"));
-    kinds(Measure.EXCEPTIONS, client -> !client.equals(SHARE)).keySet().stream()
+    kinds(AuditMetric.EXCEPTIONS, client -> !client.equals(SHARE)).keySet().stream()
         .filter(kind -> !kind.contains("RetriableCommitFailedException"))
         .forEach(breaches::add);
     return breaches;
@@ -112,14 +112,17 @@ record Noticed(List<SortedMap<String, Lap>> laps, AuditReport report) {
 
   private List<String> breachesOtherThanExceptions() {
     return new ArrayList<>(
-        Limits.DEFAULT.with(Measure.EXCEPTIONS, Long.MAX_VALUE).judge(report).breaches());
+        AuditThresholds.DEFAULT
+            .with(AuditMetric.EXCEPTIONS, Long.MAX_VALUE)
+            .judge(report)
+            .breaches());
   }
 
   /** One line of the guide's table, to compare what is done to clients. */
   String row(String title) {
     var cells = new ArrayList<String>(List.of(title));
     for (var role : ClientReport.Role.values()) {
-      for (var measure : List.of(Measure.LOST, Measure.DUPLICATED, Measure.REORDERED)) {
+      for (var measure : List.of(AuditMetric.LOST, AuditMetric.DUPLICATED, AuditMetric.REORDERED)) {
         cells.add(Long.toString(inTheEnd(role, measure)));
       }
     }
@@ -128,17 +131,17 @@ record Noticed(List<SortedMap<String, Lap>> laps, AuditReport report) {
     }
     for (var measure :
         List.of(
-            Measure.CANCELLED,
-            Measure.EXCEPTIONS,
-            Measure.WARNINGS,
-            Measure.REBOOTSTRAPS,
-            Measure.REBALANCES)) {
+            AuditMetric.CANCELLED,
+            AuditMetric.EXCEPTIONS,
+            AuditMetric.WARNINGS,
+            AuditMetric.REBOOTSTRAPS,
+            AuditMetric.REBALANCES)) {
       cells.add(Long.toString(count(measure)));
     }
     return "COMPARED | " + String.join(" | ", cells) + " |";
   }
 
-  private long inTheEnd(ClientReport.Role role, Measure measure) {
+  private long inTheEnd(ClientReport.Role role, AuditMetric measure) {
     return report.clients().stream()
         .filter(client -> client.role() == role)
         .mapToLong(client -> client.total(measure))
@@ -149,12 +152,12 @@ record Noticed(List<SortedMap<String, Lap>> laps, AuditReport report) {
   long cancelled(String api) {
     return laps.stream()
         .flatMap(lap -> lap.values().stream())
-        .mapToLong(lap -> lap.kinds().getOrDefault(Measure.CANCELLED.shown() + ": " + api, 0L))
+        .mapToLong(lap -> lap.kinds().getOrDefault(AuditMetric.CANCELLED.shown() + ": " + api, 0L))
         .sum();
   }
 
   /** How often this was noticed by clients, over all events. */
-  long count(Measure measure) {
+  long count(AuditMetric measure) {
     return laps.stream()
         .flatMap(lap -> lap.values().stream())
         .mapToLong(lap -> lap.count(measure))
@@ -162,7 +165,7 @@ record Noticed(List<SortedMap<String, Lap>> laps, AuditReport report) {
   }
 
   /** How often a client noticed this, over all events. */
-  long count(String client, Measure measure) {
+  long count(String client, AuditMetric measure) {
     return laps.stream().mapToLong(lap -> lapOf(lap, client).count(measure)).sum();
   }
 
@@ -175,7 +178,7 @@ record Noticed(List<SortedMap<String, Lap>> laps, AuditReport report) {
                     .anyMatch(
                         client ->
                             lapOf(lap, client.client()).kinds().keySet().stream()
-                                .filter(kind -> kind.startsWith(Measure.WARNINGS.shown()))
+                                .filter(kind -> kind.startsWith(AuditMetric.WARNINGS.shown()))
                                 .anyMatch(
                                     kind -> !expected.test(kind) && !hadBefore(client, kind))))
         .count();
@@ -183,7 +186,7 @@ record Noticed(List<SortedMap<String, Lap>> laps, AuditReport report) {
 
   private static boolean hadBefore(ClientReport client, String kind) {
     return Unnoticed.isUsual(client, kind)
-        || Stream.of(Window.WARMING, Window.BASELINE)
+        || Stream.of(AuditPhase.WARMING, AuditPhase.BASELINE)
             .map(client.windows()::get)
             .anyMatch(page -> page != null && page.kinds().containsKey(kind));
   }
@@ -203,14 +206,14 @@ record Noticed(List<SortedMap<String, Lap>> laps, AuditReport report) {
         .count();
   }
 
-  private static Lap lapOf(SortedMap<String, Lap> laps, String client) {
-    return laps.getOrDefault(client, new Lap(new TreeMap<>(), Duration.ZERO));
+  private static IntervalStats lapOf(SortedMap<String, IntervalStats> laps, String client) {
+    return laps.getOrDefault(client, new IntervalStats(new TreeMap<>(), Duration.ZERO));
   }
 
   private Duration baseline(String client) {
     return report.clients().stream()
         .filter(one -> one.client().equals(client))
-        .map(one -> one.longestPause(Window.BASELINE))
+        .map(one -> one.longestPause(AuditPhase.BASELINE))
         .findFirst()
         .orElse(Duration.ZERO);
   }
@@ -219,14 +222,14 @@ record Noticed(List<SortedMap<String, Lap>> laps, AuditReport report) {
   String told(String title) {
     var lines = new ArrayList<String>();
     lines.add("== " + title + ": " + laps.size() + " events");
-    lines.addAll(ReportTable.lines(report, Limits.DEFAULT.judge(report)));
+    lines.addAll(ReportTable.lines(report, AuditThresholds.DEFAULT.judge(report)));
     lines.add("");
     lines.add("Pauses during each event beyond the longest of the baseline, in ms:");
     for (var client : report.clients()) {
       var beyond =
           laps.stream()
               .map(lap -> lapOf(lap, client.client()).longestPause())
-              .map(pause -> pause.minus(client.longestPause(Window.BASELINE)).toMillis())
+              .map(pause -> pause.minus(client.longestPause(AuditPhase.BASELINE)).toMillis())
               .sorted()
               .toList();
       lines.add(
@@ -237,13 +240,14 @@ record Noticed(List<SortedMap<String, Lap>> laps, AuditReport report) {
               beyond.get(beyond.size() / 2),
               beyond.getLast()));
     }
-    for (var measure : List.of(Measure.CANCELLED, Measure.EXCEPTIONS, Measure.WARNINGS)) {
+    for (var measure :
+        List.of(AuditMetric.CANCELLED, AuditMetric.EXCEPTIONS, AuditMetric.WARNINGS)) {
       kinds(measure, _ -> true).forEach((kind, count) -> lines.add("  " + count + " x " + kind));
     }
     return String.join("\n", lines);
   }
 
-  private SortedMap<String, Long> kinds(Measure measure, Predicate<String> clients) {
+  private SortedMap<String, Long> kinds(AuditMetric measure, Predicate<String> clients) {
     var all = new TreeMap<String, Long>();
     laps.stream()
         .flatMap(lap -> lap.entrySet().stream())

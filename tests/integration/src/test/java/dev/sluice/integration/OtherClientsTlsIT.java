@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.audit.AuditPlan;
 import dev.sluice.audit.ClientSecurity;
-import dev.sluice.audit.Selection;
-import dev.sluice.embedded.FreePorts;
-import dev.sluice.proxy.VirtualClusterSpec;
+import dev.sluice.audit.ClientSelection;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.proxy.VirtualClusterConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,7 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 class OtherClientsTlsIT {
 
   private static final int RECORDS = 200;
-  private static final Selection CLIENTS = Selection.parse("confluent-kafka,kafka-python,franz-go");
+  private static final ClientSelection CLIENTS =
+      ClientSelection.parse("confluent-kafka,kafka-python,franz-go");
   private static final int SECONDS = 30;
 
   @TempDir private Path folder;
@@ -90,7 +91,7 @@ class OtherClientsTlsIT {
 
   // ---- in the words of the tests -------------------------------------------------------------
 
-  private VirtualClusterSpec gateway(SecureKafka kafka) {
+  private VirtualClusterConfig gateway(SecureKafka kafka) {
     return SecureProxy.byHostName(
         "orders", kafka.at(SecureKafka.SASL), port, kafka.shownAndAsked());
   }

@@ -4,13 +4,13 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.embedded.ClusterPlan;
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.embedded.EmbeddedServer;
-import dev.sluice.embedded.Role;
 import dev.sluice.kubernetes.RealApiServer;
 import dev.sluice.kubernetes.SimApiServer;
 import dev.sluice.kubernetes.SimKubelet;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.EmbeddedServer;
+import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.ProcessRole;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -128,16 +128,16 @@ final class PodBench implements AutoCloseable {
   }
 
   /** Behind a mock. */
-  static PodBench start(ClusterPlan plan, Path folder) throws Exception {
+  static PodBench start(LocalClusterConfig plan, Path folder) throws Exception {
     return start(plan, Api.mock(folder), folder);
   }
 
   /** Behind a real kube-apiserver, with the account of the manifests, as from inside a pod. */
-  static PodBench startReal(ClusterPlan plan, Path folder) throws Exception {
+  static PodBench startReal(LocalClusterConfig plan, Path folder) throws Exception {
     return start(plan, Api.real(Files.createDirectory(folder.resolve("control-plane"))), folder);
   }
 
-  private static PodBench start(ClusterPlan plan, Api api, Path folder) throws Exception {
+  private static PodBench start(LocalClusterConfig plan, Api api, Path folder) throws Exception {
     var bench = new PodBench(EmbeddedCluster.start(RollBench.quick(plan)), api, folder);
     try {
       bench.configure();
@@ -151,9 +151,9 @@ final class PodBench implements AutoCloseable {
 
   private void configure() throws IOException {
     var sets = new ArrayList<String>();
-    set("combined", Set.of(Role.BROKER, Role.CONTROLLER)).ifPresent(sets::add);
-    set("broker", Set.of(Role.BROKER)).ifPresent(sets::add);
-    set("controller", Set.of(Role.CONTROLLER)).ifPresent(sets::add);
+    set("combined", Set.of(ProcessRole.BROKER, ProcessRole.CONTROLLER)).ifPresent(sets::add);
+    set("broker", Set.of(ProcessRole.BROKER)).ifPresent(sets::add);
+    set("controller", Set.of(ProcessRole.CONTROLLER)).ifPresent(sets::add);
     Files.writeString(
         file,
         """
@@ -195,7 +195,7 @@ final class PodBench implements AutoCloseable {
   }
 
   /** Servers of these roles become the pods of one StatefulSet. */
-  private Optional<String> set(String name, Set<Role> roles) {
+  private Optional<String> set(String name, Set<ProcessRole> roles) {
     var mine = kafka.servers().stream().filter(server -> server.roles().equals(roles)).toList();
     if (mine.isEmpty()) {
       return Optional.empty();

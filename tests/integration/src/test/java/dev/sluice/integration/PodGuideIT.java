@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.sluice.embedded.ClusterPlan;
 import dev.sluice.kubernetes.RealApiServer;
 import dev.sluice.kubernetes.SimKubelet;
+import dev.sluice.localcluster.LocalClusterConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -91,7 +91,7 @@ class PodGuideIT {
 
   @Test
   void what_the_page_about_pods_has_people_type_does_what_it_says() throws Exception {
-    try (var bench = PodBench.startReal(ClusterPlan.combined(3), folder)) {
+    try (var bench = PodBench.startReal(LocalClusterConfig.combined(3), folder)) {
       var shell = shell(bench);
       operated(shell);
       bench.revise("two");

@@ -6,16 +6,16 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.AuditPlan;
-import dev.sluice.audit.Load;
+import dev.sluice.audit.ClientSelection;
+import dev.sluice.audit.LoadProfile;
 import dev.sluice.audit.LogbackSource;
 import dev.sluice.audit.ReportTable;
-import dev.sluice.audit.Selection;
-import dev.sluice.audit.ledger.Limits;
-import dev.sluice.audit.ledger.Window;
-import dev.sluice.embedded.ClusterPlan;
+import dev.sluice.audit.ledger.AuditPhase;
+import dev.sluice.audit.ledger.AuditThresholds;
 import dev.sluice.kubernetes.RealApiServer;
 import dev.sluice.kubernetes.SimKubelet;
 import dev.sluice.kubernetes.SimKubelet.Fate;
+import dev.sluice.localcluster.LocalClusterConfig;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudgetBuilder;
 import io.fabric8.kubernetes.client.dsl.NonDeletingOperation;
 import java.net.URI;
@@ -51,7 +51,7 @@ class PodRollIT {
   @Test
   void pods_of_another_revision_are_made_anew_one_by_one_once_their_budget_allows()
       throws Exception {
-    try (var bench = PodBench.start(ClusterPlan.combined(3), folder)) {
+    try (var bench = PodBench.start(LocalClusterConfig.combined(3), folder)) {
       budget(bench, 0);
       bench.revise("two");
       try (var roll = bench.sluice("run", "-o", "json")) {
@@ -74,7 +74,7 @@ class PodRollIT {
 
   @Test
   void controllers_and_brokers_that_are_pods_are_rolled_and_nothing_is_lost() throws Exception {
-    try (var bench = PodBench.start(ClusterPlan.separate(3, 3), folder)) {
+    try (var bench = PodBench.start(LocalClusterConfig.separate(3, 3), folder)) {
       rollUnderLoad(bench);
     }
   }
@@ -85,7 +85,7 @@ class PodRollIT {
       System.out.println("SKIPPED: no kube-apiserver in " + RealApiServer.programs());
     }
     assumeTrue(RealApiServer.available());
-    try (var bench = PodBench.startReal(ClusterPlan.separate(3, 3), folder)) {
+    try (var bench = PodBench.startReal(LocalClusterConfig.separate(3, 3), folder)) {
       rollUnderLoad(bench);
     }
   }
@@ -95,7 +95,7 @@ class PodRollIT {
       throws Exception {
     long seed = System.nanoTime();
     System.out.println("moment by seed " + seed);
-    try (var bench = PodBench.start(ClusterPlan.combined(3), folder);
+    try (var bench = PodBench.start(LocalClusterConfig.combined(3), folder);
         var one = bench.sluice("serve", "--port", "0");
         var other = bench.sluice("serve", "--port", "0")) {
       await("somebody holds the lease").atMost(ROLL_LIMIT).until(() -> !holder(bench).isEmpty());
@@ -118,7 +118,7 @@ class PodRollIT {
 
   @Test
   void who_serves_waits_for_a_kafka_that_is_silent_and_is_alive_and_not_ready() throws Exception {
-    try (var bench = PodBench.start(ClusterPlan.combined(1), folder)) {
+    try (var bench = PodBench.start(LocalClusterConfig.combined(1), folder)) {
       var kafka = bench.serverOf("combined-0");
       kafka.stop();
       try (var serve = bench.sluice("serve", "--port", "0")) {
@@ -136,7 +136,7 @@ class PodRollIT {
 
   @Test
   void who_serves_waits_for_an_api_that_refuses_and_is_alive_and_not_ready() throws Exception {
-    try (var bench = PodBench.start(ClusterPlan.combined(1), folder)) {
+    try (var bench = PodBench.start(LocalClusterConfig.combined(1), folder)) {
       bench.api().refuse(LIST_OF_SETS, 403, "not yet");
       try (var serve = bench.sluice("serve", "--port", "0")) {
         serve.awaitErrors(
@@ -154,7 +154,7 @@ class PodRollIT {
   @MethodSource
   void a_pod_that_does_not_start_halts_the_roll_with_one_server_down(Fate fate, String said)
       throws Exception {
-    try (var bench = PodBench.start(ClusterPlan.combined(3), folder)) {
+    try (var bench = PodBench.start(LocalClusterConfig.combined(3), folder)) {
       bench.pods().forEach(pod -> bench.kubelet().fateOfNext(pod, fate));
       bench.revise("two");
       try (var roll = bench.sluice("run", "-o", "json")) {
@@ -180,11 +180,12 @@ class PodRollIT {
 
   private static void rollUnderLoad(PodBench bench) throws Exception {
     var plan = AuditPlan.of(bench.kafka().bootstrapServers());
-    var clients = Selection.parse("java-idempotent,java-consumer");
+    var clients = ClientSelection.parse("java-idempotent,java-consumer");
     try (var audit =
-        Audit.start(plan.withClients(clients).withLoad(new Load(50, 200)), new LogbackSource())) {
+        Audit.start(
+            plan.withClients(clients).withLoad(new LoadProfile(50, 200)), new LogbackSource())) {
       assertThat(audit.awaitWarm(System.out::println)).as("clients without progress").isEmpty();
-      audit.enter(Window.EVENT);
+      audit.enter(AuditPhase.EVENT);
       try (var watch = new IsrWatch(bench.kafka())) {
         bench.revise("two");
         try (var roll = bench.sluice("run", "-o", "json")) {
@@ -193,7 +194,7 @@ class PodRollIT {
         assertThat(watch.below()).as("partitions below their minimum").isEmpty();
       }
       var report = audit.finish();
-      var verdict = Limits.DEFAULT.judge(report);
+      var verdict = AuditThresholds.DEFAULT.judge(report);
       assertThat(verdict.breaches())
           .as(String.join("\n", ReportTable.lines(report, verdict)))
           .filteredOn(breach -> !breach.startsWith(COMMITS_ARE_REPEATED))

@@ -2,8 +2,8 @@ package dev.sluice.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.embedded.EmbeddedCluster;
 import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.localcluster.EmbeddedCluster;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.sluice.integration;
 
-import dev.sluice.embedded.ClusterPlan;
-import dev.sluice.embedded.EmbeddedCluster;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.LocalClusterConfig;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,7 +29,7 @@ class ReloadByDrainIT {
   private static void move(EmbeddedCluster kafka, int times) throws Exception {
     var here = RunningProxy.spec(NAME, kafka);
     try (var buffers = LiveBuffers.counted();
-        var elsewhere = EmbeddedCluster.start(ClusterPlan.combined(1));
+        var elsewhere = EmbeddedCluster.start(LocalClusterConfig.combined(1));
         var proxy = RunningProxy.start(List.of(here), RunningProxy.REMAINING)) {
       proxy.awaitServing();
       MovingLoad.makeTopic(kafka, 3);

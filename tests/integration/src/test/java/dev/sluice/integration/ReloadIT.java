@@ -3,17 +3,17 @@ package dev.sluice.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.audit.Audit;
-import dev.sluice.audit.Load;
+import dev.sluice.audit.ClientSelection;
+import dev.sluice.audit.LoadProfile;
 import dev.sluice.audit.ReportTable;
-import dev.sluice.audit.Selection;
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
-import dev.sluice.audit.ledger.Lap;
-import dev.sluice.audit.ledger.Limits;
-import dev.sluice.audit.ledger.Measure;
-import dev.sluice.audit.ledger.Window;
-import dev.sluice.embedded.ClusterPlan;
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.embedded.FreePorts;
+import dev.sluice.audit.ledger.AuditThresholds;
+import dev.sluice.audit.ledger.IntervalStats;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.LocalClusterConfig;
 import dev.sluice.protocol.Endpoint;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -31,13 +31,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(KafkaCluster.class)
 class ReloadIT {
 
-  private static final Selection ALL =
-      Selection.parse(
+  private static final ClientSelection ALL =
+      ClientSelection.parse(
           "java-plain,java-idempotent,java-transactional,java-classic,java-consumer,java-streams");
-  private static final Selection SOME = Selection.parse("java-plain,java-classic");
+  private static final ClientSelection SOME = ClientSelection.parse("java-plain,java-classic");
 
   /** What applications may see of a handover is looked at by kind. */
-  private static final Limits LIMITS = Limits.DEFAULT.with(Measure.EXCEPTIONS, Long.MAX_VALUE);
+  private static final AuditThresholds LIMITS =
+      AuditThresholds.DEFAULT.with(AuditMetric.EXCEPTIONS, Long.MAX_VALUE);
 
   /** The callback of an asynchronous commit, whose connection ended: it says that one may retry. */
   private static final String COMMITTED_LATER = "exceptions: RetriableCommitFailedException.*";
@@ -54,15 +55,15 @@ class ReloadIT {
   private static final String REFUSED = "could not be established";
 
   /** Of the neighbour nothing at all may end. */
-  private static final Limits NOTHING =
-      Limits.DEFAULT
-          .with(Measure.REBOOTSTRAPS, 0)
-          .with(Measure.CANCELLED, 0)
-          .with(Measure.DISCONNECTS, 0)
-          .with(Measure.ERRORS, 0);
+  private static final AuditThresholds NOTHING =
+      AuditThresholds.DEFAULT
+          .with(AuditMetric.REBOOTSTRAPS, 0)
+          .with(AuditMetric.CANCELLED, 0)
+          .with(AuditMetric.DISCONNECTS, 0)
+          .with(AuditMetric.ERRORS, 0);
 
   /** Records of each producer that pass after a reload before the next. */
-  private static final int RECORDS_BETWEEN = Load.DEFAULT.recordsPerSecond() / 2;
+  private static final int RECORDS_BETWEEN = LoadProfile.DEFAULT.recordsPerSecond() / 2;
 
   /** Records that are moved between a move and another reload. */
   private static final int MOVED_BETWEEN = 150;
@@ -83,7 +84,7 @@ class ReloadIT {
   @Tag("acceptance")
   void a_hundred_reloads_of_all_three_kinds_lose_repeat_and_reorder_nothing(EmbeddedCluster kafka)
       throws Exception {
-    try (var elsewhere = EmbeddedCluster.start(ClusterPlan.combined(1))) {
+    try (var elsewhere = EmbeddedCluster.start(LocalClusterConfig.combined(1))) {
       MovingLoad.makeTopic(kafka, 3);
       MovingLoad.makeTopic(elsewhere, 1);
       alternate(kafka, 34, SOME, stage -> new Moves(stage, kafka, elsewhere));
@@ -138,7 +139,10 @@ class ReloadIT {
 
   /** So many of each kind, one after the other; at the end the proxy is as after the first. */
   private static void alternate(
-      EmbeddedCluster kafka, int ofEach, Selection neighbours, Function<ReloadStage, Beside> others)
+      EmbeddedCluster kafka,
+      int ofEach,
+      ClientSelection neighbours,
+      Function<ReloadStage, Beside> others)
       throws Exception {
     try (var buffers = LiveBuffers.counted();
         var stage = new ReloadStage(kafka)) {
@@ -163,8 +167,8 @@ class ReloadIT {
   private static void reload(
       ReloadStage stage, Audits audits, Beside beside, int ofEach, LiveBuffers buffers)
       throws Exception {
-    audits.orders().enter(Window.EVENT);
-    audits.neighbour().enter(Window.EVENT);
+    audits.orders().enter(AuditPhase.EVENT);
+    audits.neighbour().enter(AuditPhase.EVENT);
     double ended = stage.disconnects(ReloadStage.NEIGHBOUR);
     var sockets = stage.neighbourSockets();
     assertThat(sockets).isNotEmpty();
@@ -216,31 +220,33 @@ class ReloadIT {
   }
 
   /** What clients noticed and had not before: transactions make them warn at all times. */
-  private static List<String> beyond(Map<String, Lap> usual, Map<String, Lap> now) {
+  private static List<String> beyond(
+      Map<String, IntervalStats> usual, Map<String, IntervalStats> now) {
     return now.entrySet().stream()
         .flatMap(
             lap ->
                 lap.getValue().kinds().keySet().stream()
                     .filter(
                         kind ->
-                            !kind.startsWith(Measure.WARNINGS.shown())
+                            !kind.startsWith(AuditMetric.WARNINGS.shown())
                                 || (!of(usual, lap.getKey()).kinds().containsKey(kind)
                                     && !Unnoticed.isUsual(lap.getKey(), kind)))
                     .map(kind -> lap.getKey() + ": " + kind))
         .toList();
   }
 
-  private static Lap of(Map<String, Lap> laps, String client) {
-    return laps.getOrDefault(client, new Lap(Collections.emptySortedMap(), Duration.ZERO));
+  private static IntervalStats of(Map<String, IntervalStats> laps, String client) {
+    return laps.getOrDefault(
+        client, new IntervalStats(Collections.emptySortedMap(), Duration.ZERO));
   }
 
-  private static void assertClean(AuditReport report, Limits limits) {
+  private static void assertClean(AuditReport report, AuditThresholds limits) {
     var verdict = limits.judge(report);
     var table = String.join("\n", ReportTable.lines(report, verdict));
     System.out.println(table);
     assertThat(verdict.breaches()).as(table).isEmpty();
     for (var client : report.clients()) {
-      var noticed = client.windows().get(Window.EVENT);
+      var noticed = client.windows().get(AuditPhase.EVENT);
       assertThat(noticed == null ? Set.<String>of() : noticed.kinds().keySet())
           .as("what %s noticed", client.client())
           .noneMatch("cancelled: PRODUCE"::equals)

@@ -2,17 +2,17 @@ package dev.sluice.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.embedded.FreePorts;
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.lifecycle.Life;
-import dev.sluice.lifecycle.Step;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.GatewaySpec;
-import dev.sluice.proxy.GatewaySpec.NodeIdRange;
+import dev.sluice.proxy.GatewayConfig;
+import dev.sluice.proxy.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.LifecycleListener;
 import dev.sluice.proxy.Proxy;
-import dev.sluice.proxy.ProxyListener;
-import dev.sluice.proxy.VirtualClusterSpec;
+import dev.sluice.proxy.VirtualClusterConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,12 +48,12 @@ class ReloadOfManyIT {
     try (var running = RunningProxy.start(specs, RunningProxy.REMAINING)) {
       running.awaitServing();
       var stepped = new ConcurrentLinkedQueue<String>();
-      ProxyListener witness = (_, after, step) -> note(stepped, after, step);
+      LifecycleListener witness = (_, after, step) -> note(stepped, after, step);
       try (var _ = running.proxy().listen(witness)) {
         var changed = specs.get(many / 2);
         var next = new ArrayList<>(specs);
         next.set(many / 2, Reloads.withLimits(changed, 7));
-        var report = Reloads.reload(running.proxy(), next.toArray(VirtualClusterSpec[]::new));
+        var report = Reloads.reload(running.proxy(), next.toArray(VirtualClusterConfig[]::new));
 
         Reloads.switched(report, changed.name(), Way.IN_PLACE);
         assertThat(stepped).isNotEmpty().containsOnly(changed.name());
@@ -64,8 +64,8 @@ class ReloadOfManyIT {
   }
 
   /** That nothing followed from something, as at the end of the start-up, is no action. */
-  private static void note(Queue<String> stepped, Life after, Step step) {
-    if (!(step instanceof Step.Stayed)) {
+  private static void note(Queue<String> stepped, LifecycleSnapshot after, TransitionResult step) {
+    if (!(step instanceof TransitionResult.Stayed)) {
       stepped.add(after.name());
     }
   }
@@ -92,7 +92,7 @@ class ReloadOfManyIT {
 
   /** In place, by handover there and back, one added and removed, one that cannot be prepared. */
   private static void round(
-      Proxy proxy, VirtualClusterSpec here, VirtualClusterSpec guest, int otherPorts)
+      Proxy proxy, VirtualClusterConfig here, VirtualClusterConfig guest, int otherPorts)
       throws Exception {
     Reloads.reload(proxy, Reloads.withLimits(here, 9_000), guest);
     Reloads.reload(proxy, Reloads.withNodesFrom(here, otherPorts));
@@ -101,7 +101,7 @@ class ReloadOfManyIT {
     Reloads.reload(proxy, here);
   }
 
-  private static List<VirtualClusterSpec> specs(int many, EmbeddedCluster kafka) {
+  private static List<VirtualClusterConfig> specs(int many, EmbeddedCluster kafka) {
     var like = RunningProxy.spec("like", kafka);
     int first = FreePorts.inARow(2 * many);
     return IntStream.range(0, many)
@@ -109,16 +109,16 @@ class ReloadOfManyIT {
         .toList();
   }
 
-  private static VirtualClusterSpec spec(VirtualClusterSpec like, String name, int port) {
+  private static VirtualClusterConfig spec(VirtualClusterConfig like, String name, int port) {
     var gateway =
-        new GatewaySpec(
+        new GatewayConfig(
             "local",
             Optional.of("127.0.0.1"),
             new Endpoint("127.0.0.1", port),
             port + 1,
             List.of(new NodeIdRange("one", 1, 1)),
             "127.0.0.1");
-    return new VirtualClusterSpec(
+    return new VirtualClusterConfig(
         name, Duration.ofSeconds(5), like.bootstrapServers(), List.of(gateway), like.limits());
   }
 }

@@ -2,16 +2,16 @@ package dev.sluice.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.embedded.FreePorts;
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.lifecycle.quiet.Outcome;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.lifecycle.reload.ClusterOutcome;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.DrainReport;
 import dev.sluice.proxy.ReloadReport;
 import dev.sluice.proxy.ReloadReport.Verdict;
-import dev.sluice.proxy.VirtualClusterSpec;
+import dev.sluice.proxy.VirtualClusterConfig;
 import io.micrometer.core.instrument.Counter;
 import java.time.Duration;
 import java.util.List;
@@ -32,11 +32,11 @@ final class ReloadStage implements AutoCloseable {
   private static final int PORTS = 4;
 
   private final RunningProxy proxy;
-  private final VirtualClusterSpec neighbour;
+  private final VirtualClusterConfig neighbour;
   private final int nodesFirst;
   private final int nodesElsewhere = FreePorts.inARow(PORTS - 1);
-  private VirtualClusterSpec orders;
-  private VirtualClusterSpec moving;
+  private VirtualClusterConfig orders;
+  private VirtualClusterConfig moving;
   private int changes;
 
   ReloadStage(EmbeddedCluster kafka) {
@@ -51,7 +51,7 @@ final class ReloadStage implements AutoCloseable {
     return proxy;
   }
 
-  VirtualClusterSpec orders() {
+  VirtualClusterConfig orders() {
     return orders;
   }
 
@@ -75,7 +75,7 @@ final class ReloadStage implements AutoCloseable {
   }
 
   /** Something was refused before, and is accepted now. */
-  void takeOver(VirtualClusterSpec next) throws Exception {
+  void takeOver(VirtualClusterConfig next) throws Exception {
     orders = next;
     var departure = switched(Way.HANDOVER);
     assertThat(departure.connections()).as("under load").isPositive();
@@ -91,18 +91,18 @@ final class ReloadStage implements AutoCloseable {
 
   private DrainReport switched(Way way) throws Exception {
     var departure = Reloads.switched(reload(orders), ORDERS, way).departure().orElseThrow();
-    assertThat(departure.counted().count(Outcome.FORCED)).as("cut: %s", departure).isZero();
+    assertThat(departure.counted().count(QuiesceOutcome.FORCED)).as("cut: %s", departure).isZero();
     return departure;
   }
 
-  private ReloadReport reload(VirtualClusterSpec next) throws Exception {
+  private ReloadReport reload(VirtualClusterConfig next) throws Exception {
     return Reloads.reload(proxy.proxy(), next, moving, neighbour);
   }
 
   // ---- reloads that do not -------------------------------------------------------------------
 
   /** Each time that it is asked for it is tried, and told why it is not done. */
-  void assertRefused(VirtualClusterSpec bad, String cause) throws Exception {
+  void assertRefused(VirtualClusterConfig bad, String cause) throws Exception {
     for (int time = 0; time < 2; time++) {
       var report = reload(bad);
       assertThat(report.verdict()).isEqualTo(Verdict.FAILED);

@@ -2,19 +2,19 @@ package dev.sluice.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.ClusterState.Way;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
 import dev.sluice.lifecycle.reload.ClusterOutcome.Switched;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
-import dev.sluice.lifecycle.reload.WayChoice.Because;
+import dev.sluice.lifecycle.reload.SwitchDecision.Because;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.GatewaySpec;
-import dev.sluice.proxy.LimitsSpec;
+import dev.sluice.proxy.GatewayConfig;
+import dev.sluice.proxy.LimitsConfig;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.ReloadReport;
 import dev.sluice.proxy.ReloadReport.ClusterReport;
 import dev.sluice.proxy.ReloadReport.Verdict;
 import dev.sluice.proxy.ReloadRequest;
-import dev.sluice.proxy.VirtualClusterSpec;
+import dev.sluice.proxy.VirtualClusterConfig;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -27,11 +27,11 @@ final class Reloads {
 
   private Reloads() {}
 
-  static ReloadReport reload(Proxy proxy, VirtualClusterSpec... clusters) throws Exception {
+  static ReloadReport reload(Proxy proxy, VirtualClusterConfig... clusters) throws Exception {
     return reload(proxy, ReloadPolicy.DEFAULT, clusters);
   }
 
-  static ReloadReport reload(Proxy proxy, ReloadPolicy policy, VirtualClusterSpec... clusters)
+  static ReloadReport reload(Proxy proxy, ReloadPolicy policy, VirtualClusterConfig... clusters)
       throws Exception {
     var report =
         proxy
@@ -89,35 +89,35 @@ final class Reloads {
         + affected;
   }
 
-  static VirtualClusterSpec withLimits(VirtualClusterSpec spec, int maxConnections) {
+  static VirtualClusterConfig withLimits(VirtualClusterConfig spec, int maxConnections) {
     var limits =
-        new LimitsSpec(spec.limits().maxFrameSize(), maxConnections, spec.limits().maxInFlight());
-    return new VirtualClusterSpec(
+        new LimitsConfig(spec.limits().maxFrameSize(), maxConnections, spec.limits().maxInFlight());
+    return new VirtualClusterConfig(
         spec.name(), spec.drain(), spec.bootstrapServers(), spec.gateways(), limits);
   }
 
-  static VirtualClusterSpec withDrainTimeout(VirtualClusterSpec spec, Duration drainTimeout) {
-    return new VirtualClusterSpec(
+  static VirtualClusterConfig withDrainTimeout(VirtualClusterConfig spec, Duration drainTimeout) {
+    return new VirtualClusterConfig(
         spec.name(), drainTimeout, spec.bootstrapServers(), spec.gateways(), spec.limits());
   }
 
-  static VirtualClusterSpec withServers(VirtualClusterSpec spec, List<Endpoint> servers) {
-    return new VirtualClusterSpec(
+  static VirtualClusterConfig withServers(VirtualClusterConfig spec, List<Endpoint> servers) {
+    return new VirtualClusterConfig(
         spec.name(), spec.drain(), servers, spec.gateways(), spec.limits());
   }
 
   /** The bootstrap address stays; nodes are presented on other ports. */
-  static VirtualClusterSpec withNodesFrom(VirtualClusterSpec spec, int port) {
+  static VirtualClusterConfig withNodesFrom(VirtualClusterConfig spec, int port) {
     var gateway = spec.gateways().getFirst();
     var moved =
-        new GatewaySpec(
+        new GatewayConfig(
             gateway.name(),
             gateway.bindAddress(),
             gateway.bootstrapAddress(),
             port,
             gateway.nodeIdRanges(),
             gateway.advertisedBrokerAddressPattern());
-    return new VirtualClusterSpec(
+    return new VirtualClusterConfig(
         spec.name(), spec.drain(), spec.bootstrapServers(), List.of(moved), spec.limits());
   }
 }

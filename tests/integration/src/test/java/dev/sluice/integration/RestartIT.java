@@ -5,22 +5,22 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.AuditPlan;
-import dev.sluice.audit.Load;
+import dev.sluice.audit.ClientSelection;
+import dev.sluice.audit.LoadProfile;
 import dev.sluice.audit.LogbackSource;
 import dev.sluice.audit.ReportTable;
-import dev.sluice.audit.Selection;
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
+import dev.sluice.audit.ledger.AuditThresholds;
 import dev.sluice.audit.ledger.ClientReport;
-import dev.sluice.audit.ledger.Limits;
-import dev.sluice.audit.ledger.Measure;
-import dev.sluice.audit.ledger.Window;
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.lifecycle.Step;
-import dev.sluice.lifecycle.quiet.Outcome;
-import dev.sluice.proxy.ClientConnections;
-import dev.sluice.proxy.ClusterView;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
+import dev.sluice.localcluster.EmbeddedCluster;
 import dev.sluice.proxy.DrainReport;
+import dev.sluice.proxy.RestartMode;
+import dev.sluice.proxy.VirtualClusterStatus;
 import io.micrometer.core.instrument.Counter;
 import java.time.Duration;
 import java.util.HashSet;
@@ -35,13 +35,17 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(KafkaCluster.class)
 class RestartIT {
 
-  private static final Selection CLIENTS =
-      Selection.parse("java-plain,java-idempotent,java-transactional,java-classic,java-consumer");
-  private static final Selection NEIGHBOURS = Selection.parse("java-plain,java-classic");
+  private static final ClientSelection CLIENTS =
+      ClientSelection.parse(
+          "java-plain,java-idempotent,java-transactional,java-classic,java-consumer");
+  private static final ClientSelection NEIGHBOURS =
+      ClientSelection.parse("java-plain,java-classic");
 
   /** What a client may notice is looked at by kind. */
-  private static final Limits LIMITS =
-      Limits.DEFAULT.with(Measure.REBOOTSTRAPS, 0).with(Measure.EXCEPTIONS, Long.MAX_VALUE);
+  private static final AuditThresholds LIMITS =
+      AuditThresholds.DEFAULT
+          .with(AuditMetric.REBOOTSTRAPS, 0)
+          .with(AuditMetric.EXCEPTIONS, Long.MAX_VALUE);
 
   /** The client's own notice of a pause, which the pause needs. */
   private static final String PAUSED =
@@ -73,23 +77,23 @@ class RestartIT {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   /** How much load there is between two restarts, in records of each producer. */
-  private static final long BETWEEN = 2L * Load.DEFAULT.recordsPerSecond();
+  private static final long BETWEEN = 2L * LoadProfile.DEFAULT.recordsPerSecond();
 
   @Test
   void five_restarts_are_noticed_by_nobody(EmbeddedCluster kafka) throws Exception {
     try (var proxy = RunningProxy.inFrontOf(kafka, "orders");
-        var audit = start(proxy, kafka, "orders", Selection.JAVA)) {
+        var audit = start(proxy, kafka, "orders", ClientSelection.JAVA)) {
       awaitLoad(audit, BETWEEN);
-      audit.enter(Window.EVENT);
+      audit.enter(AuditPhase.EVENT);
       for (int restart = 0; restart < 5; restart++) {
-        var report = restart(proxy, ClientConnections.KEPT);
+        var report = restart(proxy, RestartMode.KEPT);
         System.out.println("RESTART " + (restart + 1) + ": " + report);
         assertThat(report.way()).isEqualTo(Way.IN_PLACE);
         assertThat(report.connections()).as("connections under load").isPositive();
-        assertThat(report.counted().count(Outcome.SWITCHED)).as("%s", report).isPositive();
+        assertThat(report.counted().count(QuiesceOutcome.SWITCHED)).as("%s", report).isPositive();
         assertThat(report.counted().outcomes().keySet())
             .as("%s", report)
-            .isSubsetOf(Outcome.SWITCHED, Outcome.CLIENT_LEFT);
+            .isSubsetOf(QuiesceOutcome.SWITCHED, QuiesceOutcome.CLIENT_LEFT);
         awaitLoad(audit, BETWEEN);
       }
       Unnoticed.assertUnnoticed(audit.finish());
@@ -116,13 +120,13 @@ class RestartIT {
         var neighbour = start(proxy, kafka, "neighbour", NEIGHBOURS)) {
       awaitLoad(orders, BETWEEN);
       double ended = disconnects(proxy, "neighbour");
-      orders.enter(Window.EVENT);
-      neighbour.enter(Window.EVENT);
+      orders.enter(AuditPhase.EVENT);
+      neighbour.enter(AuditPhase.EVENT);
       int quiesced = 0;
       for (int restart = 0; restart < times; restart++) {
-        var report = restart(proxy, ClientConnections.CLOSED);
+        var report = restart(proxy, RestartMode.CLOSED);
         System.out.println("RESTART " + (restart + 1) + ": " + report);
-        quiesced += report.counted().count(Outcome.QUIESCED);
+        quiesced += report.counted().count(QuiesceOutcome.QUIESCED);
         assertThat(report.way()).isEqualTo(Way.HANDOVER);
         assertThat(report.counted().noticed()).as("%s", report).isZero();
         awaitLoad(orders, BETWEEN);
@@ -135,7 +139,7 @@ class RestartIT {
   }
 
   private static Audit start(
-      RunningProxy proxy, EmbeddedCluster kafka, String name, Selection clients)
+      RunningProxy proxy, EmbeddedCluster kafka, String name, ClientSelection clients)
       throws InterruptedException {
     var plan =
         AuditPlan.of(proxy.bootstrapServers(name))
@@ -146,8 +150,7 @@ class RestartIT {
     return audit;
   }
 
-  private static DrainReport restart(RunningProxy proxy, ClientConnections clients)
-      throws Exception {
+  private static DrainReport restart(RunningProxy proxy, RestartMode clients) throws Exception {
     var before = view(proxy).lastDrain();
     var step =
         proxy
@@ -156,7 +159,7 @@ class RestartIT {
             .orElseThrow()
             .toCompletableFuture()
             .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-    assertThat(step).isInstanceOf(Step.Moved.class);
+    assertThat(step).isInstanceOf(TransitionResult.Moved.class);
     await()
         .atMost(PATIENCE)
         .until(
@@ -165,7 +168,7 @@ class RestartIT {
     return view(proxy).lastDrain().orElseThrow();
   }
 
-  private static ClusterView view(RunningProxy proxy) {
+  private static VirtualClusterStatus view(RunningProxy proxy) {
     return proxy.proxy().virtualCluster("orders").orElseThrow();
   }
 
@@ -193,15 +196,15 @@ class RestartIT {
     assertThat(verdict.breaches()).as(table).isEmpty();
     for (var client : report.clients()) {
       var before = new HashSet<String>();
-      before.addAll(kinds(client, Window.WARMING));
-      before.addAll(kinds(client, Window.BASELINE));
-      assertThat(kinds(client, Window.EVENT))
+      before.addAll(kinds(client, AuditPhase.WARMING));
+      before.addAll(kinds(client, AuditPhase.BASELINE));
+      assertThat(kinds(client, AuditPhase.EVENT))
           .as("what %s noticed that it had not before", client.client())
           .allMatch(kind -> before.contains(kind) || allowed.stream().anyMatch(kind::matches));
     }
   }
 
-  private static Set<String> kinds(ClientReport client, Window window) {
+  private static Set<String> kinds(ClientReport client, AuditPhase window) {
     var page = client.windows().get(window);
     return page == null ? Set.of() : page.kinds().keySet();
   }

@@ -2,9 +2,9 @@ package dev.sluice.integration;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.embedded.ClusterPlan;
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.embedded.ServerFacts;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.ProcessStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,7 +50,7 @@ final class RollBench implements AutoCloseable {
     this.file = file;
   }
 
-  static RollBench start(ClusterPlan plan, Path folder) throws Exception {
+  static RollBench start(LocalClusterConfig plan, Path folder) throws Exception {
     var kafka = EmbeddedCluster.start(quick(plan));
     var bench = new RollBench(kafka, folder, folder.resolve("roll.yaml"));
     bench.configure(POLICY);
@@ -58,7 +58,7 @@ final class RollBench implements AutoCloseable {
   }
 
   /** Whose brokers are registered anew as soon as may be. */
-  static ClusterPlan quick(ClusterPlan plan) {
+  static LocalClusterConfig quick(LocalClusterConfig plan) {
     return plan.withProperty("broker.session.timeout.ms", SESSION_MILLIS);
   }
 
@@ -137,7 +137,7 @@ final class RollBench implements AutoCloseable {
   }
 
   List<Integer> down() {
-    return kafka.facts().stream().filter(facts -> !facts.alive()).map(ServerFacts::id).toList();
+    return kafka.facts().stream().filter(facts -> !facts.alive()).map(ProcessStatus::id).toList();
   }
 
   int activeController() throws Exception {

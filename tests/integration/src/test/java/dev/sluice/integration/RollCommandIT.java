@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.embedded.ClusterPlan;
+import dev.sluice.localcluster.LocalClusterConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,7 +27,7 @@ class RollCommandIT {
   @Test
   void servers_are_rolled_by_commands_and_the_roll_is_told_under_way_halted_and_finished()
       throws Exception {
-    try (var bench = RollBench.start(ClusterPlan.combined(3), folder)) {
+    try (var bench = RollBench.start(LocalClusterConfig.combined(3), folder)) {
       bench.configure(commands(bench), RollBench.POLICY.replace("Budget: 90s", "Budget: 20s"));
       assertThat(bench.status()).contains("no roll of this cluster is in the journal");
 

@@ -2,10 +2,10 @@ package dev.sluice.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.embedded.ClusterPlan;
-import dev.sluice.embedded.PlannedServer;
-import dev.sluice.embedded.Role;
 import dev.sluice.integration.GuidePage.Typed;
+import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.LocalNodeConfig;
+import dev.sluice.localcluster.ProcessRole;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RollGuideIT {
 
   private static final Duration LIMIT = Duration.ofMinutes(8);
-  private static final Set<Role> BOTH = Set.of(Role.BROKER, Role.CONTROLLER);
+  private static final Set<ProcessRole> BOTH = Set.of(ProcessRole.BROKER, ProcessRole.CONTROLLER);
   private static final Map<Integer, Integer> NONE = Map.of(1, 0, 2, 0, 3, 0, 4, 0);
   private static final Map<Integer, Integer> ALL = Map.of(1, 1, 2, 1, 3, 1, 4, 1);
   private static final Map<Integer, Integer> TWO = Map.of(1, 0, 2, 0, 3, 1, 4, 1);
@@ -31,10 +31,10 @@ class RollGuideIT {
 
   @Test
   void what_the_pages_about_rolls_have_people_type_does_what_they_say() throws Exception {
-    var servers = new ArrayList<PlannedServer>();
-    IntStream.of(1, 2, 3).forEach(id -> servers.add(new PlannedServer(id, BOTH)));
-    servers.add(new PlannedServer(4, Set.of(Role.BROKER)));
-    try (var bench = RollBench.start(ClusterPlan.of(servers), folder)) {
+    var servers = new ArrayList<LocalNodeConfig>();
+    IntStream.of(1, 2, 3).forEach(id -> servers.add(new LocalNodeConfig(id, BOTH)));
+    servers.add(new LocalNodeConfig(4, Set.of(ProcessRole.BROKER)));
+    try (var bench = RollBench.start(LocalClusterConfig.of(servers), folder)) {
       var shell = GuideShell.in(folder).within(LIMIT);
       int typed = 0;
       for (var page : List.of("roll.md", "coming-from-strimzi.md", "troubleshooting.md")) {

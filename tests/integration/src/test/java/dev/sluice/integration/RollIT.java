@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.AuditPlan;
-import dev.sluice.audit.Load;
+import dev.sluice.audit.ClientSelection;
+import dev.sluice.audit.LoadProfile;
 import dev.sluice.audit.LogSource;
 import dev.sluice.audit.LogbackSource;
 import dev.sluice.audit.ReportTable;
-import dev.sluice.audit.Selection;
-import dev.sluice.audit.ledger.Limits;
-import dev.sluice.audit.ledger.Window;
-import dev.sluice.embedded.ClusterPlan;
+import dev.sluice.audit.ledger.AuditPhase;
+import dev.sluice.audit.ledger.AuditThresholds;
+import dev.sluice.localcluster.LocalClusterConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ class RollIT {
 
   @Test
   void controllers_and_brokers_are_rolled_and_nothing_is_lost() throws Exception {
-    try (var bench = RollBench.start(ClusterPlan.separate(3, 3), folder);
+    try (var bench = RollBench.start(LocalClusterConfig.separate(3, 3), folder);
         var proxy = RunningProxy.inFrontOf(bench.kafka(), "orders")) {
       int active = bench.activeController();
 
@@ -66,7 +66,7 @@ class RollIT {
   @Test
   @Tag("acceptance")
   void combined_servers_are_rolled_and_nothing_is_lost() throws Exception {
-    try (var bench = RollBench.start(ClusterPlan.combined(3), folder);
+    try (var bench = RollBench.start(LocalClusterConfig.combined(3), folder);
         var proxy = RunningProxy.inFrontOf(bench.kafka(), "orders")) {
       int active = bench.activeController();
 
@@ -107,7 +107,7 @@ class RollIT {
   /** The sample of the ordinary run: three servers, both ways, and a roller that dies meanwhile. */
   @Test
   void a_roller_killed_at_three_moments_finishes_and_restarts_nothing_twice() throws Exception {
-    try (var bench = RollBench.start(ClusterPlan.combined(3), folder);
+    try (var bench = RollBench.start(LocalClusterConfig.combined(3), folder);
         var proxy = RunningProxy.inFrontOf(bench.kafka(), "orders")) {
       underLoad(bench, bothWays(bench, proxy), () -> rollWithKills(bench, 3));
     }
@@ -116,7 +116,7 @@ class RollIT {
   @Test
   @Tag("acceptance")
   void a_roller_killed_at_twenty_moments_finishes_and_restarts_nothing_twice() throws Exception {
-    try (var bench = RollBench.start(ClusterPlan.separate(3, 3), folder)) {
+    try (var bench = RollBench.start(LocalClusterConfig.separate(3, 3), folder)) {
       for (int roll = 0; roll < 4; roll++) {
         rollWithKills(bench, 5);
       }
@@ -150,8 +150,8 @@ class RollIT {
 
   /** Audits run meanwhile, each its own way, and a watch of its own on every partition. */
   private void underLoad(RollBench bench, List<AuditPlan> plans, Event event) throws Exception {
-    var clients = Selection.parse("java-idempotent,java-consumer");
-    var load = new Load(50, 200);
+    var clients = ClientSelection.parse("java-idempotent,java-consumer");
+    var load = new LoadProfile(50, 200);
     var audits = new ArrayList<Audit>();
     try {
       for (var plan : plans) {
@@ -160,7 +160,7 @@ class RollIT {
       for (var audit : audits) {
         assertThat(audit.awaitWarm(System.out::println)).as("clients without progress").isEmpty();
       }
-      audits.forEach(audit -> audit.enter(Window.EVENT));
+      audits.forEach(audit -> audit.enter(AuditPhase.EVENT));
       try (var watch = new IsrWatch(bench.kafka())) {
         event.happen();
         assertThat(watch.below()).as("partitions below their minimum").isEmpty();
@@ -178,7 +178,7 @@ class RollIT {
 
   private static void nothingWasNoticed(Audit audit) throws Exception {
     var report = audit.finish();
-    var verdict = Limits.DEFAULT.judge(report);
+    var verdict = AuditThresholds.DEFAULT.judge(report);
     var table = String.join("\n", ReportTable.lines(report, verdict));
     System.out.println(table);
     assertThat(verdict.breaches())

@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.embedded.ClusterPlan;
+import dev.sluice.localcluster.LocalClusterConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -41,7 +41,7 @@ class RollMishapsIT {
 
   @Test
   void a_broker_that_is_stopped_by_a_signal_delays_no_look_at_others() throws Exception {
-    try (var bench = RollBench.start(ClusterPlan.separate(3, 3), folder)) {
+    try (var bench = RollBench.start(LocalClusterConfig.separate(3, 3), folder)) {
       bench.kafka().server(2).pause();
       try (var roll = bench.run("--reason", "a test")) {
         long began = System.nanoTime();
@@ -64,7 +64,7 @@ class RollMishapsIT {
 
   @Test
   void a_second_roller_is_refused_and_a_signal_stops_the_first_after_its_batch() throws Exception {
-    try (var bench = RollBench.start(ClusterPlan.combined(3), folder)) {
+    try (var bench = RollBench.start(LocalClusterConfig.combined(3), folder)) {
       try (var roll = bench.run("--reason", "a test")) {
         roll.awaitErrors("restart a combined server; server");
         try (var second = bench.run("--reason", "another test")) {
@@ -87,7 +87,7 @@ class RollMishapsIT {
 
   @Test
   void a_configuration_that_no_server_starts_with_stops_one_server_and_the_roll() throws Exception {
-    try (var bench = RollBench.start(ClusterPlan.combined(3), folder)) {
+    try (var bench = RollBench.start(LocalClusterConfig.combined(3), folder)) {
       bench.configure(RollBench.POLICY.replace("returnBudget: 90s", "returnBudget: 20s"));
       for (var server : bench.kafka().servers()) {
         server.changeProperties(Map.of("log.segment.bytes", "1"));
@@ -117,7 +117,7 @@ class RollMishapsIT {
   @Test
   void controllers_without_a_leader_say_so_and_those_that_are_down_are_started_together()
       throws Exception {
-    try (var bench = RollBench.start(ClusterPlan.separate(3, 1), folder)) {
+    try (var bench = RollBench.start(LocalClusterConfig.separate(3, 1), folder)) {
       bench.kafka().server(102).kill();
       bench.kafka().server(103).kill();
       try (var roll = bench.run("--reason", "a test")) {
@@ -131,7 +131,7 @@ class RollMishapsIT {
 
   @Test
   void a_dynamic_key_is_changed_without_a_restart_and_a_read_only_one_with() throws Exception {
-    try (var bench = RollBench.start(ClusterPlan.combined(3), folder);
+    try (var bench = RollBench.start(LocalClusterConfig.combined(3), folder);
         var admin = admin(bench)) {
       override(admin, 2);
       for (var server : bench.kafka().servers()) {
@@ -154,7 +154,7 @@ class RollMishapsIT {
   @Test
   void partitions_that_cannot_be_spared_do_not_block_and_one_at_its_minimum_does()
       throws Exception {
-    try (var bench = RollBench.start(ClusterPlan.separate(1, 3), folder);
+    try (var bench = RollBench.start(LocalClusterConfig.separate(1, 3), folder);
         var admin = admin(bench)) {
       var two = Map.of("min.insync.replicas", "2");
       admin

@@ -3,7 +3,7 @@ package dev.sluice.integration;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.embedded.ClusterPlan;
+import dev.sluice.localcluster.LocalClusterConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -31,7 +31,7 @@ class RollReadBackIT {
 
   @Test
   void shouldRestartOnlyTheNodeThatRejectsAnUpdate() throws Exception {
-    var plan = ClusterPlan.separate(1, 3).withServerProperty(WITH_FEWER, KEY, "2");
+    var plan = LocalClusterConfig.separate(1, 3).withServerProperty(WITH_FEWER, KEY, "2");
     try (var bench = RollBench.start(plan, folder)) {
 
       for (var server : bench.kafka().servers()) {

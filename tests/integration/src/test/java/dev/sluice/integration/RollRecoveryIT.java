@@ -2,7 +2,7 @@ package dev.sluice.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.embedded.ClusterPlan;
+import dev.sluice.localcluster.LocalClusterConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,8 +79,8 @@ class RollRecoveryIT {
   }
 
   /** What is on disk is known to be there only after an hour: until then all of it is replayed. */
-  private static ClusterPlan plan() {
-    return ClusterPlan.separate(3, BROKERS)
+  private static LocalClusterConfig plan() {
+    return LocalClusterConfig.separate(3, BROKERS)
         .withProperty("log.flush.offset.checkpoint.interval.ms", "3600000")
         .withProperty("num.recovery.threads.per.data.dir", "1");
   }

@@ -2,19 +2,19 @@ package dev.sluice.integration;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.embedded.FreePorts;
-import dev.sluice.lifecycle.ClusterState;
 import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.DrainSpec;
-import dev.sluice.proxy.GatewaySpec;
-import dev.sluice.proxy.GatewaySpec.NodeIdRange;
-import dev.sluice.proxy.LimitsSpec;
-import dev.sluice.proxy.NetworkSpec;
+import dev.sluice.proxy.DrainConfig;
+import dev.sluice.proxy.GatewayConfig;
+import dev.sluice.proxy.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.LimitsConfig;
+import dev.sluice.proxy.NetworkConfig;
 import dev.sluice.proxy.Proxy;
-import dev.sluice.proxy.ProxySpec;
-import dev.sluice.proxy.VirtualClusterSpec;
+import dev.sluice.proxy.ProxyConfig;
+import dev.sluice.proxy.VirtualClusterConfig;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Clock;
@@ -42,47 +42,47 @@ final class RunningProxy implements AutoCloseable {
 
   /** Virtual clusters of these names in front of a Kafka cluster, all serving. */
   static RunningProxy inFrontOf(EmbeddedCluster kafka, String... names) {
-    return inFrontOf(kafka, DrainSpec.DEFAULT, names);
+    return inFrontOf(kafka, DrainConfig.DEFAULT, names);
   }
 
-  static RunningProxy inFrontOf(EmbeddedCluster kafka, DrainSpec drain, String... names) {
+  static RunningProxy inFrontOf(EmbeddedCluster kafka, DrainConfig drain, String... names) {
     var specs = Arrays.stream(names).map(name -> spec(name, kafka, drain)).toList();
     var running = start(specs, FailurePolicy.DEFAULT);
     running.awaitServing();
     return running;
   }
 
-  static RunningProxy start(List<VirtualClusterSpec> specs, FailurePolicy onFailure) {
-    return start(specs, onFailure, NetworkSpec.DEFAULT);
+  static RunningProxy start(List<VirtualClusterConfig> specs, FailurePolicy onFailure) {
+    return start(specs, onFailure, NetworkConfig.DEFAULT);
   }
 
   static RunningProxy start(
-      List<VirtualClusterSpec> specs, FailurePolicy onFailure, NetworkSpec network) {
+      List<VirtualClusterConfig> specs, FailurePolicy onFailure, NetworkConfig network) {
     var registry = new SimpleMeterRegistry();
-    var spec = new ProxySpec(network, onFailure, specs);
+    var spec = new ProxyConfig(network, onFailure, specs);
     return new RunningProxy(
         Proxy.start(spec, registry, Clock.systemUTC(), (_, _, _) -> {}), registry);
   }
 
-  static VirtualClusterSpec spec(String name, EmbeddedCluster kafka) {
-    return spec(name, kafka, DrainSpec.DEFAULT);
+  static VirtualClusterConfig spec(String name, EmbeddedCluster kafka) {
+    return spec(name, kafka, DrainConfig.DEFAULT);
   }
 
-  private static VirtualClusterSpec spec(String name, EmbeddedCluster kafka, DrainSpec drain) {
+  private static VirtualClusterConfig spec(String name, EmbeddedCluster kafka, DrainConfig drain) {
     int port = FreePorts.inARow(NODES + 1);
-    return new VirtualClusterSpec(
+    return new VirtualClusterConfig(
         name,
         drain,
         endpoints(kafka.bootstrapServers()),
         List.of(
-            new GatewaySpec(
+            new GatewayConfig(
                 "local",
                 Optional.of("127.0.0.1"),
                 new Endpoint("127.0.0.1", port),
                 port + 1,
                 List.of(new NodeIdRange("all", 1, NODES)),
                 "127.0.0.1")),
-        LimitsSpec.DEFAULT);
+        LimitsConfig.DEFAULT);
   }
 
   static List<Endpoint> endpoints(String bootstrapServers) {
@@ -97,7 +97,9 @@ final class RunningProxy implements AutoCloseable {
         .atMost(Clients.PATIENCE)
         .until(
             proxy::lives,
-            lives -> lives.stream().allMatch(life -> life.state() instanceof ClusterState.Serving));
+            lives ->
+                lives.stream()
+                    .allMatch(life -> life.state() instanceof VirtualClusterState.Serving));
   }
 
   Proxy proxy() {

@@ -1,18 +1,18 @@
 package dev.sluice.integration;
 
-import dev.sluice.embedded.Authority;
-import dev.sluice.embedded.ClusterPlan;
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.embedded.Issued;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.IssuedCertificate;
+import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.TestCertificateAuthority;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.tls.Choice;
-import dev.sluice.proxy.tls.KeySpec;
-import dev.sluice.proxy.tls.NamedFile;
-import dev.sluice.proxy.tls.Secret;
-import dev.sluice.proxy.tls.StoreSpec;
-import dev.sluice.proxy.tls.TlsSpec;
-import dev.sluice.proxy.tls.TrustSpec;
-import dev.sluice.proxy.tls.TrustSpec.ClientAuth;
+import dev.sluice.proxy.tls.AllowDenyList;
+import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.tls.KeyConfig;
+import dev.sluice.proxy.tls.PasswordSource;
+import dev.sluice.proxy.tls.StoreConfig;
+import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.proxy.tls.TrustConfig;
+import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -67,12 +67,12 @@ final class SecureKafka implements AutoCloseable {
   }
 
   private final Path folder;
-  private final Authority authority;
+  private final TestCertificateAuthority authority;
   private final EmbeddedCluster cluster;
-  private final Issued gateway;
-  private final Issued client;
+  private final IssuedCertificate gateway;
+  private final IssuedCertificate client;
 
-  private SecureKafka(Path folder, Authority authority, EmbeddedCluster cluster) {
+  private SecureKafka(Path folder, TestCertificateAuthority authority, EmbeddedCluster cluster) {
     this.folder = folder;
     this.authority = authority;
     this.cluster = cluster;
@@ -83,11 +83,11 @@ final class SecureKafka implements AutoCloseable {
   private static SecureKafka start() {
     try {
       var folder = Files.createTempDirectory("sluice-tls");
-      var authority = Authority.create(folder, "integration");
+      var authority = TestCertificateAuthority.create(folder, "integration");
       var trust = authority.root().trustStore(folder.resolve("trust.p12"), "PKCS12", PASSWORD);
       var server = authority.issue("server", "ip:127.0.0.1", "dns:localhost");
       var plan =
-          ClusterPlan.combined(1)
+          LocalClusterConfig.combined(1)
               .withListener(TLS, "SSL")
               .withListener(MUTUAL, "SSL")
               .withListener(SASL, "SASL_SSL");
@@ -126,7 +126,7 @@ final class SecureKafka implements AutoCloseable {
     return cluster;
   }
 
-  Authority authority() {
+  TestCertificateAuthority authority() {
     return authority;
   }
 
@@ -146,67 +146,73 @@ final class SecureKafka implements AutoCloseable {
   // ---- what the proxy is told ----------------------------------------------------------------
 
   /** What a gateway shows: a pair of PEM files, the key encrypted. */
-  TlsSpec shown() {
-    return shown(new TrustSpec.Platform());
+  TlsConfig shown() {
+    return shown(new TrustConfig.Platform());
   }
 
   /** The same, in this version of TLS only. */
-  TlsSpec shownWith(String protocol) {
+  TlsConfig shownWith(String protocol) {
     var spec = shown();
-    return new TlsSpec(
-        spec.key(), spec.trust(), new Choice(List.of(protocol), List.of()), Choice.USUAL);
+    return new TlsConfig(
+        spec.key(),
+        spec.trust(),
+        new AllowDenyList(List.of(protocol), List.of()),
+        AllowDenyList.USUAL);
   }
 
   /** The same, and clients show a certificate. */
-  TlsSpec shownAndAsked() {
-    return shown(new TrustSpec.Stored(trusted(), ClientAuth.REQUIRED));
+  TlsConfig shownAndAsked() {
+    return shown(new TrustConfig.Stored(trusted(), ClientAuth.REQUIRED));
   }
 
-  private TlsSpec shown(TrustSpec trust) {
+  private TlsConfig shown(TrustConfig trust) {
     var pair =
-        new KeySpec.Pair(
-            NamedFile.now(gateway.certificates(folder.resolve("gateway.crt"))),
-            NamedFile.now(gateway.privateKey(folder.resolve("gateway.key"), PASSWORD)),
-            Optional.of(new Secret.Given(PASSWORD)));
-    return new TlsSpec(Optional.of(pair), trust, Choice.USUAL, Choice.USUAL);
+        new KeyConfig.Pair(
+            FileReference.now(gateway.certificates(folder.resolve("gateway.crt"))),
+            FileReference.now(gateway.privateKey(folder.resolve("gateway.key"), PASSWORD)),
+            Optional.of(new PasswordSource.Given(PASSWORD)));
+    return new TlsConfig(Optional.of(pair), trust, AllowDenyList.USUAL, AllowDenyList.USUAL);
   }
 
   /** What brokers are believed by, and nothing is shown to them. */
-  TlsSpec trusting() {
-    return new TlsSpec(
+  TlsConfig trusting() {
+    return new TlsConfig(
         Optional.empty(),
-        new TrustSpec.Stored(trusted(), ClientAuth.NONE),
-        Choice.USUAL,
-        Choice.USUAL);
+        new TrustConfig.Stored(trusted(), ClientAuth.NONE),
+        AllowDenyList.USUAL,
+        AllowDenyList.USUAL);
   }
 
   /** Whoever shows whatever is believed. */
-  TlsSpec trustingAnybody() {
-    return new TlsSpec(Optional.empty(), new TrustSpec.Insecure(), Choice.USUAL, Choice.USUAL);
+  TlsConfig trustingAnybody() {
+    return new TlsConfig(
+        Optional.empty(), new TrustConfig.Insecure(), AllowDenyList.USUAL, AllowDenyList.USUAL);
   }
 
   /** The same as {@link #trusting}, and brokers are shown a certificate from a JKS store. */
-  TlsSpec trustingAndShowing() {
+  TlsConfig trustingAndShowing() {
     var keys = client.store(folder.resolve("proxy.jks"), "JKS", PASSWORD);
     var store =
-        new StoreSpec(
-            NamedFile.now(keys), StoreSpec.Type.JKS, Optional.of(new Secret.Given(PASSWORD)));
-    return new TlsSpec(
-        Optional.of(new KeySpec.Stored(store, Optional.empty())),
-        new TrustSpec.Stored(trusted(), ClientAuth.NONE),
-        Choice.USUAL,
-        Choice.USUAL);
+        new StoreConfig(
+            FileReference.now(keys),
+            StoreConfig.Type.JKS,
+            Optional.of(new PasswordSource.Given(PASSWORD)));
+    return new TlsConfig(
+        Optional.of(new KeyConfig.Stored(store, Optional.empty())),
+        new TrustConfig.Stored(trusted(), ClientAuth.NONE),
+        AllowDenyList.USUAL,
+        AllowDenyList.USUAL);
   }
 
-  private StoreSpec trusted() {
-    return new StoreSpec(
-        NamedFile.now(trustStore()),
-        StoreSpec.Type.PKCS12,
-        Optional.of(new Secret.Given(PASSWORD)));
+  private StoreConfig trusted() {
+    return new StoreConfig(
+        FileReference.now(trustStore()),
+        StoreConfig.Type.PKCS12,
+        Optional.of(new PasswordSource.Given(PASSWORD)));
   }
 
   /** What clients show that show a certificate. */
-  Issued client() {
+  IssuedCertificate client() {
     return client;
   }
 

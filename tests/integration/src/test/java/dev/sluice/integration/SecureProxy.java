@@ -1,14 +1,14 @@
 package dev.sluice.integration;
 
-import dev.sluice.embedded.FreePorts;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.GatewaySpec;
-import dev.sluice.proxy.GatewaySpec.NodeIdRange;
-import dev.sluice.proxy.GatewaySpec.Nodes;
-import dev.sluice.proxy.GatewaySpec.ProxyProtocol;
-import dev.sluice.proxy.LimitsSpec;
-import dev.sluice.proxy.VirtualClusterSpec;
-import dev.sluice.proxy.tls.TlsSpec;
+import dev.sluice.proxy.GatewayConfig;
+import dev.sluice.proxy.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.GatewayConfig.Nodes;
+import dev.sluice.proxy.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.LimitsConfig;
+import dev.sluice.proxy.VirtualClusterConfig;
+import dev.sluice.proxy.tls.TlsConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -21,30 +21,30 @@ final class SecureProxy {
   private SecureProxy() {}
 
   /** At ports of its own. */
-  static VirtualClusterSpec byPort(String name, List<Endpoint> brokers) {
+  static VirtualClusterConfig byPort(String name, List<Endpoint> brokers) {
     int port = FreePorts.inARow(2);
-    return new VirtualClusterSpec(
+    return new VirtualClusterConfig(
         name,
         DRAIN_TIMEOUT,
         brokers,
         List.of(
-            new GatewaySpec(
+            new GatewayConfig(
                 "local",
                 Optional.of("127.0.0.1"),
                 new Endpoint("127.0.0.1", port),
                 port + 1,
                 List.of(new NodeIdRange("all", 1, 1)),
                 "127.0.0.1")),
-        LimitsSpec.DEFAULT);
+        LimitsConfig.DEFAULT);
   }
 
   /** At a port that it may share, by names that lead to this machine. */
-  static VirtualClusterSpec byHostName(
-      String name, List<Endpoint> brokers, int port, TlsSpec shown) {
+  static VirtualClusterConfig byHostName(
+      String name, List<Endpoint> brokers, int port, TlsConfig shown) {
     return byPort(name, brokers)
         .withGateways(
             List.of(
-                new GatewaySpec(
+                new GatewayConfig(
                     "shared",
                     Optional.of("127.0.0.1"),
                     new Endpoint(name + ".sluice.test", port),
@@ -54,11 +54,11 @@ final class SecureProxy {
                     ProxyProtocol.DISABLED)));
   }
 
-  static VirtualClusterSpec showing(VirtualClusterSpec spec, TlsSpec shown) {
+  static VirtualClusterConfig showing(VirtualClusterConfig spec, TlsConfig shown) {
     return spec.withGateways(List.of(spec.gateways().getFirst().withTls(Optional.of(shown))));
   }
 
-  static VirtualClusterSpec speaking(VirtualClusterSpec spec, TlsSpec tls) {
+  static VirtualClusterConfig speaking(VirtualClusterConfig spec, TlsConfig tls) {
     return spec.withUpstream(spec.bootstrapServers(), Optional.of(tls));
   }
 }

@@ -2,11 +2,11 @@ package dev.sluice.integration;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.embedded.Authority;
-import dev.sluice.embedded.ClusterPlan;
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.embedded.PlannedServer;
-import dev.sluice.embedded.Role;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.LocalNodeConfig;
+import dev.sluice.localcluster.ProcessRole;
+import dev.sluice.localcluster.TestCertificateAuthority;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
@@ -76,11 +76,12 @@ final class SecuredCluster implements AutoCloseable {
   private static final String NODE_USER = "kafka";
 
   private final EmbeddedCluster kafka;
-  private final Authority authority;
+  private final TestCertificateAuthority authority;
   private final Path directory;
   private final Admin admin;
 
-  private SecuredCluster(EmbeddedCluster kafka, Authority authority, Path directory) {
+  private SecuredCluster(
+      EmbeddedCluster kafka, TestCertificateAuthority authority, Path directory) {
     this.kafka = kafka;
     this.authority = authority;
     this.directory = directory;
@@ -94,16 +95,21 @@ final class SecuredCluster implements AutoCloseable {
 
   /** Starts a cluster with a version for each node ID and additional static settings. */
   static SecuredCluster start(
-      Path directory, IntFunction<KafkaVersion> versions, UnaryOperator<ClusterPlan> customizer)
+      Path directory,
+      IntFunction<KafkaVersion> versions,
+      UnaryOperator<LocalClusterConfig> customizer)
       throws Exception {
-    var authority = Authority.create(directory, "secured-cluster");
-    var nodes = new ArrayList<PlannedServer>();
+    var authority = TestCertificateAuthority.create(directory, "secured-cluster");
+    var nodes = new ArrayList<LocalNodeConfig>();
     for (int id : BROKER_IDS) {
-      nodes.add(new PlannedServer(id, Set.of(Role.BROKER), versions.apply(id).classpath()));
+      nodes.add(
+          new LocalNodeConfig(id, Set.of(ProcessRole.BROKER), versions.apply(id).classpath()));
     }
     nodes.add(
-        new PlannedServer(
-            CONTROLLER_ID, Set.of(Role.CONTROLLER), versions.apply(CONTROLLER_ID).classpath()));
+        new LocalNodeConfig(
+            CONTROLLER_ID,
+            Set.of(ProcessRole.CONTROLLER),
+            versions.apply(CONTROLLER_ID).classpath()));
     var oldest = Collections.min(nodes.stream().map(node -> versions.apply(node.id())).toList());
     authority.root().certificates(directory.resolve("ca.crt"));
     var keyStore =
@@ -115,7 +121,7 @@ final class SecuredCluster implements AutoCloseable {
             .map(user -> " user_%s=\"%s\"".formatted(user, PASSWORD))
             .collect(Collectors.joining());
     var plan =
-        RollBench.quick(ClusterPlan.of(nodes))
+        RollBench.quick(LocalClusterConfig.of(nodes))
             .withMetadataVersion(oldest.release())
             .withListener(CLIENT_LISTENER, "SASL_SSL")
             .withProperty(
@@ -155,7 +161,7 @@ final class SecuredCluster implements AutoCloseable {
   }
 
   /** Returns the CA that signed the brokers' certificate and that clients trust. */
-  Authority authority() {
+  TestCertificateAuthority authority() {
     return authority;
   }
 

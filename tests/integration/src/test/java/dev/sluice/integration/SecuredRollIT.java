@@ -7,7 +7,7 @@ import static org.apache.kafka.common.acl.AclOperation.DESCRIBE;
 import static org.apache.kafka.common.acl.AclOperation.DESCRIBE_CONFIGS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.embedded.ServerFacts;
+import dev.sluice.localcluster.ProcessStatus;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -59,7 +59,7 @@ class SecuredRollIT {
           "run",
           "ACLs: Alter on Cluster; Describe on Topic %1$s; DescribeConfigs on Topic %1$s, payments."
               .formatted(OFFSETS));
-      assertThat(cluster.kafka().facts()).extracting(ServerFacts::starts).containsOnly(1);
+      assertThat(cluster.kafka().facts()).extracting(ProcessStatus::starts).containsOnly(1);
 
       cluster.allow(USER, CLUSTER, ALTER);
       cluster.kafka().server(3).start();
@@ -110,7 +110,7 @@ class SecuredRollIT {
       assertThat(watch.looks()).isPositive();
       assertThat(watch.below()).isEmpty();
     }
-    assertThat(cluster.kafka().facts()).extracting(ServerFacts::starts).containsOnly(1);
+    assertThat(cluster.kafka().facts()).extracting(ProcessStatus::starts).containsOnly(1);
   }
 
   private static void assertHalts(SecuredRoller roller, String subcommand, String... expected)
@@ -131,7 +131,7 @@ class SecuredRollIT {
       assertThat(watch.looks()).isPositive();
       assertThat(watch.below()).isEmpty();
     }
-    assertThat(cluster.kafka().facts()).extracting(ServerFacts::starts).containsOnly(2);
+    assertThat(cluster.kafka().facts()).extracting(ProcessStatus::starts).containsOnly(2);
   }
 
   private static void deny(SecuredCluster cluster, String topic, AclOperation operation)

@@ -3,7 +3,7 @@ package dev.sluice.integration;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.embedded.FreePorts;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -4,8 +4,8 @@ import static dev.sluice.integration.Clients.done;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.protocol.Apis;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
 import java.time.Duration;
@@ -42,7 +42,8 @@ class ShareAcknowledgeIT {
   Stream<DynamicTest> who_acknowledges_in_vain_is_led_to_the_leader_at_the_gateway(
       EmbeddedCluster kafka) {
     return IntStream.rangeClosed(
-            Apis.oldest(ApiKeys.SHARE_ACKNOWLEDGE.id), Apis.newest(ApiKeys.SHARE_ACKNOWLEDGE.id))
+            ApiRegistry.oldest(ApiKeys.SHARE_ACKNOWLEDGE.id),
+            ApiRegistry.newest(ApiKeys.SHARE_ACKNOWLEDGE.id))
         .mapToObj(
             version ->
                 DynamicTest.dynamicTest(
@@ -122,7 +123,8 @@ class ShareAcknowledgeIT {
     var asked = new ShareFetchRequestData.FetchTopic().setTopicId(topic);
     asked.partitions().add(partition);
     request.topics().add(asked);
-    var answer = (ShareFetchResponseData) raw.ask(request, Apis.newest(ApiKeys.SHARE_FETCH.id));
+    var answer =
+        (ShareFetchResponseData) raw.ask(request, ApiRegistry.newest(ApiKeys.SHARE_FETCH.id));
     return answer.responses().stream()
         .flatMap(one -> one.partitions().stream())
         .flatMap(one -> one.acquiredRecords().stream())

@@ -9,13 +9,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import dev.sluice.embedded.EmbeddedCluster;
 import dev.sluice.filter.FilterFactory;
 import dev.sluice.filter.Settings;
 import dev.sluice.filters.audit.AuditLogFactory;
 import dev.sluice.filters.produce.ProduceValidationFactory;
 import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.proxy.FilterSpec;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.proxy.FilterConfig;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,9 +86,9 @@ class ShippedFiltersIT {
     clients = new Clients(proxy.bootstrapServers(CLUSTER));
   }
 
-  private static FilterSpec filter(String name, FilterFactory factory, Map<String, ?> set) {
+  private static FilterConfig filter(String name, FilterFactory factory, Map<String, ?> set) {
     var settings = Settings.of(factory.settings(), set);
-    return new FilterSpec(name, factory, settings, FilterSpec.DEFAULT_TIME_LIMIT);
+    return new FilterConfig(name, factory, settings, FilterConfig.DEFAULT_TIME_LIMIT);
   }
 
   @AfterAll

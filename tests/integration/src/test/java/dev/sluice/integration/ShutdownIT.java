@@ -5,16 +5,16 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.AuditPlan;
-import dev.sluice.audit.Load;
+import dev.sluice.audit.ClientSelection;
+import dev.sluice.audit.LoadProfile;
 import dev.sluice.audit.LogbackSource;
 import dev.sluice.audit.ReportTable;
-import dev.sluice.audit.Selection;
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
-import dev.sluice.audit.ledger.Limits;
-import dev.sluice.audit.ledger.Measure;
-import dev.sluice.audit.ledger.Window;
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.embedded.FreePorts;
+import dev.sluice.audit.ledger.AuditThresholds;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
 import java.net.URI;
@@ -44,7 +44,7 @@ class ShutdownIT {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(15);
-  private static final Selection CLIENTS = Selection.parse("java-plain,java-classic");
+  private static final ClientSelection CLIENTS = ClientSelection.parse("java-plain,java-classic");
   private static final List<String> NAMES = List.of("brief", "patient");
 
   @TempDir private Path folder;
@@ -149,16 +149,16 @@ class ShutdownIT {
   /** Nobody serves for a while: clients notice that, and a group begins anew where it committed. */
   private static void assertThatNothingIsLost(AuditReport report) {
     var limits =
-        Limits.DEFAULT
-            .with(Measure.EXCEPTIONS, Long.MAX_VALUE)
-            .with(Measure.DUPLICATED, Long.MAX_VALUE);
+        AuditThresholds.DEFAULT
+            .with(AuditMetric.EXCEPTIONS, Long.MAX_VALUE)
+            .with(AuditMetric.DUPLICATED, Long.MAX_VALUE);
     var verdict = limits.judge(report);
     var table = String.join("\n", ReportTable.lines(report, verdict));
     System.out.println(table);
     assertThat(verdict.breaches()).as(table).isEmpty();
     var producer = report.clients().getFirst();
-    assertThat(producer.total(Measure.DUPLICATED)).as(table).isZero();
-    var event = Objects.requireNonNull(producer.windows().get(Window.EVENT));
+    assertThat(producer.total(AuditMetric.DUPLICATED)).as(table).isZero();
+    var event = Objects.requireNonNull(producer.windows().get(AuditPhase.EVENT));
     assertThat(event.kinds()).as(table).doesNotContainKey("cancelled: PRODUCE");
   }
 
@@ -171,12 +171,12 @@ class ShutdownIT {
             .withClients(CLIENTS);
     var audit = Audit.start(plan, new LogbackSource());
     assertThat(audit.awaitWarm(_ -> {})).as("clients of %s without progress", name).isEmpty();
-    audit.enter(Window.EVENT);
+    audit.enter(AuditPhase.EVENT);
     return audit;
   }
 
   private static void awaitLoad(Audit audit) {
-    long enough = audit.sent() + 2L * Load.DEFAULT.recordsPerSecond();
+    long enough = audit.sent() + 2L * LoadProfile.DEFAULT.recordsPerSecond();
     await().atMost(LIMIT).until(audit::sent, sent -> sent >= enough);
   }
 

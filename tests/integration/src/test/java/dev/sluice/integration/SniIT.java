@@ -5,20 +5,20 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.AuditPlan;
-import dev.sluice.audit.Load;
+import dev.sluice.audit.ClientSelection;
+import dev.sluice.audit.LoadProfile;
 import dev.sluice.audit.LogbackSource;
 import dev.sluice.audit.ReportTable;
-import dev.sluice.audit.Selection;
-import dev.sluice.audit.ledger.Limits;
-import dev.sluice.audit.ledger.Measure;
-import dev.sluice.audit.ledger.Window;
-import dev.sluice.embedded.FreePorts;
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.lifecycle.quiet.Outcome;
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditPhase;
+import dev.sluice.audit.ledger.AuditThresholds;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
-import dev.sluice.lifecycle.reload.Strategy;
-import dev.sluice.proxy.LimitsSpec;
-import dev.sluice.proxy.VirtualClusterSpec;
+import dev.sluice.lifecycle.reload.ReloadStrategy;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.proxy.LimitsConfig;
+import dev.sluice.proxy.VirtualClusterConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -29,21 +29,22 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SecureKafka.Given.class)
 class SniIT {
 
-  private static final Selection CLIENTS = Selection.parse("java-idempotent,java-consumer");
+  private static final ClientSelection CLIENTS =
+      ClientSelection.parse("java-idempotent,java-consumer");
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  private static final Limits NOTHING =
-      Limits.DEFAULT
-          .with(Measure.REBOOTSTRAPS, 0)
-          .with(Measure.CANCELLED, 0)
-          .with(Measure.DISCONNECTS, 0)
-          .with(Measure.WARNINGS, 0);
+  private static final AuditThresholds NOTHING =
+      AuditThresholds.DEFAULT
+          .with(AuditMetric.REBOOTSTRAPS, 0)
+          .with(AuditMetric.CANCELLED, 0)
+          .with(AuditMetric.DISCONNECTS, 0)
+          .with(AuditMetric.WARNINGS, 0);
 
   /** What clients may notice that have to connect anew, but not: lost, repeated, reordered. */
-  private static final Limits NO_HARM =
-      Limits.DEFAULT
-          .with(Measure.EXCEPTIONS, Long.MAX_VALUE)
-          .with(Measure.REBOOTSTRAPS, Long.MAX_VALUE);
+  private static final AuditThresholds NO_HARM =
+      AuditThresholds.DEFAULT
+          .with(AuditMetric.EXCEPTIONS, Long.MAX_VALUE)
+          .with(AuditMetric.REBOOTSTRAPS, Long.MAX_VALUE);
 
   private final int port = FreePorts.inARow(1);
 
@@ -56,10 +57,10 @@ class SniIT {
       try (var changed = start("orders", kafka);
           var neighbour = start("payments", kafka)) {
         awaitLoad(changed);
-        changed.enter(Window.EVENT);
-        neighbour.enter(Window.EVENT);
+        changed.enter(AuditPhase.EVENT);
+        neighbour.enter(AuditPhase.EVENT);
 
-        var limits = new LimitsSpec(1_000_000, 5_000, 1_000);
+        var limits = new LimitsConfig(1_000_000, 5_000, 1_000);
         var now = orders.withLimits(limits);
         assertSwitched(proxy, now, beside, Way.IN_PLACE, ReloadPolicy.DEFAULT);
         awaitLoad(changed);
@@ -67,10 +68,12 @@ class SniIT {
         now = now.withGateways(List.of(gateway.withTls(Optional.of(kafka.shownWith("TLSv1.3")))));
         assertSwitched(proxy, now, beside, Way.HANDOVER, ReloadPolicy.DEFAULT);
         awaitLoad(changed);
-        now = now.withLimits(LimitsSpec.DEFAULT);
+        now = now.withLimits(LimitsConfig.DEFAULT);
         var byDrain =
             new ReloadPolicy(
-                ReloadPolicy.DEFAULT.mode(), Strategy.DRAIN, ReloadPolicy.DEFAULT.onFailure());
+                ReloadPolicy.DEFAULT.mode(),
+                ReloadStrategy.DRAIN,
+                ReloadPolicy.DEFAULT.onFailure());
         assertSwitched(proxy, now, beside, Way.DRAIN, byDrain);
         awaitLoad(changed);
 
@@ -82,8 +85,8 @@ class SniIT {
 
   private static void assertSwitched(
       RunningProxy proxy,
-      VirtualClusterSpec next,
-      VirtualClusterSpec beside,
+      VirtualClusterConfig next,
+      VirtualClusterConfig beside,
       Way way,
       ReloadPolicy policy)
       throws Exception {
@@ -93,11 +96,11 @@ class SniIT {
         .hasValueSatisfying(
             departure -> {
               assertThat(departure.connections()).as("under load").isPositive();
-              assertThat(departure.counted().count(Outcome.FORCED)).as("cut").isZero();
+              assertThat(departure.counted().count(QuiesceOutcome.FORCED)).as("cut").isZero();
             });
   }
 
-  private VirtualClusterSpec spec(String name, SecureKafka kafka) {
+  private VirtualClusterConfig spec(String name, SecureKafka kafka) {
     return SecureProxy.speaking(
         SecureProxy.byHostName(name, kafka.at(SecureKafka.TLS), port, kafka.shown()),
         kafka.trusting());
@@ -115,11 +118,12 @@ class SniIT {
   }
 
   private static void awaitLoad(Audit audit) {
-    long enough = audit.sent() + Load.DEFAULT.recordsPerSecond();
+    long enough = audit.sent() + LoadProfile.DEFAULT.recordsPerSecond();
     await().atMost(PATIENCE).until(audit::sent, sent -> sent >= enough);
   }
 
-  private static void assertWithin(Audit audit, Limits limits) throws InterruptedException {
+  private static void assertWithin(Audit audit, AuditThresholds limits)
+      throws InterruptedException {
     var report = audit.finish();
     var verdict = limits.judge(report);
     var table = String.join("\n", ReportTable.lines(report, verdict));

@@ -5,18 +5,18 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.AuditPlan;
-import dev.sluice.audit.Load;
+import dev.sluice.audit.LoadProfile;
 import dev.sluice.audit.LogbackSource;
-import dev.sluice.audit.ledger.Window;
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.lifecycle.ClusterState.Change;
-import dev.sluice.lifecycle.ClusterState.Fallback;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.lifecycle.Life;
-import dev.sluice.lifecycle.quiet.Outcome;
+import dev.sluice.audit.ledger.AuditPhase;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.VirtualClusterState.Change;
+import dev.sluice.lifecycle.VirtualClusterState.Fallback;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
+import dev.sluice.localcluster.EmbeddedCluster;
 import dev.sluice.proxy.DrainReport;
-import dev.sluice.proxy.VirtualClusterSpec;
+import dev.sluice.proxy.VirtualClusterConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -81,7 +81,7 @@ class SwitchIT {
           var report = reload(proxy);
           System.out.println("switched: " + report);
           assertThat(report.took()).isLessThan(LONG_POLL.dividedBy(10));
-          assertThat(report.counted().count(Outcome.SWITCHED)).isGreaterThanOrEqualTo(2);
+          assertThat(report.counted().count(QuiesceOutcome.SWITCHED)).isGreaterThanOrEqualTo(2);
           assertThat(report.counted().earlyAnswers()).isPositive();
           Clients.produce(producer, topic, 10);
           assertThat(Clients.consume(consumer, 10)).hasSize(10);
@@ -104,14 +104,14 @@ class SwitchIT {
       try (var audit = Audit.start(plan, new LogbackSource())) {
         assertThat(audit.awaitWarm(System.out::println)).as("clients without progress").isEmpty();
         awaitLoad(audit, 2);
-        audit.enter(Window.EVENT);
+        audit.enter(AuditPhase.EVENT);
         for (int i = 0; i < switches; i++) {
           var report = reload(proxy);
           System.out.println("switched: " + report);
-          assertThat(report.counted().count(Outcome.SWITCHED)).as("%s", report).isPositive();
+          assertThat(report.counted().count(QuiesceOutcome.SWITCHED)).as("%s", report).isPositive();
           assertThat(report.counted().outcomes().keySet())
               .as("%s", report)
-              .isSubsetOf(Outcome.SWITCHED, Outcome.CLIENT_LEFT);
+              .isSubsetOf(QuiesceOutcome.SWITCHED, QuiesceOutcome.CLIENT_LEFT);
           awaitLoad(audit, 1);
         }
         Unnoticed.assertUnnoticed(audit.finish());
@@ -120,7 +120,8 @@ class SwitchIT {
   }
 
   private static void awaitLoad(Audit audit, int seconds) {
-    long enough = audit.sent() + (long) seconds * Load.DEFAULT.recordsPerSecond() * PRODUCERS;
+    long enough =
+        audit.sent() + (long) seconds * LoadProfile.DEFAULT.recordsPerSecond() * PRODUCERS;
     await().atMost(Clients.PATIENCE).until(audit::sent, sent -> sent >= enough);
   }
 
@@ -146,14 +147,15 @@ class SwitchIT {
         .orElseThrow();
   }
 
-  private static VirtualClusterSpec another(VirtualClusterSpec spec) {
+  private static VirtualClusterConfig another(VirtualClusterConfig spec) {
     var servers = new ArrayList<>(spec.bootstrapServers());
     Collections.rotate(servers, 1);
-    return new VirtualClusterSpec(
+    return new VirtualClusterConfig(
         spec.name(), spec.drain(), servers, spec.gateways(), spec.limits());
   }
 
-  private static void until(RunningProxy proxy, Predicate<Life> wanted) throws Exception {
+  private static void until(RunningProxy proxy, Predicate<LifecycleSnapshot> wanted)
+      throws Exception {
     of(proxy.proxy().reconfiguration().until(NAME, wanted));
   }
 

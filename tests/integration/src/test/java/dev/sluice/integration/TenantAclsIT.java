@@ -4,9 +4,9 @@ import static dev.sluice.integration.Clients.done;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.embedded.ClusterPlan;
-import dev.sluice.embedded.EmbeddedCluster;
 import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.LocalClusterConfig;
 import java.util.Collection;
 import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
@@ -65,8 +65,8 @@ class TenantAclsIT {
     }
   }
 
-  private static ClusterPlan authorizing() {
-    return ClusterPlan.combined(1)
+  private static LocalClusterConfig authorizing() {
+    return LocalClusterConfig.combined(1)
         .withProperty(
             "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
         .withProperty("super.users", "User:ANONYMOUS");

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.AuditPlan;
+import dev.sluice.audit.ClientSelection;
 import dev.sluice.audit.LogbackSource;
-import dev.sluice.audit.Selection;
-import dev.sluice.audit.ledger.Window;
-import dev.sluice.embedded.EmbeddedCluster;
+import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.localcluster.EmbeddedCluster;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -35,23 +35,24 @@ class TenantAuditIT {
   @Test
   @Tag("acceptance")
   void a_tenants_java_clients_lose_nothing(EmbeddedCluster kafka) throws Exception {
-    audited(kafka, Selection.JAVA, SECONDS, AuditIT.OF_JAVA);
+    audited(kafka, ClientSelection.JAVA, SECONDS, AuditIT.OF_JAVA);
   }
 
   @Test
   @Tag("acceptance")
   void no_client_of_a_tenant_loses_anything(EmbeddedCluster kafka) throws Exception {
-    audited(kafka, Selection.ALL, SECONDS, AuditIT.OF_ALL);
+    audited(kafka, ClientSelection.ALL, SECONDS, AuditIT.OF_ALL);
   }
 
   @Test
   void two_tenants_with_the_same_names_lose_nothing_and_see_nothing_of_each_other(
       EmbeddedCluster kafka) throws Exception {
-    both(kafka, Selection.parse("java-consumer"), A_FEW);
+    both(kafka, ClientSelection.parse("java-consumer"), A_FEW);
   }
 
   /** Both are under load at once, and everything of both is called the same. */
-  private static void both(EmbeddedCluster kafka, Selection clients, int records) throws Exception {
+  private static void both(EmbeddedCluster kafka, ClientSelection clients, int records)
+      throws Exception {
     var run = UUID.randomUUID().toString();
     var prefixes = List.of("a-" + run + ".", "b-" + run + ".");
     try (var proxy =
@@ -64,8 +65,8 @@ class TenantAuditIT {
       try (var a = start(proxy, "a", clients, run);
           var b = start(proxy, "b", clients, run)) {
         warm(a, b);
-        a.enter(Window.EVENT);
-        b.enter(Window.EVENT);
+        a.enter(AuditPhase.EVENT);
+        b.enter(AuditPhase.EVENT);
         Audits.awaitLoad(a, records);
         Audits.awaitLoad(b, records);
         var ofA = Names.at(proxy.bootstrapServers("a"));
@@ -99,7 +100,8 @@ class TenantAuditIT {
     }
   }
 
-  private static Audit start(RunningProxy proxy, String tenant, Selection clients, String names)
+  private static Audit start(
+      RunningProxy proxy, String tenant, ClientSelection clients, String names)
       throws InterruptedException {
     var plan =
         AuditPlan.of(proxy.bootstrapServers(tenant))
@@ -140,8 +142,8 @@ class TenantAuditIT {
     }
   }
 
-  private static void audited(EmbeddedCluster kafka, Selection clients, int seconds, int producers)
-      throws Exception {
+  private static void audited(
+      EmbeddedCluster kafka, ClientSelection clients, int seconds, int producers) throws Exception {
     var run = UUID.randomUUID().toString();
     try (var proxy =
         RunningProxy.start(

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.embedded.EmbeddedCluster;
 import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.localcluster.EmbeddedCluster;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
 import java.util.Arrays;

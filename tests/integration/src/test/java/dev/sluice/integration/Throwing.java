@@ -2,10 +2,10 @@ package dev.sluice.integration;
 
 import dev.sluice.filter.Filter;
 import dev.sluice.filter.FilterFactory;
-import dev.sluice.filter.FilterScope;
+import dev.sluice.filter.FilterFactoryContext;
 import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
-import dev.sluice.proxy.FilterSpec;
+import dev.sluice.proxy.FilterConfig;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -17,9 +17,9 @@ final class Throwing implements FilterFactory {
 
   private final AtomicInteger attempts = new AtomicInteger();
 
-  FilterSpec spec() {
+  FilterConfig spec() {
     var none = Settings.of(List.of(), Map.of());
-    return new FilterSpec("broken", this, none, FilterSpec.DEFAULT_TIME_LIMIT);
+    return new FilterConfig("broken", this, none, FilterConfig.DEFAULT_TIME_LIMIT);
   }
 
   @Override
@@ -33,7 +33,7 @@ final class Throwing implements FilterFactory {
   }
 
   @Override
-  public Filter create(Settings settings, FilterScope scope) {
+  public Filter create(Settings settings, FilterFactoryContext scope) {
     throw new IllegalStateException(WHY + ", attempt " + attempts.incrementAndGet());
   }
 }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.app.guide.Block;
-import dev.sluice.embedded.ClusterPlan;
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.embedded.FreePorts;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.LocalClusterConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -243,9 +243,9 @@ class TlsGuideIT {
     assertThat(said).endsWith("issued\n");
   }
 
-  private ClusterPlan plan() throws IOException {
+  private LocalClusterConfig plan() throws IOException {
     var trust = folder.resolve("ca.pem").toString();
-    var plan = ClusterPlan.combined(1).withListener(ASKING, "SSL");
+    var plan = LocalClusterConfig.combined(1).withListener(ASKING, "SSL");
     var properties =
         Map.of(
             "ssl.keystore.location",

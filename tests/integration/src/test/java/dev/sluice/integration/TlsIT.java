@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.sluice.embedded.FreePorts;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.VirtualClusterSpec;
+import dev.sluice.proxy.VirtualClusterConfig;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -136,7 +136,7 @@ class TlsIT {
 
   // ---- in the words of the tests -------------------------------------------------------------
 
-  static RunningProxy running(VirtualClusterSpec... specs) {
+  static RunningProxy running(VirtualClusterConfig... specs) {
     var proxy = RunningProxy.start(List.of(specs), RunningProxy.REMAINING);
     proxy.awaitServing();
     return proxy;

@@ -5,15 +5,15 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.AuditPlan;
+import dev.sluice.audit.ClientSelection;
 import dev.sluice.audit.LogbackSource;
 import dev.sluice.audit.ReportTable;
-import dev.sluice.audit.Selection;
-import dev.sluice.audit.ledger.Limits;
-import dev.sluice.audit.ledger.Measure;
-import dev.sluice.audit.ledger.Window;
-import dev.sluice.embedded.Authority;
-import dev.sluice.embedded.FreePorts;
-import dev.sluice.embedded.Issued;
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditPhase;
+import dev.sluice.audit.ledger.AuditThresholds;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.IssuedCertificate;
+import dev.sluice.localcluster.TestCertificateAuthority;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -44,17 +44,17 @@ class TlsRotationIT {
    */
   private static final Duration ROTATED_WITHIN = Duration.ofSeconds(20);
 
-  private static final Selection CLIENTS = Selection.parse("java-plain,java-classic");
+  private static final ClientSelection CLIENTS = ClientSelection.parse("java-plain,java-classic");
   private static final int RECORDS_BETWEEN = 50;
 
   /** Nobody notices anything. */
-  private static final Limits NOTHING =
-      Limits.DEFAULT
-          .with(Measure.REBOOTSTRAPS, 0)
-          .with(Measure.CANCELLED, 0)
-          .with(Measure.DISCONNECTS, 0)
-          .with(Measure.ERRORS, 0)
-          .with(Measure.WARNINGS, 0);
+  private static final AuditThresholds NOTHING =
+      AuditThresholds.DEFAULT
+          .with(AuditMetric.REBOOTSTRAPS, 0)
+          .with(AuditMetric.CANCELLED, 0)
+          .with(AuditMetric.DISCONNECTS, 0)
+          .with(AuditMetric.ERRORS, 0)
+          .with(AuditMetric.WARNINGS, 0);
 
   @TempDir private Path folder;
   private final int port = FreePorts.inARow(3);
@@ -76,7 +76,7 @@ class TlsRotationIT {
               .withSettings(kafka.trustingClient());
       try (var audit = Audit.start(plan, new LogbackSource())) {
         assertThat(audit.awaitWarm(System.out::println)).isEmpty();
-        audit.enter(Window.EVENT);
+        audit.enter(AuditPhase.EVENT);
         assertRotated(first, second);
         assertRefusedAndThenTaken(kafka, audit);
         var report = audit.finish();
@@ -89,7 +89,7 @@ class TlsRotationIT {
     }
   }
 
-  private void assertRotated(Issued first, Issued second) throws Exception {
+  private void assertRotated(IssuedCertificate first, IssuedCertificate second) throws Exception {
     assertThat(shownNow()).isEqualTo(first.chain().getFirst());
     long since = System.nanoTime();
     show(second);
@@ -101,7 +101,7 @@ class TlsRotationIT {
 
   /** The same is tried again when it is sent again. */
   private void assertRefusedAndThenTaken(SecureKafka kafka, Audit audit) throws Exception {
-    var stranger = Authority.create(folder, "stranger").root();
+    var stranger = TestCertificateAuthority.create(folder, "stranger").root();
     stranger.trustStore(folder.resolve("stranger.p12"), "PKCS12", SecureKafka.PASSWORD);
     stranger.trustStore(folder.resolve("closed.p12"), "PKCS12", "another-password");
     var good = yaml(kafka, "good.p12");
@@ -124,11 +124,11 @@ class TlsRotationIT {
 
   // ---- in the words of the tests -------------------------------------------------------------
 
-  private static Issued issued(SecureKafka kafka, String name) {
+  private static IssuedCertificate issued(SecureKafka kafka, String name) {
     return kafka.authority().issue(name + "-" + System.nanoTime(), "ip:127.0.0.1");
   }
 
-  private void show(Issued issued) {
+  private void show(IssuedCertificate issued) {
     issued.certificates(folder.resolve("tls.crt"));
     issued.privateKey(folder.resolve("tls.key"));
   }

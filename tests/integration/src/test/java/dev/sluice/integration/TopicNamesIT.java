@@ -3,7 +3,7 @@ package dev.sluice.integration;
 import static dev.sluice.integration.Clients.done;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.embedded.EmbeddedCluster;
+import dev.sluice.localcluster.EmbeddedCluster;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -3,11 +3,11 @@ package dev.sluice.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.audit.ReportTable;
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
+import dev.sluice.audit.ledger.AuditThresholds;
 import dev.sluice.audit.ledger.ClientReport;
-import dev.sluice.audit.ledger.Limits;
-import dev.sluice.audit.ledger.Measure;
-import dev.sluice.audit.ledger.Window;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Set;
@@ -36,7 +36,7 @@ final class Unnoticed {
    * client.
    */
   static void assertUnnoticed(AuditReport report) {
-    var verdict = Limits.DEFAULT.judge(report);
+    var verdict = AuditThresholds.DEFAULT.judge(report);
     var table = String.join("\n", ReportTable.lines(report, verdict));
     System.out.println(table);
     assertThat(verdict.breaches()).as(table).isEmpty();
@@ -47,11 +47,11 @@ final class Unnoticed {
   }
 
   private static Set<String> warnings(ClientReport client) {
-    var page = client.windows().get(Window.EVENT);
+    var page = client.windows().get(AuditPhase.EVENT);
     return page == null
         ? Set.of()
         : page.kinds().keySet().stream()
-            .filter(kind -> kind.startsWith(Measure.WARNINGS.shown()))
+            .filter(kind -> kind.startsWith(AuditMetric.WARNINGS.shown()))
             .filter(kind -> !isUsual(client, kind))
             .collect(Collectors.toSet());
   }
@@ -66,15 +66,16 @@ final class Unnoticed {
     return TRANSACTIONAL.contains(client) && USUAL.matcher(kind).matches();
   }
 
-  private static Map<Measure, Long> noticed(ClientReport client) {
-    var noticed = new EnumMap<Measure, Long>(Measure.class);
-    var event = client.windows().get(Window.EVENT);
+  private static Map<AuditMetric, Long> noticed(ClientReport client) {
+    var noticed = new EnumMap<AuditMetric, Long>(AuditMetric.class);
+    var event = client.windows().get(AuditPhase.EVENT);
     if (event != null) {
       event
           .counts()
           .forEach(
               (measure, count) -> {
-                boolean bad = measure.compareTo(Measure.LOST) >= 0 && measure != Measure.WARNINGS;
+                boolean bad =
+                    measure.compareTo(AuditMetric.LOST) >= 0 && measure != AuditMetric.WARNINGS;
                 if (bad && count > 0) {
                   noticed.put(measure, count);
                 }

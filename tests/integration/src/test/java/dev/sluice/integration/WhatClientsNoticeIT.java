@@ -5,17 +5,17 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.audit.AuditPlan;
-import dev.sluice.audit.Selection;
-import dev.sluice.audit.ledger.Measure;
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.lifecycle.ClusterState;
-import dev.sluice.lifecycle.ClusterState.Change;
-import dev.sluice.lifecycle.Step;
-import dev.sluice.proxy.ClientConnections;
-import dev.sluice.proxy.ClusterView;
-import dev.sluice.proxy.DrainManner;
+import dev.sluice.audit.ClientSelection;
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.lifecycle.VirtualClusterState.Change;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.proxy.DrainConfig;
 import dev.sluice.proxy.DrainReport;
-import dev.sluice.proxy.DrainSpec;
+import dev.sluice.proxy.DrainStrategy;
+import dev.sluice.proxy.RestartMode;
+import dev.sluice.proxy.VirtualClusterStatus;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -54,7 +54,7 @@ class WhatClientsNoticeIT {
   @Tag("acceptance")
   void java_clients_notice_nothing_of_nothing(EmbeddedCluster kafka) throws Exception {
     try (var proxy = RunningProxy.inFrontOf(kafka, NAME)) {
-      var noticed = Noticed.of(plan(proxy, kafka, Selection.JAVA), MANY, _ -> {});
+      var noticed = Noticed.of(plan(proxy, kafka, ClientSelection.JAVA), MANY, _ -> {});
       System.out.println(noticed.told("nothing happened"));
       System.out.println(noticed.row("nothing happened"));
       assertThat(noticed.breaches()).isEmpty();
@@ -65,12 +65,12 @@ class WhatClientsNoticeIT {
   @Test
   @Tag("acceptance")
   void java_clients_notice_nothing_of_fifty_restarts(EmbeddedCluster kafka) throws Exception {
-    var noticed = restarts(kafka, Selection.JAVA, MANY, ClientConnections.KEPT);
+    var noticed = restarts(kafka, ClientSelection.JAVA, MANY, RestartMode.KEPT);
 
     assertThat(noticed.breaches()).isEmpty();
-    assertThat(noticed.count(Measure.CANCELLED)).as("cancelled requests").isZero();
-    assertThat(noticed.count(Measure.DISCONNECTS)).as("connections that ended").isZero();
-    assertThat(noticed.count(Measure.REBALANCES)).as("rebalances").isZero();
+    assertThat(noticed.count(AuditMetric.CANCELLED)).as("cancelled requests").isZero();
+    assertThat(noticed.count(AuditMetric.DISCONNECTS)).as("connections that ended").isZero();
+    assertThat(noticed.count(AuditMetric.REBALANCES)).as("rebalances").isZero();
     assertUnnoticed(noticed, MANY);
   }
 
@@ -78,7 +78,7 @@ class WhatClientsNoticeIT {
   @Tag("acceptance")
   void java_clients_notice_little_of_fifty_restarts_that_close_connections(EmbeddedCluster kafka)
       throws Exception {
-    var noticed = restarts(kafka, Selection.JAVA, MANY, ClientConnections.CLOSED);
+    var noticed = restarts(kafka, ClientSelection.JAVA, MANY, RestartMode.CLOSED);
 
     assertThat(noticed.breachesOfClosing()).isEmpty();
     assertUnnoticed(noticed, MANY);
@@ -88,18 +88,18 @@ class WhatClientsNoticeIT {
   @Tag("acceptance")
   void applications_in_other_languages_see_no_error_of_restarts(EmbeddedCluster kafka)
       throws Exception {
-    var noticed = restartsOfPrograms(kafka, ClientConnections.KEPT);
+    var noticed = restartsOfPrograms(kafka, RestartMode.KEPT);
 
     assertThat(noticed.breaches()).isEmpty();
-    assertThat(noticed.count(Measure.DISCONNECTS)).as("connections that ended").isZero();
-    assertThat(noticed.count(Measure.REBALANCES)).as("rebalances").isZero();
+    assertThat(noticed.count(AuditMetric.DISCONNECTS)).as("connections that ended").isZero();
+    assertThat(noticed.count(AuditMetric.REBALANCES)).as("rebalances").isZero();
   }
 
   @Test
   @Tag("acceptance")
   void applications_in_other_languages_lose_nothing_by_restarts_that_close_connections(
       EmbeddedCluster kafka) throws Exception {
-    var noticed = restartsOfPrograms(kafka, ClientConnections.CLOSED);
+    var noticed = restartsOfPrograms(kafka, RestartMode.CLOSED);
 
     assertThat(noticed.breachesOfClosingPrograms()).isEmpty();
   }
@@ -117,12 +117,12 @@ class WhatClientsNoticeIT {
   @Tag("acceptance")
   void a_java_client_alone_notices_nothing_of_restarts(String clients, EmbeddedCluster kafka)
       throws Exception {
-    var noticed = restarts(kafka, Selection.parse(clients), FEW, ClientConnections.KEPT);
+    var noticed = restarts(kafka, ClientSelection.parse(clients), FEW, RestartMode.KEPT);
 
     assertThat(noticed.breaches()).isEmpty();
-    assertThat(noticed.count(Measure.CANCELLED)).as("cancelled requests").isZero();
-    assertThat(noticed.count(Measure.DISCONNECTS)).as("connections that ended").isZero();
-    assertThat(noticed.count(Measure.REBALANCES)).as("rebalances").isZero();
+    assertThat(noticed.count(AuditMetric.CANCELLED)).as("cancelled requests").isZero();
+    assertThat(noticed.count(AuditMetric.DISCONNECTS)).as("connections that ended").isZero();
+    assertThat(noticed.count(AuditMetric.REBALANCES)).as("rebalances").isZero();
     assertUnnoticed(noticed, FEW);
   }
 
@@ -141,17 +141,17 @@ class WhatClientsNoticeIT {
   void a_client_in_another_language_alone_notices_nothing_of_restarts(
       String client, EmbeddedCluster kafka) throws Exception {
     assumeProgramsAreThere();
-    var noticed = restarts(kafka, Selection.parse(client), FEW, ClientConnections.KEPT);
+    var noticed = restarts(kafka, ClientSelection.parse(client), FEW, RestartMode.KEPT);
 
     assertThat(noticed.breaches()).isEmpty();
-    assertThat(noticed.count(Measure.DISCONNECTS)).as("connections that ended").isZero();
-    assertThat(noticed.count(Measure.REBALANCES)).as("rebalances").isZero();
+    assertThat(noticed.count(AuditMetric.DISCONNECTS)).as("connections that ended").isZero();
+    assertThat(noticed.count(AuditMetric.REBALANCES)).as("rebalances").isZero();
   }
 
-  private static Noticed restartsOfPrograms(EmbeddedCluster kafka, ClientConnections clients)
+  private static Noticed restartsOfPrograms(EmbeddedCluster kafka, RestartMode clients)
       throws Exception {
     assumeProgramsAreThere();
-    return restarts(kafka, Selection.PROGRAMS, MANY, clients);
+    return restarts(kafka, ClientSelection.PROGRAMS, MANY, clients);
   }
 
   private static void assumeProgramsAreThere() {
@@ -167,7 +167,7 @@ class WhatClientsNoticeIT {
   @Tag("acceptance")
   void java_clients_come_back_after_drains_with_nothing_lost(EmbeddedCluster kafka)
       throws Exception {
-    var noticed = drains(kafka, DrainManner.QUIET);
+    var noticed = drains(kafka, DrainStrategy.QUIET);
 
     // A group that finds nobody for seconds begins anew where it committed last: it reads again.
     assertThat(noticed.breachesOfClosing())
@@ -179,18 +179,18 @@ class WhatClientsNoticeIT {
   @Test
   @Tag("acceptance")
   void connections_that_are_closed_at_once_are_noticed(EmbeddedCluster kafka) throws Exception {
-    assertThat(drains(kafka, DrainManner.AT_ONCE).cancelled("PRODUCE")).isPositive();
+    assertThat(drains(kafka, DrainStrategy.AT_ONCE).cancelled("PRODUCE")).isPositive();
   }
 
   /** For comparison: what is seen when a proxy stops reading, waits, and closes. */
   @Test
   @Tag("acceptance")
   void connections_that_are_closed_unread_are_noticed(EmbeddedCluster kafka) throws Exception {
-    assertThat(drains(kafka, DrainManner.UNREAD).cancelled("PRODUCE")).isPositive();
+    assertThat(drains(kafka, DrainStrategy.UNREAD).cancelled("PRODUCE")).isPositive();
   }
 
   private static Noticed restarts(
-      EmbeddedCluster kafka, Selection clients, int events, ClientConnections connections)
+      EmbeddedCluster kafka, ClientSelection clients, int events, RestartMode connections)
       throws Exception {
     try (var proxy = RunningProxy.inFrontOf(kafka, NAME)) {
       var noticed =
@@ -202,7 +202,7 @@ class WhatClientsNoticeIT {
     }
   }
 
-  private static void restart(RunningProxy proxy, ClientConnections connections) throws Exception {
+  private static void restart(RunningProxy proxy, RestartMode connections) throws Exception {
     var begun = Instant.now();
     of(proxy.proxy().restart(NAME, connections));
     awaitCalm(proxy);
@@ -211,10 +211,10 @@ class WhatClientsNoticeIT {
     assertThat(drain.connections()).as("connections under load").isPositive();
   }
 
-  private static Noticed drains(EmbeddedCluster kafka, DrainManner manner) throws Exception {
-    try (var proxy = RunningProxy.inFrontOf(kafka, DrainSpec.DEFAULT.by(manner), NAME)) {
+  private static Noticed drains(EmbeddedCluster kafka, DrainStrategy manner) throws Exception {
+    try (var proxy = RunningProxy.inFrontOf(kafka, DrainConfig.DEFAULT.by(manner), NAME)) {
       var noticed =
-          Noticed.of(plan(proxy, kafka, Selection.JAVA), DRAINS, _ -> drainAndStart(proxy));
+          Noticed.of(plan(proxy, kafka, ClientSelection.JAVA), DRAINS, _ -> drainAndStart(proxy));
       var title = "drained " + manner + ", started again 5 s later";
       System.out.println(noticed.told(title));
       System.out.println(noticed.row(title));
@@ -225,18 +225,21 @@ class WhatClientsNoticeIT {
   private static void drainAndStart(RunningProxy proxy) throws Exception {
     var begun = Instant.now();
     of(proxy.proxy().drain(NAME));
-    await().atMost(LIMIT).until(() -> view(proxy).life().state() instanceof ClusterState.Stopped);
+    await()
+        .atMost(LIMIT)
+        .until(() -> view(proxy).life().state() instanceof VirtualClusterState.Stopped);
     System.out.println(reported(proxy, begun));
     Thread.sleep(ABSENCE); // What is shown is an absence of this length.
     of(proxy.proxy().start(NAME));
     awaitCalm(proxy);
   }
 
-  private static void of(Optional<CompletionStage<Step>> asked) throws Exception {
+  private static void of(Optional<CompletionStage<TransitionResult>> asked) throws Exception {
     var _ = asked.orElseThrow().toCompletableFuture().get(10, TimeUnit.SECONDS);
   }
 
-  private static AuditPlan plan(RunningProxy proxy, EmbeddedCluster kafka, Selection clients) {
+  private static AuditPlan plan(
+      RunningProxy proxy, EmbeddedCluster kafka, ClientSelection clients) {
     return AuditPlan.of(proxy.bootstrapServers(NAME))
         .withWitness(kafka.bootstrapServers())
         .withClients(clients)
@@ -248,7 +251,7 @@ class WhatClientsNoticeIT {
         .atMost(LIMIT)
         .until(
             () ->
-                view(proxy).life().state() instanceof ClusterState.Serving serving
+                view(proxy).life().state() instanceof VirtualClusterState.Serving serving
                     && serving.change() instanceof Change.None);
   }
 
@@ -261,7 +264,7 @@ class WhatClientsNoticeIT {
         .orElseThrow();
   }
 
-  private static ClusterView view(RunningProxy proxy) {
+  private static VirtualClusterStatus view(RunningProxy proxy) {
     return proxy.proxy().virtualCluster(NAME).orElseThrow();
   }
 
@@ -269,9 +272,9 @@ class WhatClientsNoticeIT {
     int mayShow = events / OF_SO_MANY_ONE_MAY_SHOW;
     assertThat(noticed.cancelled("PRODUCE")).as("cancelled Produce requests").isZero();
     assertThat(noticed.cancelled("OFFSET_COMMIT")).as("cancelled OffsetCommit requests").isZero();
-    assertThat(noticed.count(Measure.REBOOTSTRAPS)).as("re-bootstraps").isZero();
-    assertThat(noticed.count("java-consumer", Measure.REBALANCES)).isZero();
-    assertThat(noticed.count("java-classic", Measure.REBALANCES)).isLessThanOrEqualTo(1);
+    assertThat(noticed.count(AuditMetric.REBOOTSTRAPS)).as("re-bootstraps").isZero();
+    assertThat(noticed.count("java-consumer", AuditMetric.REBALANCES)).isZero();
+    assertThat(noticed.count("java-classic", AuditMetric.REBALANCES)).isLessThanOrEqualTo(1);
     assertThat(noticed.eventsWithWarnings(Noticed.THROTTLE_NOTICE))
         .as("restarts with warnings beyond the notice of a pause")
         .isLessThanOrEqualTo(mayShow);

@@ -1,11 +1,11 @@
 package dev.sluice.audit;
 
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
+import dev.sluice.audit.ledger.ClientLogCollector;
 import dev.sluice.audit.ledger.ClientReport;
-import dev.sluice.audit.ledger.Lap;
-import dev.sluice.audit.ledger.LogWitness;
-import dev.sluice.audit.ledger.Measure;
-import dev.sluice.audit.ledger.Window;
+import dev.sluice.audit.ledger.IntervalStats;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,17 +24,17 @@ public final class Audit implements AutoCloseable {
 
   private final AuditPlan plan;
   private final RunName run;
-  private final Crew crew;
-  private final Aboard aboard = new Aboard();
-  private final LogWitness log;
+  private final AuditClients crew;
+  private final RunningClients aboard = new RunningClients();
+  private final ClientLogCollector log;
   private final LogSource.Tap tap;
   private final List<String> unproven = new ArrayList<>();
 
   private Audit(AuditPlan plan, RunName run, LogSource logs) throws InterruptedException {
     this.plan = plan;
     this.run = run;
-    log = new LogWitness(RunName.PREFIX);
-    crew = new Crew(plan, run);
+    log = new ClientLogCollector(RunName.PREFIX);
+    crew = new AuditClients(plan, run);
     crew.books().forEach(book -> log.register(run.client(book.client()), book.noticed()));
     tap = logs.listen(log);
   }
@@ -74,12 +74,12 @@ public final class Audit implements AutoCloseable {
     List<String> cold =
         new WarmUp(crew.berths(), aboard, plan.load(), WarmUp.Bounds.within(plan.warmLimit()), told)
             .run();
-    enter(Window.BASELINE);
+    enter(AuditPhase.BASELINE);
     return cold;
   }
 
   /** What comes from now on belongs to this window. */
-  public void enter(Window window) {
+  public void enter(AuditPhase window) {
     crew.books().forEach(book -> book.enter(window));
     log.nobody().enter(window);
   }
@@ -90,19 +90,19 @@ public final class Audit implements AutoCloseable {
   }
 
   /** How often this was noticed so far, by all clients. */
-  public long noticed(Measure measure) {
+  public long noticed(AuditMetric measure) {
     return crew.books().stream()
         .mapToLong(
             book ->
-                Arrays.stream(Window.values())
+                Arrays.stream(AuditPhase.values())
                     .mapToLong(window -> book.noticed().count(measure, window))
                     .sum())
         .sum();
   }
 
   /** What each client noticed since this was last asked for. */
-  public SortedMap<String, Lap> lap() {
-    var laps = new TreeMap<String, Lap>();
+  public SortedMap<String, IntervalStats> lap() {
+    var laps = new TreeMap<String, IntervalStats>();
     crew.books().forEach(book -> laps.put(book.client(), book.noticed().lap()));
     return laps;
   }
@@ -111,12 +111,13 @@ public final class Audit implements AutoCloseable {
   public AuditReport finish() throws InterruptedException {
     aboard.rest();
     unproven.addAll(
-        new Witness(
+        new TopicVerifier(
                 crew.channels(),
                 plan.partitions(),
-                Witness.settings(plan.witnessServers(), run, "end"))
+                TopicVerifier.settings(plan.witnessServers(), run, "end"))
             .read());
-    Patience.await(CATCH_UP_LIMIT, () -> crew.readers().stream().allMatch(ReaderBook::hasCaughtUp));
+    Await.await(
+        CATCH_UP_LIMIT, () -> crew.readers().stream().allMatch(ConsumerLedger::hasCaughtUp));
     aboard.leave();
     return new AuditReport(reports(), crew.skipped(), unproven);
   }

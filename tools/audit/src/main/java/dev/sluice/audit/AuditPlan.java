@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  * @param bootstrapServers where the clients begin
  * @param witnessServers where the audit makes its topics and reads them at the end; the same
  *     address unless what stands between is not to be trusted with the proof
- * @param clients which clients: see {@link Selection}
+ * @param clients which clients: see {@link ClientSelection}
  * @param load how much each producer sends
  * @param partitions of each topic
  * @param warmLimit how long all of {@link WarmUp} may take
@@ -25,8 +25,8 @@ import java.util.function.Consumer;
 public record AuditPlan(
     String bootstrapServers,
     String witnessServers,
-    Selection clients,
-    Load load,
+    ClientSelection clients,
+    LoadProfile load,
     int partitions,
     Duration warmLimit,
     Optional<Path> programs,
@@ -42,8 +42,8 @@ public record AuditPlan(
     return new AuditPlan(
         bootstrapServers,
         bootstrapServers,
-        Selection.JAVA,
-        Load.DEFAULT,
+        ClientSelection.JAVA,
+        LoadProfile.DEFAULT,
         PARTITIONS,
         WARM_LIMIT,
         Optional.empty(),
@@ -57,11 +57,11 @@ public record AuditPlan(
     return changed(draft -> draft.witnessServers = servers);
   }
 
-  public AuditPlan withClients(Selection selection) {
+  public AuditPlan withClients(ClientSelection selection) {
     return changed(draft -> draft.clients = selection);
   }
 
-  public AuditPlan withLoad(Load other) {
+  public AuditPlan withLoad(LoadProfile other) {
     return changed(draft -> draft.load = other);
   }
 
@@ -100,8 +100,8 @@ public record AuditPlan(
   /** What can be another in a copy. */
   private static final class Draft {
     private String witnessServers;
-    private Selection clients;
-    private Load load;
+    private ClientSelection clients;
+    private LoadProfile load;
     private int partitions;
     private Optional<Path> programs;
     private Map<String, String> settings;

@@ -1,6 +1,6 @@
 package dev.sluice.audit;
 
-import dev.sluice.audit.ledger.Measure;
+import dev.sluice.audit.ledger.AuditMetric;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -21,11 +21,11 @@ final class GroupPoller implements Poller {
 
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
 
-  private final ReaderBook book;
+  private final ConsumerLedger book;
   private final KafkaConsumer<byte[], byte[]> consumer;
   private long lastCommit = System.nanoTime();
 
-  GroupPoller(ReaderBook book, Map<String, Object> settings) {
+  GroupPoller(ConsumerLedger book, Map<String, Object> settings) {
     this.book = book;
     consumer = new KafkaConsumer<>(settings);
   }
@@ -63,7 +63,7 @@ final class GroupPoller implements Poller {
     @Override
     public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
       if (begun.getAndSet(true)) {
-        book.noticed().noticed(Measure.REBALANCES, "assigned again");
+        book.noticed().noticed(AuditMetric.REBALANCES, "assigned again");
       }
     }
 
@@ -74,7 +74,7 @@ final class GroupPoller implements Poller {
 
     @Override
     public void onPartitionsLost(Collection<TopicPartition> partitions) {
-      book.noticed().noticed(Measure.REBALANCES, "partitions lost");
+      book.noticed().noticed(AuditMetric.REBALANCES, "partitions lost");
     }
   }
 }

@@ -1,6 +1,6 @@
 package dev.sluice.audit;
 
-import dev.sluice.audit.ledger.Stamp;
+import dev.sluice.audit.ledger.RecordPayload;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Future;
@@ -14,16 +14,16 @@ final class PlainProducer implements AuditedClient {
 
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(30);
 
-  private final Channel channel;
-  private final Load load;
+  private final ProducerTopic channel;
+  private final LoadProfile load;
   private final KafkaProducer<byte[], byte[]> producer;
-  private final Pace pace;
+  private final RateLimiter pace;
   private final ClientThread thread;
 
-  PlainProducer(Channel channel, Load load, Map<String, Object> settings) {
+  PlainProducer(ProducerTopic channel, LoadProfile load, Map<String, Object> settings) {
     this.channel = channel;
     this.load = load;
-    pace = new Pace(load.firstRate());
+    pace = new RateLimiter(load.firstRate());
     producer = new KafkaProducer<>(settings);
     thread = new ClientThread("audit-load " + channel.client(), this::send);
   }
@@ -60,7 +60,7 @@ final class PlainProducer implements AuditedClient {
   }
 
   private void send(long sequence) {
-    var stamp = new Stamp(channel.client(), sequence);
+    var stamp = new RecordPayload(channel.client(), sequence);
     var sent = new ProducerRecord<>(channel.topic(), stamp.key(), stamp.value(load.valueBytes()));
     channel.written().sent(sequence);
     try {

@@ -6,14 +6,14 @@ import org.apache.kafka.common.KafkaException;
 /** A client that polls on a thread of its own and files what it reads. */
 final class PollingReader implements AuditedClient {
 
-  private final ReaderBook book;
+  private final ConsumerLedger book;
   private final Poller poller;
   private final ClientThread thread;
 
   /**
    * @param poller made for the book, which is told what the application notices
    */
-  PollingReader(ReaderBook book, Function<ReaderBook, Poller> poller) {
+  PollingReader(ConsumerLedger book, Function<ConsumerLedger, Poller> poller) {
     this.book = book;
     this.poller = poller.apply(book);
     thread = new ClientThread("audit-read " + book.client(), this::read);

@@ -1,10 +1,10 @@
 package dev.sluice.audit;
 
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
 import dev.sluice.audit.ledger.ClientReport;
-import dev.sluice.audit.ledger.Measure;
 import dev.sluice.audit.ledger.Verdict;
-import dev.sluice.audit.ledger.Window;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -34,7 +34,7 @@ public final class ReportTable {
   private static List<List<String>> rows(AuditReport report) {
     var rows = new ArrayList<List<String>>();
     var head = new ArrayList<String>(List.of("CLIENT"));
-    for (Measure measure : Measure.values()) {
+    for (AuditMetric measure : AuditMetric.values()) {
       head.add(measure.column().toUpperCase(java.util.Locale.ROOT));
     }
     head.add("PAUSE MS (BASELINE)");
@@ -45,14 +45,14 @@ public final class ReportTable {
 
   private static List<String> row(ClientReport client) {
     var row = new ArrayList<String>(List.of(client.client()));
-    for (Measure measure : Measure.values()) {
+    for (AuditMetric measure : AuditMetric.values()) {
       row.add(client.tells(measure) ? Long.toString(client.total(measure)) : NOTHING);
     }
     row.add(
         "%d (%d)"
             .formatted(
-                client.longestPause(Window.EVENT).toMillis(),
-                client.longestPause(Window.BASELINE).toMillis()));
+                client.longestPause(AuditPhase.EVENT).toMillis(),
+                client.longestPause(AuditPhase.BASELINE).toMillis()));
     return row;
   }
 

@@ -11,10 +11,10 @@ final class SharePoller implements Poller {
 
   private static final Duration POLL = Duration.ofMillis(100);
 
-  private final ReaderBook book;
+  private final ConsumerLedger book;
   private final KafkaShareConsumer<byte[], byte[]> consumer;
 
-  SharePoller(ReaderBook book, Map<String, Object> settings) {
+  SharePoller(ConsumerLedger book, Map<String, Object> settings) {
     this.book = book;
     consumer = new KafkaShareConsumer<>(settings);
   }

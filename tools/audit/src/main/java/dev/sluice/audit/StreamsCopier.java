@@ -18,7 +18,7 @@ final class StreamsCopier implements AuditedClient {
 
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(20);
 
-  private final ReaderBook book;
+  private final ConsumerLedger book;
   private final KafkaStreams streams;
   private final AuditedClient reader;
 
@@ -27,7 +27,8 @@ final class StreamsCopier implements AuditedClient {
    * @param copy the topic that is written
    * @param reader reads the copy
    */
-  StreamsCopier(ReaderBook book, Map<String, Object> settings, String copy, AuditedClient reader) {
+  StreamsCopier(
+      ConsumerLedger book, Map<String, Object> settings, String copy, AuditedClient reader) {
     this.book = book;
     this.reader = reader;
     var properties = new Properties();

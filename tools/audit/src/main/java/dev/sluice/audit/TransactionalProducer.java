@@ -1,6 +1,6 @@
 package dev.sluice.audit;
 
-import dev.sluice.audit.ledger.Stamp;
+import dev.sluice.audit.ledger.RecordPayload;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Future;
@@ -17,18 +17,18 @@ final class TransactionalProducer implements AuditedClient {
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(30);
   private static final int TRANSACTIONS_PER_SECOND = 5;
 
-  private final Channel channel;
-  private final Load load;
+  private final ProducerTopic channel;
+  private final LoadProfile load;
   private final Map<String, Object> settings;
-  private final Pace pace;
+  private final RateLimiter pace;
   private final ClientThread thread;
   private long next;
 
-  TransactionalProducer(Channel channel, Load load, Map<String, Object> settings) {
+  TransactionalProducer(ProducerTopic channel, LoadProfile load, Map<String, Object> settings) {
     this.channel = channel;
     this.load = load;
     this.settings = settings;
-    pace = new Pace(load.firstRate());
+    pace = new RateLimiter(load.firstRate());
     thread = new ClientThread("audit-load " + channel.client(), this::work);
   }
 
@@ -92,7 +92,7 @@ final class TransactionalProducer implements AuditedClient {
   }
 
   private void send(KafkaProducer<byte[], byte[]> producer, long sequence) {
-    var stamp = new Stamp(channel.client(), sequence);
+    var stamp = new RecordPayload(channel.client(), sequence);
     channel.written().sent(sequence);
     Future<?> _ =
         producer.send(

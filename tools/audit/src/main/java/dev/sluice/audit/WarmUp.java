@@ -35,8 +35,8 @@ final class WarmUp {
   /** What it is divided by in each step after that. */
   private static final List<Integer> STEPS = List.of(4, 2, 1);
 
-  private final List<Berth> berths;
-  private final Aboard aboard;
+  private final List<PendingClient> berths;
+  private final RunningClients aboard;
   private final int fullRate;
   private final Bounds bounds;
   private final long endNanos;
@@ -46,7 +46,12 @@ final class WarmUp {
    * @param berths in the order in which they come aboard: a producer before who reads from it
    * @param told is given a line for every step
    */
-  WarmUp(List<Berth> berths, Aboard aboard, Load load, Bounds bounds, Consumer<String> told) {
+  WarmUp(
+      List<PendingClient> berths,
+      RunningClients aboard,
+      LoadProfile load,
+      Bounds bounds,
+      Consumer<String> told) {
     this.berths = berths;
     this.aboard = aboard;
     fullRate = load.recordsPerSecond();
@@ -92,7 +97,7 @@ final class WarmUp {
 
   private void board() throws InterruptedException {
     int number = 0;
-    for (Berth berth : berths) {
+    for (PendingClient berth : berths) {
       aboard.board(berth);
       boolean moves = await(bounds.boarding(), () -> berth.book().noticed().hasProgressed());
       told.accept(
@@ -147,13 +152,17 @@ final class WarmUp {
     return named(book -> book.behind() > records);
   }
 
-  private List<String> named(Predicate<Book> which) {
-    return berths.stream().map(Berth::book).filter(which).map(Book::client).toList();
+  private List<String> named(Predicate<ClientLedger> which) {
+    return berths.stream()
+        .map(PendingClient::book)
+        .filter(which)
+        .map(ClientLedger::client)
+        .toList();
   }
 
   private boolean await(Duration limit, BooleanSupplier condition) throws InterruptedException {
     var left = Duration.ofNanos(Math.max(0, endNanos - System.nanoTime()));
-    return Patience.await(limit.compareTo(left) < 0 ? limit : left, condition);
+    return Await.await(limit.compareTo(left) < 0 ? limit : left, condition);
   }
 
   private static int rate(int fullRate, int divisor) {

@@ -3,9 +3,9 @@
  *
  * <p>{@link dev.sluice.audit.Audit} makes topics of its own, runs the clients of a {@link
  * dev.sluice.audit.Fleet} on them and keeps a book of each. Java clients run in this JVM; clients
- * in other languages are child processes that speak {@link dev.sluice.audit.ChildProtocol}. When
- * the load has ended, a {@link dev.sluice.audit.Witness} reads every topic from its beginning, and
- * the books are compared.
+ * in other languages are child processes that speak {@link
+ * dev.sluice.audit.ExternalClientProtocol}. When the load has ended, a {@link
+ * dev.sluice.audit.TopicVerifier} reads every topic from its beginning, and the books are compared.
  *
  * <p>Clients are observed from outside: by what they answer and throw, and by their own log, which
  * comes through a {@link dev.sluice.audit.LogSource}. No client is changed or slowed for it.

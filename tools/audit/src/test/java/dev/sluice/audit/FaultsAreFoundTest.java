@@ -3,15 +3,15 @@ package dev.sluice.audit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
+import dev.sluice.audit.ledger.AuditThresholds;
 import dev.sluice.audit.ledger.ClientReport;
-import dev.sluice.audit.ledger.Limits;
-import dev.sluice.audit.ledger.Measure;
 import dev.sluice.audit.ledger.PauseLimit;
 import dev.sluice.audit.ledger.Verdict;
-import dev.sluice.audit.ledger.Window;
-import dev.sluice.embedded.ClusterPlan;
-import dev.sluice.embedded.EmbeddedCluster;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.LocalClusterConfig;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.function.Supplier;
@@ -37,20 +37,20 @@ class FaultsAreFoundTest {
    * Not so: a transaction that follows at once on another is refused and tried again, with a
    * warning (CONCURRENT_TRANSACTIONS); a group may be assigned in two steps.
    */
-  private static final EnumSet<Measure> NEVER_OF_KAFKA_ITSELF =
+  private static final EnumSet<AuditMetric> NEVER_OF_KAFKA_ITSELF =
       EnumSet.complementOf(
           EnumSet.of(
-              Measure.SENT,
-              Measure.ACKNOWLEDGED,
-              Measure.SEEN,
-              Measure.WARNINGS,
-              Measure.REBALANCES));
+              AuditMetric.SENT,
+              AuditMetric.ACKNOWLEDGED,
+              AuditMetric.SEEN,
+              AuditMetric.WARNINGS,
+              AuditMetric.REBALANCES));
 
   private EmbeddedCluster kafka;
 
   @BeforeAll
   void start() throws InterruptedException {
-    kafka = EmbeddedCluster.start(ClusterPlan.combined(1));
+    kafka = EmbeddedCluster.start(LocalClusterConfig.combined(1));
   }
 
   @AfterAll
@@ -65,7 +65,7 @@ class FaultsAreFoundTest {
 
     assertThat(judged(report).breaches()).isEmpty();
     assertThat(report.clients()).hasSize(9);
-    for (Measure measure : NEVER_OF_KAFKA_ITSELF) {
+    for (AuditMetric measure : NEVER_OF_KAFKA_ITSELF) {
       assertThat(report.total(measure))
           .as(String.join("\n", ReportTable.lines(report, judged(report))))
           .isZero();
@@ -119,7 +119,7 @@ class FaultsAreFoundTest {
   @Test
   @Execution(ExecutionMode.CONCURRENT)
   void a_stall_is_a_pause_and_nothing_else() throws InterruptedException {
-    var limits = Limits.DEFAULT.withPause(PauseLimit.parse("1s"));
+    var limits = AuditThresholds.DEFAULT.withPause(PauseLimit.parse("1s"));
 
     var report = audit("java-plain", Fault.Stalls::new);
 
@@ -127,8 +127,8 @@ class FaultsAreFoundTest {
         .singleElement()
         .asString()
         .startsWith("java-plain: pause ");
-    assertThat(Limits.DEFAULT.judge(report).passed()).isTrue();
-    assertThat(client(report, "java-plain").longestPause(Window.EVENT))
+    assertThat(AuditThresholds.DEFAULT.judge(report).passed()).isTrue();
+    assertThat(client(report, "java-plain").longestPause(AuditPhase.EVENT))
         .isGreaterThanOrEqualTo(Fault.Stalls.STALL.minusMillis(100));
   }
 
@@ -139,12 +139,12 @@ class FaultsAreFoundTest {
     var report = audit("java-idempotent", Fault.Breaks::new);
 
     var found = client(report, "java-idempotent");
-    assertThat(found.total(Measure.DISCONNECTS)).isPositive();
-    assertThat(found.total(Measure.CANCELLED)).isPositive();
-    assertThat(found.windows().get(Window.EVENT))
+    assertThat(found.total(AuditMetric.DISCONNECTS)).isPositive();
+    assertThat(found.total(AuditMetric.CANCELLED)).isPositive();
+    assertThat(found.windows().get(AuditPhase.EVENT))
         .satisfies(page -> assertThat(page.kinds()).containsKeys("cancelled: PRODUCE"));
-    assertThat(found.total(Measure.LOST)).isZero();
-    assertThat(found.total(Measure.DUPLICATED)).isZero();
+    assertThat(found.total(AuditMetric.LOST)).isZero();
+    assertThat(found.total(AuditMetric.DUPLICATED)).isZero();
   }
 
   @Test
@@ -170,7 +170,7 @@ class FaultsAreFoundTest {
     try (var relay = Relay.inFrontOf(kafka.bootstrapServers());
         var audit = Audit.start(plan(relay.doing(fault), clients), new LogbackSource())) {
       assertThat(audit.awaitWarm(_ -> {})).isEmpty();
-      audit.enter(Window.EVENT);
+      audit.enter(AuditPhase.EVENT);
       long before = audit.sent();
       int made = relay.wrongs();
       await("load").atMost(PATIENCE).until(audit::sent, sent -> sent > before + RECORDS);
@@ -182,7 +182,7 @@ class FaultsAreFoundTest {
   /** One partition, so that a Produce request is one partition's, and order is the log's. */
   private static AuditPlan plan(Relay relay, String clients) {
     return AuditPlan.of(relay.bootstrapServers())
-        .withClients(Selection.parse(clients))
+        .withClients(ClientSelection.parse(clients))
         .withPartitions(1);
   }
 
@@ -194,6 +194,6 @@ class FaultsAreFoundTest {
   }
 
   private static Verdict judged(AuditReport report) {
-    return Limits.DEFAULT.judge(report);
+    return AuditThresholds.DEFAULT.judge(report);
   }
 }

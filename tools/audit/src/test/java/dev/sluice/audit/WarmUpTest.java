@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class WarmUpTest {
 
-  private static final Load LOAD = new Load(200, 1);
+  private static final LoadProfile LOAD = new LoadProfile(200, 1);
   private static final int NOTHING = -1;
   private static final Duration CALM = Duration.ofMillis(100);
   private static final Duration LONG = Duration.ofSeconds(60);
@@ -23,11 +23,11 @@ class WarmUpTest {
    */
   private final class Scripted implements AuditedClient {
 
-    private final Channel channel;
+    private final ProducerTopic channel;
     private final int carries;
     private long sequence;
 
-    Scripted(Channel channel, int carries) {
+    Scripted(ProducerTopic channel, int carries) {
       this.channel = channel;
       this.carries = carries;
     }
@@ -104,20 +104,21 @@ class WarmUpTest {
             "100 records a second each: all keep up");
   }
 
-  private List<String> warmUp(Duration limit, Berth... berths) throws InterruptedException {
+  private List<String> warmUp(Duration limit, PendingClient... berths) throws InterruptedException {
     return warmUp(new WarmUp.Bounds(limit, limit, CALM, limit), berths);
   }
 
-  private List<String> warmUp(WarmUp.Bounds bounds, Berth... berths) throws InterruptedException {
-    return new WarmUp(List.of(berths), new Aboard(), LOAD, bounds, happened::add).run();
+  private List<String> warmUp(WarmUp.Bounds bounds, PendingClient... berths)
+      throws InterruptedException {
+    return new WarmUp(List.of(berths), new RunningClients(), LOAD, bounds, happened::add).run();
   }
 
-  private Berth berth(String name, boolean answered) {
+  private PendingClient berth(String name, boolean answered) {
     return berth(name, answered ? LOAD.recordsPerSecond() : NOTHING);
   }
 
-  private Berth berth(String name, int carries) {
-    var channel = Channel.of("topic", name);
-    return new Berth(channel, () -> new Scripted(channel, carries));
+  private PendingClient berth(String name, int carries) {
+    var channel = ProducerTopic.of("topic", name);
+    return new PendingClient(channel, () -> new Scripted(channel, carries));
   }
 }

@@ -1,9 +1,9 @@
 package dev.sluice.bench;
 
-import dev.sluice.embedded.ClusterPlan;
-import dev.sluice.embedded.EmbeddedCluster;
-import dev.sluice.embedded.EmbeddedServer;
-import dev.sluice.embedded.FreePorts;
+import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.EmbeddedServer;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.LocalClusterConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,34 +29,35 @@ final class BenchCluster implements AutoCloseable {
   private static final int DELETE_DELAY_MILLIS = 1_000;
 
   /** Where nothing stands in between. */
-  private static final Place DIRECT_TLS = new Place(Arm.DIRECT, Upstream.TLS_BROKER);
+  private static final VariantBinding DIRECT_TLS =
+      new VariantBinding(Variant.DIRECT, BackendType.TLS_BROKER);
 
   private final EmbeddedCluster cluster;
-  private final Keys keys;
+  private final BenchCertificates keys;
 
   /** By place, the port of its listener. */
-  private final Map<Place, Integer> listeners = new HashMap<>();
+  private final Map<VariantBinding, Integer> listeners = new HashMap<>();
 
   /** By place, the port on which the arm will listen. */
-  private final Map<Place, Integer> armPorts = new HashMap<>();
+  private final Map<VariantBinding, Integer> armPorts = new HashMap<>();
 
-  private BenchCluster(EmbeddedCluster cluster, Keys keys) {
+  private BenchCluster(EmbeddedCluster cluster, BenchCertificates keys) {
     this.cluster = cluster;
     this.keys = keys;
   }
 
   /** Starts it, with what these places need. */
-  static BenchCluster start(List<Place> places) throws InterruptedException, IOException {
+  static BenchCluster start(List<VariantBinding> places) throws InterruptedException, IOException {
     var plan =
-        ClusterPlan.combined(1)
+        LocalClusterConfig.combined(1)
             .withHeapMegabytes(HEAP_MEGABYTES)
             .withProperty("message.max.bytes", Integer.toString(MAX_MESSAGE_BYTES))
             .withProperty("log.segment.delete.delay.ms", Integer.toString(DELETE_DELAY_MILLIS));
     var cluster = EmbeddedCluster.start(plan);
     try {
       var folder = Files.createDirectories(cluster.folder().resolve("bench"));
-      var started = new BenchCluster(cluster, Keys.create(folder));
-      places.stream().filter(Place::needsListener).forEach(started::prepare);
+      var started = new BenchCluster(cluster, BenchCertificates.create(folder));
+      places.stream().filter(VariantBinding::needsListener).forEach(started::prepare);
       started.prepare(DIRECT_TLS);
       started.addListeners(cluster.servers().getFirst());
       cluster.awaitReady(RESTART_LIMIT);
@@ -67,7 +68,7 @@ final class BenchCluster implements AutoCloseable {
     }
   }
 
-  private void prepare(Place place) {
+  private void prepare(VariantBinding place) {
     int port = FreePorts.one();
     listeners.put(place, port);
     armPorts.put(place, place.arm().isBetween() ? FreePorts.one() : port);
@@ -91,24 +92,24 @@ final class BenchCluster implements AutoCloseable {
             "listener.security.protocol.map", protocols.toString(),
             "ssl.keystore.type", "PKCS12",
             "ssl.keystore.location", keys.store().toString(),
-            "ssl.keystore.password", Keys.PASSWORD,
-            "ssl.key.password", Keys.PASSWORD));
+            "ssl.keystore.password", BenchCertificates.PASSWORD,
+            "ssl.key.password", BenchCertificates.PASSWORD));
     server.restart();
   }
 
-  private static String listener(Place place, int port) {
+  private static String listener(VariantBinding place, int port) {
     return ",%s://127.0.0.1:%d".formatted(place.listener(), port);
   }
 
   /** On which port an arm is to listen: what the broker advertises, where that matters. */
-  int armPort(Place place) {
+  int armPort(VariantBinding place) {
     return Objects.requireNonNullElseGet(armPorts.get(place), FreePorts::one);
   }
 
   /** Where an arm finds the broker, as {@code host:port}. */
-  String addressFor(Place place) {
+  String addressFor(VariantBinding place) {
     Integer port = listeners.get(place);
-    if (port == null && place.upstream() == Upstream.TLS_BROKER) {
+    if (port == null && place.upstream() == BackendType.TLS_BROKER) {
       port = listeners.get(DIRECT_TLS);
     }
     return port == null ? bootstrapServers() : "127.0.0.1:" + port;
@@ -119,7 +120,7 @@ final class BenchCluster implements AutoCloseable {
     return cluster.bootstrapServers();
   }
 
-  Keys keys() {
+  BenchCertificates keys() {
     return keys;
   }
 

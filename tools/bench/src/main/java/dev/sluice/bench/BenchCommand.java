@@ -69,7 +69,7 @@ final class BenchCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "ARM",
       description = "What to compare (default: all that a workload has): ${COMPLETION-CANDIDATES}.")
-  private List<Arm> arms = List.of(Arm.values());
+  private List<Variant> arms = List.of(Variant.values());
 
   @Option(
       names = "--workloads",
@@ -134,11 +134,11 @@ final class BenchCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    var programs = Programs.find(sluice, peers);
+    var programs = VariantBinaries.find(sluice, peers);
     var plan = plan(programs);
     var report = new Report(plan, programs, revision);
     tell(PerformancePage.HEAD, report.head());
-    try (var bench = SideBySide.start(plan, programs, out)) {
+    try (var bench = BenchmarkRunner.start(plan, programs, out)) {
       for (var workload : plan.workloads()) {
         String loadBefore = Machine.load();
         tell(workload.label(), report.section(bench.run(workload), loadBefore));
@@ -155,7 +155,7 @@ final class BenchCommand implements Callable<Integer> {
     }
   }
 
-  private BenchPlan plan(Programs programs) {
+  private BenchPlan plan(VariantBinaries programs) {
     arms.forEach(
         arm ->
             programs
@@ -167,7 +167,7 @@ final class BenchCommand implements Callable<Integer> {
         rounds,
         arms.stream().distinct().filter(arm -> programs.lacks(arm).isEmpty()).toList(),
         workloads.stream().distinct().toList(),
-        Descriptors.connections(idleConnections),
+        FileDescriptorLimit.connections(idleConnections),
         lingerMillis,
         Optional.ofNullable(seed).orElseGet(() -> (long) new Random().nextInt(SEEDS)),
         armCpu == null ? OptionalInt.empty() : OptionalInt.of(armCpu));

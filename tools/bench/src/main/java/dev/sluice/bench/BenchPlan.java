@@ -21,7 +21,7 @@ record BenchPlan(
     double gigabytes,
     double warmGigabytes,
     int rounds,
-    List<Arm> arms,
+    List<Variant> arms,
     List<Workload> workloads,
     int idleConnections,
     int pacedLingerMillis,
@@ -41,7 +41,7 @@ record BenchPlan(
   }
 
   /** Those that have something to do with a workload. */
-  List<Arm> arms(Workload workload) {
+  List<Variant> arms(Workload workload) {
     return workload.arms().stream().filter(arms::contains).toList();
   }
 
@@ -61,7 +61,7 @@ record BenchPlan(
         rounds,
         idleConnections,
         pacedLingerMillis,
-        arms(workload).stream().map(Arm::label).collect(Collectors.joining(",")),
+        arms(workload).stream().map(Variant::label).collect(Collectors.joining(",")),
         seed);
   }
 

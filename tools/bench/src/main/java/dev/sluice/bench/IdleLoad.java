@@ -19,7 +19,7 @@ final class IdleLoad {
   /** Opens more until there are so many. */
   void open(String address, int count) throws IOException {
     while (connections.size() < count) {
-      var channel = SocketChannel.open(Addresses.parse(address));
+      var channel = SocketChannel.open(HostPorts.parse(address));
       connections.add(channel);
       StubFrames.greet(channel);
     }
@@ -31,8 +31,8 @@ final class IdleLoad {
    * time of the last answer by {@link System#nanoTime}, which counts alike in all processes of a
    * Linux machine.
    */
-  LoadAnswer linger(int count) throws IOException {
-    var span = Span.of(0);
+  LoadResult linger(int count) throws IOException {
+    var span = CpuStopwatch.of(0);
     try (var selector = Selector.open()) {
       for (var channel : connections) {
         channel.configureBlocking(false);
@@ -66,8 +66,8 @@ final class IdleLoad {
     return answered;
   }
 
-  LoadAnswer close() throws IOException {
-    var span = Span.of(0);
+  LoadResult close() throws IOException {
+    var span = CpuStopwatch.of(0);
     for (var channel : connections) {
       channel.close();
     }

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * The JVM with the clients: obeys one {@link LoadRequest} per line of its standard input and
- * answers each with {@code done} and a {@link LoadAnswer}, or {@code failed WHY}; ends with its
+ * answers each with {@code done} and a {@link LoadResult}, or {@code failed WHY}; ends with its
  * input. One JVM serves all arms, so that its own warmth favours none.
  */
 final class LoadMain {
@@ -21,7 +21,7 @@ final class LoadMain {
   public static void main(String[] arguments) throws IOException {
     var answers = new PrintStream(System.out, true, StandardCharsets.UTF_8);
     var requests = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    var load = new Load();
+    var load = new LoadGenerator();
     for (String line = requests.readLine(); line != null; line = requests.readLine()) {
       String request = line;
       Thread.ofPlatform().name("load").start(() -> answers.println(obey(load, request)));
@@ -30,7 +30,7 @@ final class LoadMain {
     Runtime.getRuntime().halt(0);
   }
 
-  private static String obey(Load load, String line) {
+  private static String obey(LoadGenerator load, String line) {
     try {
       return DONE + load.obey(LoadRequest.parse(line)).line();
     } catch (Exception e) {

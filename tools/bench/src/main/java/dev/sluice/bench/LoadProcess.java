@@ -37,7 +37,7 @@ final class LoadProcess implements AutoCloseable {
    *
    * @throws IOException if it failed, with what it said
    */
-  LoadAnswer ask(LoadRequest request) throws IOException {
+  LoadResult ask(LoadRequest request) throws IOException {
     requests.write(request.line() + "\n");
     requests.flush();
     String answer = answers.readLine();
@@ -46,7 +46,7 @@ final class LoadProcess implements AutoCloseable {
           "Expected '%s' to be done, found: %s"
               .formatted(request.line(), answer == null ? "the clients have ended" : answer));
     }
-    return LoadAnswer.parse(answer.substring(LoadMain.DONE.length()));
+    return LoadResult.parse(answer.substring(LoadMain.DONE.length()));
   }
 
   @Override

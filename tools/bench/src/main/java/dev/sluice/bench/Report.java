@@ -9,7 +9,7 @@ import java.time.ZoneOffset;
 import java.util.Properties;
 
 /** What a run says of itself and found. */
-record Report(BenchPlan plan, Programs programs, String revision) {
+record Report(BenchPlan plan, VariantBinaries programs, String revision) {
 
   /** What is known before. */
   String head() throws IOException {
@@ -37,7 +37,7 @@ record Report(BenchPlan plan, Programs programs, String revision) {
    *
    * @param loadBefore the load averages of the machine before it
    */
-  String section(Findings found, String loadBefore) throws IOException {
+  String section(WorkloadResult found, String loadBefore) throws IOException {
     return """
         `%s`: **%s**
 

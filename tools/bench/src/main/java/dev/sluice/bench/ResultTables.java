@@ -13,21 +13,21 @@ final class ResultTables {
   private static final int RATIO_DECIMALS = 2;
 
   /** Who is compared; the others are whom one compares with. */
-  private static final List<Arm> COMPARED =
-      List.of(Arm.DIRECT2, Arm.RELAY, Arm.SLUICE, Arm.FILTERED);
+  private static final List<Variant> COMPARED =
+      List.of(Variant.DIRECT2, Variant.RELAY, Variant.SLUICE, Variant.FILTERED);
 
-  private final Findings found;
-  private final List<Arm> arms;
-  private final List<Metric> metrics;
+  private final WorkloadResult found;
+  private final List<Variant> arms;
+  private final List<BenchMetric> metrics;
 
-  ResultTables(Findings found) {
+  ResultTables(WorkloadResult found) {
     this.found = found;
     this.arms =
-        Stream.of(Arm.values())
+        Stream.of(Variant.values())
             .filter(arm -> found.samples().stream().anyMatch(one -> one.arm() == arm))
             .toList();
     this.metrics =
-        Stream.of(Metric.values())
+        Stream.of(BenchMetric.values())
             .filter(metric -> found.samples().stream().anyMatch(one -> one.metric() == metric))
             .toList();
   }
@@ -50,7 +50,7 @@ final class ResultTables {
     }
     var table =
         new MarkdownTable(
-            Stream.concat(Stream.of("arm"), metrics.stream().map(Metric::title)).toList());
+            Stream.concat(Stream.of("arm"), metrics.stream().map(BenchMetric::title)).toList());
     for (var arm : arms) {
       table.add(
           Stream.concat(Stream.of(arm.label()), metrics.stream().map(metric -> figure(arm, metric)))
@@ -59,7 +59,7 @@ final class ResultTables {
     return table;
   }
 
-  private String figure(Arm arm, Metric metric) {
+  private String figure(Variant arm, BenchMetric metric) {
     return found.of(arm, metric).map(value -> value.shown(metric.decimals())).orElse(NOTHING);
   }
 
@@ -81,14 +81,14 @@ final class ResultTables {
     return table;
   }
 
-  private List<Arm> others() {
+  private List<Variant> others() {
     return arms.stream()
-        .filter(arm -> arm != Arm.DIRECT2 && arm != Arm.FILTERED)
-        .filter(arm -> arm != Arm.SLUICE || arms.contains(Arm.FILTERED))
+        .filter(arm -> arm != Variant.DIRECT2 && arm != Variant.FILTERED)
+        .filter(arm -> arm != Variant.SLUICE || arms.contains(Variant.FILTERED))
         .toList();
   }
 
-  private Optional<String> compared(Metric metric, Arm arm, Arm other) {
+  private Optional<String> compared(BenchMetric metric, Variant arm, Variant other) {
     if (arm == other) {
       return Optional.empty();
     }
@@ -105,7 +105,7 @@ final class ResultTables {
 
   private MarkdownTable targets() {
     var table = new MarkdownTable(List.of("target", "bound", "found", "reached"));
-    for (var target : Target.ALL) {
+    for (var target : PerformanceGoal.ALL) {
       if (target.workload() == found.workload()) {
         target
             .figure()

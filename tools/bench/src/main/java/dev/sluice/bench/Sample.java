@@ -5,4 +5,4 @@ package dev.sluice.bench;
  *
  * @param round from 1
  */
-record Sample(int round, Arm arm, Metric metric, double value) {}
+record Sample(int round, Variant arm, BenchMetric metric, double value) {}

@@ -9,23 +9,23 @@ final class Samples {
   static final double MEGABYTE = 1e6;
 
   private final int round;
-  private final Arm arm;
+  private final Variant arm;
   private final List<Sample> all = new ArrayList<>();
 
-  Samples(int round, Arm arm) {
+  Samples(int round, Variant arm) {
     this.round = round;
     this.arm = arm;
   }
 
   /** Unless there is no such figure. */
-  void add(Metric metric, double value) {
+  void add(BenchMetric metric, double value) {
     if (!Double.isNaN(value)) {
       all.add(new Sample(round, arm, metric, value));
     }
   }
 
-  void addResident(RunningArm running) throws IOException {
-    running.resident().ifPresent(bytes -> add(Metric.RESIDENT, bytes / MEGABYTE));
+  void addResident(RunningVariant running) throws IOException {
+    running.resident().ifPresent(bytes -> add(BenchMetric.RESIDENT, bytes / MEGABYTE));
   }
 
   List<Sample> all() {

@@ -1,12 +1,12 @@
 package dev.sluice.bench;
 
-import static dev.sluice.bench.Arm.DIRECT;
-import static dev.sluice.bench.Arm.DIRECT2;
-import static dev.sluice.bench.Arm.FILTERED;
-import static dev.sluice.bench.Arm.HAPROXY;
-import static dev.sluice.bench.Arm.KROXYLICIOUS;
-import static dev.sluice.bench.Arm.RELAY;
-import static dev.sluice.bench.Arm.SLUICE;
+import static dev.sluice.bench.Variant.DIRECT;
+import static dev.sluice.bench.Variant.DIRECT2;
+import static dev.sluice.bench.Variant.FILTERED;
+import static dev.sluice.bench.Variant.HAPROXY;
+import static dev.sluice.bench.Variant.KROXYLICIOUS;
+import static dev.sluice.bench.Variant.RELAY;
+import static dev.sluice.bench.Variant.SLUICE;
 
 import java.util.List;
 import java.util.Locale;
@@ -18,55 +18,55 @@ enum Workload {
   SMALL(
       "1,000-byte records in batches of 64 KiB",
       new Records(1_000, 1, 1),
-      Upstream.BROKER,
+      BackendType.BROKER,
       List.of(DIRECT, DIRECT2, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
   /** Every record is a batch. */
   LARGE(
       "1 MiB records",
       new Records(1 << 20, 1, 1),
-      Upstream.BROKER,
+      BackendType.BROKER,
       List.of(DIRECT, DIRECT2, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
   /** Many partitions: batches stay small, and a response tells of many of them. */
   TINY(
       "100-byte records over 1,000 partitions",
       new Records(100, 1_000, 0.1),
-      Upstream.BROKER,
+      BackendType.BROKER,
       List.of(DIRECT, DIRECT2, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
   /** TLS with clients and with the broker. */
   TLS(
       "1,000-byte records, TLS in and out",
       new Records(1_000, 1, 0.4),
-      Upstream.TLS_BROKER,
+      BackendType.TLS_BROKER,
       List.of(DIRECT, SLUICE, HAPROXY, KROXYLICIOUS)),
   /** What a filter costs that wants none of what passes. */
   FILTER(
       "1,000-byte records, one filter that decodes Metadata only",
       new Records(1_000, 1, 1),
-      Upstream.BROKER,
+      BackendType.BROKER,
       List.of(SLUICE, FILTERED)),
   /** Open loop, from the times at which records were to be sent. */
   LATENCY(
       "open loop at 35 % of what direct can do, 1,000-byte records",
       new Records(1_000, 1, 1),
-      Upstream.BROKER,
+      BackendType.BROKER,
       List.of(DIRECT, DIRECT2, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
   /** No broker and no Kafka client: what is left is the arm. */
   STUB(
       "a stub that answers at once, Produce requests of 64 KiB and of 1 KiB, five in flight",
       Records.NONE,
-      Upstream.STUB,
+      BackendType.STUB,
       List.of(DIRECT, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
   /** Connections that have asked once and are silent. */
   IDLE(
       "idle connections, arms started anew for each round",
       Records.NONE,
-      Upstream.STUB,
+      BackendType.STUB,
       List.of(RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
   /** What operations cost. */
   LIFECYCLE(
       "the proxy's own life: starting, changing one of 500 clusters, draining",
       Records.NONE,
-      Upstream.STUB,
+      BackendType.STUB,
       List.of(SLUICE));
 
   /**
@@ -90,10 +90,10 @@ enum Workload {
 
   private final String title;
   private final Records records;
-  private final Upstream upstream;
-  private final List<Arm> arms;
+  private final BackendType upstream;
+  private final List<Variant> arms;
 
-  Workload(String title, Records records, Upstream upstream, List<Arm> arms) {
+  Workload(String title, Records records, BackendType upstream, List<Variant> arms) {
     this.title = title;
     this.records = records;
     this.upstream = upstream;
@@ -112,12 +112,12 @@ enum Workload {
     return records;
   }
 
-  Upstream upstream() {
+  BackendType upstream() {
     return upstream;
   }
 
   /** Those that have something to do with it. */
-  List<Arm> arms() {
+  List<Variant> arms() {
     return arms;
   }
 }

@@ -12,28 +12,32 @@ class FiguresTest {
 
   @Test
   void the_middle_of_an_even_number_lies_between_two() {
-    assertThat(Interval.of(List.of(4.0, 1.0, 2.0, 3.0)).median()).isEqualTo(2.5);
-    assertThat(Interval.of(List.of(3.0, 1.0, 2.0)).shown(1)).isEqualTo("2.0 (1.0–3.0)");
-    assertThat(Interval.of(List.of(3.0, -1.0, 2.0)).shownSigned(1))
+    assertThat(MedianConfidenceInterval.of(List.of(4.0, 1.0, 2.0, 3.0)).median()).isEqualTo(2.5);
+    assertThat(MedianConfidenceInterval.of(List.of(3.0, 1.0, 2.0)).shown(1))
+        .isEqualTo("2.0 (1.0–3.0)");
+    assertThat(MedianConfidenceInterval.of(List.of(3.0, -1.0, 2.0)).shownSigned(1))
         .isEqualTo("+2.0 (−1.0 to +3.0)");
   }
 
   @Test
   void an_interval_is_as_narrow_as_95_percent_allow() {
-    var seven = Interval.of(IntStream.rangeClosed(1, 7).mapToObj(Double::valueOf).toList());
+    var seven =
+        MedianConfidenceInterval.of(IntStream.rangeClosed(1, 7).mapToObj(Double::valueOf).toList());
     assertThat(seven.from()).isEqualTo(1);
     assertThat(seven.to()).isEqualTo(7);
     assertThat(seven.confidence()).isCloseTo(0.984, within(0.001));
-    var eleven = Interval.of(IntStream.rangeClosed(1, 11).mapToObj(Double::valueOf).toList());
+    var eleven =
+        MedianConfidenceInterval.of(
+            IntStream.rangeClosed(1, 11).mapToObj(Double::valueOf).toList());
     assertThat(eleven.from()).isEqualTo(2);
     assertThat(eleven.to()).isEqualTo(10);
     assertThat(eleven.confidence()).isCloseTo(0.988, within(0.001));
-    assertThat(Interval.of(List.of(1.0)).confidence()).isZero();
+    assertThat(MedianConfidenceInterval.of(List.of(1.0)).confidence()).isZero();
   }
 
   @Test
   void memory_is_found_among_what_a_status_tells() {
-    assertThat(ProcessReading.parse("Name:\ta\nVmRSS:\t    2048 kB\n")).isEqualTo(2 << 20);
+    assertThat(ProcStatusReader.parse("Name:\ta\nVmRSS:\t    2048 kB\n")).isEqualTo(2 << 20);
   }
 
   @Test
@@ -50,16 +54,16 @@ class FiguresTest {
   @Test
   void a_ratio_is_that_of_the_same_round() {
     var found =
-        new Findings(
+        new WorkloadResult(
             Workload.SMALL,
             List.of(
-                cpu(1, Arm.SLUICE, 2),
-                cpu(1, Arm.HAPROXY, 1),
-                cpu(2, Arm.SLUICE, 12),
-                cpu(2, Arm.HAPROXY, 4),
-                cpu(3, Arm.SLUICE, 7)));
-    assertThat(found.ratio(Metric.CPU, Arm.SLUICE, Arm.HAPROXY).orElseThrow())
-        .isEqualTo(Interval.of(List.of(2.0, 3.0)));
+                cpu(1, Variant.SLUICE, 2),
+                cpu(1, Variant.HAPROXY, 1),
+                cpu(2, Variant.SLUICE, 12),
+                cpu(2, Variant.HAPROXY, 4),
+                cpu(3, Variant.SLUICE, 7)));
+    assertThat(found.ratio(BenchMetric.CPU, Variant.SLUICE, Variant.HAPROXY).orElseThrow())
+        .isEqualTo(MedianConfidenceInterval.of(List.of(2.0, 3.0)));
     assertThat(new ResultTables(found).markdown())
         .contains("7.000 (2.000–12.000)")
         .contains("× 2.50 (2.00–3.00)")
@@ -71,11 +75,11 @@ class FiguresTest {
   @Test
   void latency_is_compared_by_difference() {
     var found =
-        new Findings(
+        new WorkloadResult(
             Workload.LATENCY,
             List.of(
-                new Sample(1, Arm.DIRECT, Metric.P99, 2),
-                new Sample(1, Arm.SLUICE, Metric.P99, 3)));
+                new Sample(1, Variant.DIRECT, BenchMetric.P99, 2),
+                new Sample(1, Variant.SLUICE, BenchMetric.P99, 3)));
     assertThat(new ResultTables(found).markdown())
         .contains("+1.00 (+1.00 to +1.00)")
         .contains("0.60 (0.60–0.60)");
@@ -84,7 +88,8 @@ class FiguresTest {
   @Test
   void what_has_one_arm_is_a_column() {
     var found =
-        new Findings(Workload.LIFECYCLE, List.of(new Sample(1, Arm.SLUICE, Metric.STATUS, 0.3)));
+        new WorkloadResult(
+            Workload.LIFECYCLE, List.of(new Sample(1, Variant.SLUICE, BenchMetric.STATUS, 0.3)));
     assertThat(new ResultTables(found).markdown())
         .contains("| s for `sluice status` |")
         .contains("0.30 (0.30–0.30)")
@@ -115,8 +120,8 @@ class FiguresTest {
 
   @Test
   void each_connection_takes_two_descriptors() {
-    assertThat(Descriptors.connections(10_000, 20_000)).isEqualTo(9_800);
-    assertThat(Descriptors.connections(10_000, 1_000_000)).isEqualTo(10_000);
+    assertThat(FileDescriptorLimit.connections(10_000, 20_000)).isEqualTo(9_800);
+    assertThat(FileDescriptorLimit.connections(10_000, 1_000_000)).isEqualTo(10_000);
   }
 
   @Test
@@ -152,11 +157,11 @@ class FiguresTest {
             0.5,
             3);
     assertThat(LoadRequest.parse(request.line())).isEqualTo(request);
-    var answer = new LoadAnswer(1.5, Double.NaN).with(1.0, 2.0);
-    assertThat(LoadAnswer.parse(answer.line())).isEqualTo(answer);
+    var answer = new LoadResult(1.5, Double.NaN).with(1.0, 2.0);
+    assertThat(LoadResult.parse(answer.line())).isEqualTo(answer);
   }
 
-  private static Sample cpu(int round, Arm arm, double seconds) {
-    return new Sample(round, arm, Metric.CPU, seconds);
+  private static Sample cpu(int round, Variant arm, double seconds) {
+    return new Sample(round, arm, BenchMetric.CPU, seconds);
   }
 }

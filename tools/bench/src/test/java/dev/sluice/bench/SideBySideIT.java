@@ -24,8 +24,8 @@ class SideBySideIT {
 
   @Test
   void every_arm_passes_everything_and_nothing_is_left() throws Exception {
-    var programs = Programs.find(launcher(), Path.of("peers"));
-    var arms = Stream.of(Arm.values()).filter(arm -> able(arm, programs)).toList();
+    var programs = VariantBinaries.find(launcher(), Path.of("peers"));
+    var arms = Stream.of(Variant.values()).filter(arm -> able(arm, programs)).toList();
     var plan =
         new BenchPlan(
             A_FEW_MEGABYTES,
@@ -39,7 +39,8 @@ class SideBySideIT {
             OptionalInt.empty());
     var said = new ByteArrayOutputStream();
     try (var bench =
-        SideBySide.start(plan, programs, new PrintStream(said, true, StandardCharsets.UTF_8))) {
+        BenchmarkRunner.start(
+            plan, programs, new PrintStream(said, true, StandardCharsets.UTF_8))) {
       for (var workload : plan.workloads()) {
         var found = bench.run(workload);
         assertThat(found.samples().stream().map(Sample::arm).distinct())
@@ -51,7 +52,7 @@ class SideBySideIT {
     assertThat(ProcessHandle.current().children().filter(ProcessHandle::isAlive)).isEmpty();
   }
 
-  private static boolean able(Arm arm, Programs programs) {
+  private static boolean able(Variant arm, VariantBinaries programs) {
     var lacks = programs.lacks(arm);
     lacks.ifPresent(why -> System.out.println("SKIPPED: arm " + arm.label() + ": " + why));
     return lacks.isEmpty();

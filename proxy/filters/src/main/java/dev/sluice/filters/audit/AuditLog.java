@@ -1,10 +1,10 @@
 package dev.sluice.filters.audit;
 
-import dev.sluice.filter.Exchange;
+import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.Filter;
-import dev.sluice.filter.RequestVerdict;
-import dev.sluice.filter.ResponseVerdict;
-import dev.sluice.filter.Wanted;
+import dev.sluice.filter.FilterContext;
+import dev.sluice.filter.RequestFilterResult;
+import dev.sluice.filter.ResponseFilterResult;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -28,8 +28,8 @@ final class AuditLog implements Filter {
   }
 
   @Override
-  public Wanted wanted() {
-    var wanted = Wanted.NOTHING;
+  public ApiSelector wanted() {
+    var wanted = ApiSelector.NOTHING;
     for (var key : audited) {
       wanted = wanted.andRequests(key).andResponses(key);
     }
@@ -37,18 +37,21 @@ final class AuditLog implements Filter {
   }
 
   @Override
-  public CompletionStage<RequestVerdict> onRequest(Exchange exchange, ApiMessage request) {
+  public CompletionStage<RequestFilterResult> onRequest(
+      FilterContext exchange, ApiMessage request) {
     journal.accept(
-        new AuditLine.Asked(exchange.header(), exchange.client(), AuditedNames.of(request)));
-    return RequestVerdict.forward(request);
+        new AuditLine.Asked(
+            exchange.header(), exchange.client(), ResourceNameExtractor.of(request)));
+    return RequestFilterResult.forward(request);
   }
 
   @Override
-  public CompletionStage<ResponseVerdict> onResponse(Exchange exchange, ApiMessage response) {
+  public CompletionStage<ResponseFilterResult> onResponse(
+      FilterContext exchange, ApiMessage response) {
     journal.accept(
         new AuditLine.Answered(
             exchange.header(), exchange.client(), outcomes(response, exchange.apiVersion())));
-    return ResponseVerdict.forward(response);
+    return ResponseFilterResult.forward(response);
   }
 
   /** Kafka's own classes know where the errors of a response are; they read bytes only. */

@@ -2,7 +2,7 @@ package dev.sluice.filters.audit;
 
 import dev.sluice.filter.Filter;
 import dev.sluice.filter.FilterFactory;
-import dev.sluice.filter.FilterScope;
+import dev.sluice.filter.FilterFactoryContext;
 import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
 import java.util.EnumSet;
@@ -62,7 +62,7 @@ public final class AuditLogFactory implements FilterFactory {
   }
 
   @Override
-  public Filter create(Settings settings, FilterScope scope) {
+  public Filter create(Settings settings, FilterFactoryContext scope) {
     var audited = EnumSet.noneOf(ApiKeys.class);
     settings.get(APIS).forEach(name -> find(name).ifPresent(audited::add));
     return new AuditLog(audited, line -> write(line, scope));
@@ -75,7 +75,7 @@ public final class AuditLogFactory implements FilterFactory {
         .findFirst();
   }
 
-  private static void write(AuditLine line, FilterScope scope) {
+  private static void write(AuditLine line, FilterFactoryContext scope) {
     switch (line) {
       case AuditLine.Asked(var header, var client, var about) ->
           LOG.atInfo()

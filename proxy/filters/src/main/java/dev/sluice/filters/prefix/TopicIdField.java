@@ -1,6 +1,6 @@
 package dev.sluice.filters.prefix;
 
-import dev.sluice.filter.Wanted;
+import dev.sluice.filter.ApiSelector;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -46,8 +46,8 @@ record TopicIdField<T>(
     Function<T, @Nullable String> getName) {
 
   /** The messages that have topic IDs but no names, and so are not decoded for renaming. */
-  static final Wanted MESSAGES_WITHOUT_NAMES =
-      Wanted.NOTHING
+  static final ApiSelector MESSAGES_WITHOUT_NAMES =
+      ApiSelector.NOTHING
           .andRequests(ApiKeys.FETCH)
           .andResponses(ApiKeys.PRODUCE)
           .andResponses(ApiKeys.FETCH)
@@ -60,8 +60,8 @@ record TopicIdField<T>(
 
   /**
    * Returns a message's topic ID fields. Group descriptions are omitted because {@link
-   * GroupResponses} filters them by name. {@code TopicIdCoverageTest} checks both against Kafka's
-   * specifications.
+   * GroupResponseRewriter} filters them by name. {@code TopicIdCoverageTest} checks both against
+   * Kafka's specifications.
    */
   static List<TopicIdField<?>> of(ApiMessage message) {
     return switch (message) {

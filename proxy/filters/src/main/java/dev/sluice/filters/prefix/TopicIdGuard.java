@@ -1,8 +1,8 @@
 package dev.sluice.filters.prefix;
 
-import dev.sluice.filter.Exchange;
+import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.Forward;
-import dev.sluice.filter.RequestVerdict;
+import dev.sluice.filter.RequestFilterResult;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -34,13 +34,13 @@ final class TopicIdGuard {
     this.ownership = new TopicOwnership(prefix);
   }
 
-  CompletionStage<RequestVerdict> onRequest(Exchange exchange, ApiMessage request) {
+  CompletionStage<RequestFilterResult> onRequest(FilterContext exchange, ApiMessage request) {
     var fields = TopicIdField.of(request);
     var ids = new HashSet<Uuid>();
     fields.forEach(field -> field.forEach((id, _) -> ids.add(id)));
     ids.remove(Uuid.ZERO_UUID);
     if (ids.isEmpty()) {
-      return RequestVerdict.forward(request);
+      return RequestFilterResult.forward(request);
     }
     return ownership
         .owned(ids, exchange.upstream())
@@ -59,7 +59,7 @@ final class TopicIdGuard {
             });
   }
 
-  CompletionStage<ApiMessage> onResponse(Exchange exchange, ApiMessage response) {
+  CompletionStage<ApiMessage> onResponse(FilterContext exchange, ApiMessage response) {
     if (response instanceof MetadataResponseData metadata) {
       ownership.update(metadata);
     }

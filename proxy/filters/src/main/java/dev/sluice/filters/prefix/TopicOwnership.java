@@ -1,6 +1,6 @@
 package dev.sluice.filters.prefix;
 
-import dev.sluice.filter.Inquirer;
+import dev.sluice.filter.FilterKafkaClient;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -34,7 +34,7 @@ final class TopicOwnership {
   }
 
   /** Returns the IDs that the tenant owns, and queries the broker for those that are not cached. */
-  CompletionStage<Set<Uuid>> owned(Set<Uuid> ids, Inquirer broker) {
+  CompletionStage<Set<Uuid>> owned(Set<Uuid> ids, FilterKafkaClient broker) {
     var owned = new HashSet<Uuid>();
     var unknown = new ArrayList<MetadataRequestData.MetadataRequestTopic>();
     for (var id : ids) {

@@ -1,38 +1,38 @@
 package dev.sluice.filters.prefix;
 
-import dev.sluice.filter.Exchange;
+import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.Filter;
+import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.Forward;
-import dev.sluice.filter.RequestVerdict;
-import dev.sluice.filter.ResponseVerdict;
-import dev.sluice.filter.Wanted;
+import dev.sluice.filter.RequestFilterResult;
+import dev.sluice.filter.ResponseFilterResult;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** Restricts a virtual cluster to one tenant's names and topic IDs. Thread-safe. */
 final class TopicPrefix implements Filter {
 
-  private final Rows requests = new Rows();
-  private final Rows responses = new Rows();
+  private final RewriterTable requests = new RewriterTable();
+  private final RewriterTable responses = new RewriterTable();
 
   private final TopicIdGuard topicIds;
 
   TopicPrefix(Prefix prefix) {
     topicIds = new TopicIdGuard(prefix);
-    new TopicRequests(prefix).addTo(requests);
-    new TransactionRequests(prefix).addTo(requests);
-    new GroupRequests(prefix).addTo(requests);
-    new StreamsRequests(prefix).addTo(requests);
-    new ResourceRequests(prefix).addTo(requests);
-    new TopicResponses(prefix).addTo(responses);
-    new TransactionResponses(prefix).addTo(responses);
-    new GroupResponses(prefix).addTo(responses);
-    new StreamsResponses(prefix).addTo(responses);
-    new ResourceResponses(prefix).addTo(responses);
+    new TopicRequestRewriter(prefix).addTo(requests);
+    new TransactionRequestRewriter(prefix).addTo(requests);
+    new GroupRequestRewriter(prefix).addTo(requests);
+    new StreamsRequestRewriter(prefix).addTo(requests);
+    new ResourceRequestRewriter(prefix).addTo(requests);
+    new TopicResponseRewriter(prefix).addTo(responses);
+    new TransactionResponseRewriter(prefix).addTo(responses);
+    new GroupResponseRewriter(prefix).addTo(responses);
+    new StreamsResponseRewriter(prefix).addTo(responses);
+    new ResourceResponseRewriter(prefix).addTo(responses);
   }
 
   @Override
-  public Wanted wanted() {
+  public ApiSelector wanted() {
     var wanted = TopicIdField.MESSAGES_WITHOUT_NAMES;
     for (var range : requests.ranges()) {
       wanted = wanted.andRequests(range.key(), range.oldest(), range.newest());
@@ -44,13 +44,17 @@ final class TopicPrefix implements Filter {
   }
 
   @Override
-  public CompletionStage<RequestVerdict> onRequest(Exchange exchange, ApiMessage request) {
+  public CompletionStage<RequestFilterResult> onRequest(
+      FilterContext exchange, ApiMessage request) {
     var answer = requests.apply(request, exchange);
-    return answer == null ? topicIds.onRequest(exchange, request) : RequestVerdict.answer(answer);
+    return answer == null
+        ? topicIds.onRequest(exchange, request)
+        : RequestFilterResult.answer(answer);
   }
 
   @Override
-  public CompletionStage<ResponseVerdict> onResponse(Exchange exchange, ApiMessage response) {
+  public CompletionStage<ResponseFilterResult> onResponse(
+      FilterContext exchange, ApiMessage response) {
     return topicIds
         .onResponse(exchange, response)
         .thenApply(

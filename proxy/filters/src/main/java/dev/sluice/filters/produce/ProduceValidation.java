@@ -1,10 +1,10 @@
 package dev.sluice.filters.produce;
 
-import dev.sluice.filter.Exchange;
+import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.Filter;
-import dev.sluice.filter.RequestVerdict;
-import dev.sluice.filter.ResponseVerdict;
-import dev.sluice.filter.Wanted;
+import dev.sluice.filter.FilterContext;
+import dev.sluice.filter.RequestFilterResult;
+import dev.sluice.filter.ResponseFilterResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -33,12 +33,13 @@ final class ProduceValidation implements Filter {
   private record Refused(List<TopicProduceResponse> topics) {}
 
   @Override
-  public Wanted wanted() {
-    return Wanted.NOTHING.andRequests(ApiKeys.PRODUCE).andResponses(ApiKeys.PRODUCE);
+  public ApiSelector wanted() {
+    return ApiSelector.NOTHING.andRequests(ApiKeys.PRODUCE).andResponses(ApiKeys.PRODUCE);
   }
 
   @Override
-  public CompletionStage<RequestVerdict> onRequest(Exchange exchange, ApiMessage request) {
+  public CompletionStage<RequestFilterResult> onRequest(
+      FilterContext exchange, ApiMessage request) {
     var body = (ProduceRequestData) request;
     var refused = new ArrayList<TopicProduceResponse>();
     var validator = new RecordValidator(rules);
@@ -53,7 +54,7 @@ final class ProduceValidation implements Filter {
       }
     }
     if (refused.isEmpty()) {
-      return RequestVerdict.forward(body);
+      return RequestFilterResult.forward(body);
     }
     // Kafka's hashed collections take cubic time to shrink or grow if names collide, so this class
     // only fills new ones that have room to spare.
@@ -63,10 +64,10 @@ final class ProduceValidation implements Filter {
         .forEach(topic -> accepted.add(topic.duplicate()));
     body.setTopicData(accepted);
     if (accepted.isEmpty()) {
-      return RequestVerdict.answer(merge(new ProduceResponseData(), refused));
+      return RequestFilterResult.answer(merge(new ProduceResponseData(), refused));
     }
     exchange.keep(new Refused(refused));
-    return RequestVerdict.forward(body);
+    return RequestFilterResult.forward(body);
   }
 
   /** Takes out the partitions of a topic that break a rule, and returns their answers. */
@@ -99,12 +100,13 @@ final class ProduceValidation implements Filter {
   }
 
   @Override
-  public CompletionStage<ResponseVerdict> onResponse(Exchange exchange, ApiMessage response) {
+  public CompletionStage<ResponseFilterResult> onResponse(
+      FilterContext exchange, ApiMessage response) {
     var refused = exchange.kept(Refused.class);
     if (refused != null) {
       merge((ProduceResponseData) response, refused.topics());
     }
-    return ResponseVerdict.forward(response);
+    return ResponseFilterResult.forward(response);
   }
 
   private static ProduceResponseData merge(

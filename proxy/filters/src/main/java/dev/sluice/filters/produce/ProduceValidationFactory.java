@@ -2,7 +2,7 @@ package dev.sluice.filters.produce;
 
 import dev.sluice.filter.Filter;
 import dev.sluice.filter.FilterFactory;
-import dev.sluice.filter.FilterScope;
+import dev.sluice.filter.FilterFactoryContext;
 import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
 import java.util.List;
@@ -51,7 +51,7 @@ public final class ProduceValidationFactory implements FilterFactory {
   }
 
   @Override
-  public Filter create(Settings settings, FilterScope scope) {
+  public Filter create(Settings settings, FilterFactoryContext scope) {
     return new ProduceValidation(
         new RecordRules(
             settings.get(MAX_RECORD_SIZE),

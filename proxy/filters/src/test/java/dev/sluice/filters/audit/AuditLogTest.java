@@ -3,8 +3,8 @@ package dev.sluice.filters.audit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.filter.Exchange;
-import dev.sluice.filter.FilterScope;
+import dev.sluice.filter.FilterContext;
+import dev.sluice.filter.FilterFactoryContext;
 import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestHeader;
 import dev.sluice.filter.Settings;
@@ -36,7 +36,7 @@ class AuditLogTest {
 
   @Test
   void who_asks_for_what_and_what_comes_of_it_are_written_down() {
-    var exchange = new Exchange(HEADER, CLIENT);
+    var exchange = new FilterContext(HEADER, CLIENT);
     var request = new CreateTopicsRequestData();
     request.topics().add(new CreatableTopic().setName("orders"));
     request.topics().add(new CreatableTopic().setName("payments"));
@@ -67,7 +67,7 @@ class AuditLogTest {
     resource.configs().add(new AlterableConfig().setName("ssl.key.password").setValue("secret"));
     var request = new IncrementalAlterConfigsRequestData();
     request.resources().add(resource);
-    assertThat(AuditedNames.of(request)).containsExactly("BROKER 1 ssl.key.password");
+    assertThat(ResourceNameExtractor.of(request)).containsExactly("BROKER 1 ssl.key.password");
   }
 
   @Test
@@ -76,14 +76,14 @@ class AuditLogTest {
     for (int i = 0; i < 100; i++) {
       request.topics().add(new CreatableTopic().setName("t" + i));
     }
-    assertThat(AuditedNames.of(request)).hasSize(AuditedNames.MAX_NAMES);
+    assertThat(ResourceNameExtractor.of(request)).hasSize(ResourceNameExtractor.MAX_NAMES);
   }
 
   @Test
   void only_what_is_named_is_wanted_and_names_are_checked() {
     var factory = new AuditLogFactory();
     var settings = Settings.of(factory.settings(), Map.of("apis", List.of("Metadata")));
-    var wanted = factory.create(settings, new FilterScope("audit", "orders", 1)).wanted();
+    var wanted = factory.create(settings, new FilterFactoryContext("audit", "orders", 1)).wanted();
     assertThat(wanted.request(ApiKeys.METADATA.id, (short) 12)).isTrue();
     assertThat(wanted.request(ApiKeys.CREATE_TOPICS.id, (short) 7)).isFalse();
     assertThatThrownBy(

@@ -2,7 +2,7 @@ package dev.sluice.filters.prefix;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.filter.Exchange;
+import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestHeader;
 import java.net.InetSocketAddress;
@@ -204,8 +204,8 @@ class EveryNameTest {
     return body;
   }
 
-  private static Exchange exchange(ApiKeys key, short version) {
-    return new Exchange(
+  private static FilterContext exchange(ApiKeys key, short version) {
+    return new FilterContext(
         new RequestHeader(key.id, version, 1, "client"),
         InetSocketAddress.createUnresolved("client", 1));
   }

@@ -2,11 +2,11 @@ package dev.sluice.filters.prefix;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.filter.Answer;
-import dev.sluice.filter.Exchange;
+import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.Forward;
+import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.RequestHeader;
-import dev.sluice.filter.RequestVerdict;
+import dev.sluice.filter.ShortCircuit;
 import java.net.InetSocketAddress;
 import java.util.List;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
@@ -45,12 +45,12 @@ class HostileInputTest {
     var list = new ListTransactionsRequestData().setTransactionalIdPattern(pattern);
     assertThat(send(list))
         .isEqualTo(
-            new Answer(
+            new ShortCircuit(
                 new ListTransactionsResponseData()
                     .setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code())));
     assertThat(send(new ConsumerGroupHeartbeatRequestData().setSubscribedTopicRegex(pattern)))
-        .isInstanceOf(Answer.class);
-    assertThat(send(topology(pattern, 1))).isInstanceOf(Answer.class);
+        .isInstanceOf(ShortCircuit.class);
+    assertThat(send(topology(pattern, 1))).isInstanceOf(ShortCircuit.class);
   }
 
   @ParameterizedTest
@@ -68,7 +68,7 @@ class HostileInputTest {
   @Test
   void shouldLimitPatternCostPerRequest() {
     assertThat(send(topology("a{1000}", 1))).isInstanceOf(Forward.class);
-    assertThat(send(topology("a{1000}", 100))).isInstanceOf(Answer.class);
+    assertThat(send(topology("a{1000}", 100))).isInstanceOf(ShortCircuit.class);
   }
 
   @Test
@@ -109,11 +109,12 @@ class HostileInputTest {
     return new StreamsGroupHeartbeatRequestData().setTopology(topology);
   }
 
-  private RequestVerdict send(ApiMessage request) {
+  private RequestFilterResult send(ApiMessage request) {
     var header =
         new RequestHeader(request.apiKey(), request.highestSupportedVersion(), 1, "client");
     return filter
-        .onRequest(new Exchange(header, InetSocketAddress.createUnresolved("client", 1)), request)
+        .onRequest(
+            new FilterContext(header, InetSocketAddress.createUnresolved("client", 1)), request)
         .toCompletableFuture()
         .join();
   }

@@ -2,11 +2,11 @@ package dev.sluice.filters.prefix;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.filter.Exchange;
+import dev.sluice.filter.FilterContext;
+import dev.sluice.filter.FilterKafkaClient;
 import dev.sluice.filter.Forward;
-import dev.sluice.filter.Inquirer;
+import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.RequestHeader;
-import dev.sluice.filter.RequestVerdict;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -132,12 +132,12 @@ class TopicIdCoverageTest {
                 .setName("a.t")
                 .setTopicId(FOREIGN)
                 .setErrorCode(Errors.INVALID_REQUEST.code()));
-    forwarded(filter.onResponse(exchange(ApiKeys.METADATA, 11, Inquirer.NOBODY), echo));
+    forwarded(filter.onResponse(exchange(ApiKeys.METADATA, 11, FilterKafkaClient.NOBODY), echo));
     assertThat(sendWithoutBroker(FOREIGN)).isCompletedExceptionally();
   }
 
-  private CompletionStage<RequestVerdict> sendWithoutBroker(Uuid id) {
-    return filter.onRequest(exchange(ApiKeys.METADATA, 12, Inquirer.NOBODY), byId(id));
+  private CompletionStage<RequestFilterResult> sendWithoutBroker(Uuid id) {
+    return filter.onRequest(exchange(ApiKeys.METADATA, 12, FilterKafkaClient.NOBODY), byId(id));
   }
 
   private static Stream<DynamicTest> forEachField(
@@ -199,8 +199,8 @@ class TopicIdCoverageTest {
     return ((Forward) result.toCompletableFuture().join()).body();
   }
 
-  private static Exchange exchange(ApiKeys api, int version, Inquirer broker) {
-    return new Exchange(
+  private static FilterContext exchange(ApiKeys api, int version, FilterKafkaClient broker) {
+    return new FilterContext(
         new RequestHeader(api.id, (short) version, 1, "client"),
         InetSocketAddress.createUnresolved("client", 1),
         broker);

@@ -3,14 +3,14 @@ package dev.sluice.filters.prefix;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.filter.Answer;
-import dev.sluice.filter.Exchange;
 import dev.sluice.filter.Filter;
+import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.FilterFactory;
-import dev.sluice.filter.FilterScope;
+import dev.sluice.filter.FilterFactoryContext;
 import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestHeader;
 import dev.sluice.filter.Settings;
+import dev.sluice.filter.ShortCircuit;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
@@ -66,7 +66,8 @@ class TopicPrefixTest {
             .findFirst()
             .orElseThrow();
     var settings = Settings.of(found.settings(), Map.of("prefix", "team-a."));
-    try (var made = (TopicPrefix) found.create(settings, new FilterScope("prefix", "orders", 1))) {
+    try (var made =
+        (TopicPrefix) found.create(settings, new FilterFactoryContext("prefix", "orders", 1))) {
       assertThat(made.wanted().request(ApiKeys.METADATA.id, (short) 12)).isTrue();
     }
   }
@@ -125,8 +126,8 @@ class TopicPrefixTest {
             .onRequest(exchange(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1), request)
             .toCompletableFuture()
             .join();
-    assertThat(verdict).isInstanceOf(Answer.class);
-    var body = (ConsumerGroupHeartbeatResponseData) ((Answer) verdict).response();
+    assertThat(verdict).isInstanceOf(ShortCircuit.class);
+    var body = (ConsumerGroupHeartbeatResponseData) ((ShortCircuit) verdict).response();
     assertThat(body.errorCode()).isEqualTo(Errors.INVALID_REGULAR_EXPRESSION.code());
   }
 
@@ -210,7 +211,7 @@ class TopicPrefixTest {
                 .toCompletableFuture()
                 .join())
         .isEqualTo(
-            new Answer(
+            new ShortCircuit(
                 new ElectLeadersResponseData()
                     .setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code())));
   }
@@ -237,17 +238,17 @@ class TopicPrefixTest {
     return body;
   }
 
-  private void forwarded(Exchange exchange, ApiMessage request) {
+  private void forwarded(FilterContext exchange, ApiMessage request) {
     assertThat(filter.onRequest(exchange, request).toCompletableFuture().join())
         .isEqualTo(new Forward(request));
   }
 
-  private ApiMessage answered(Exchange exchange, ApiMessage response) {
+  private ApiMessage answered(FilterContext exchange, ApiMessage response) {
     return ((Forward) filter.onResponse(exchange, response).toCompletableFuture().join()).body();
   }
 
-  private static Exchange exchange(ApiKeys key, int version) {
-    return new Exchange(
+  private static FilterContext exchange(ApiKeys key, int version) {
+    return new FilterContext(
         new RequestHeader(key.id, (short) version, 1, "client"),
         InetSocketAddress.createUnresolved("client", 1));
   }

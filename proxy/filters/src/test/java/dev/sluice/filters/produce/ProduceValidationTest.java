@@ -3,14 +3,14 @@ package dev.sluice.filters.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import dev.sluice.filter.Answer;
-import dev.sluice.filter.Exchange;
 import dev.sluice.filter.Filter;
-import dev.sluice.filter.FilterScope;
+import dev.sluice.filter.FilterContext;
+import dev.sluice.filter.FilterFactoryContext;
 import dev.sluice.filter.Forward;
+import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.RequestHeader;
-import dev.sluice.filter.RequestVerdict;
 import dev.sluice.filter.Settings;
+import dev.sluice.filter.ShortCircuit;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -169,7 +169,7 @@ class ProduceValidationTest {
     Arrays.fill(records, new SimpleRecord(new byte[0]));
     var request = request(MemoryRecords.withRecords(Compression.gzip().build(), records));
     assertThat(judged(Map.of("maxDecompressedSize", 65_536L), request, exchange()))
-        .isInstanceOf(Answer.class);
+        .isInstanceOf(ShortCircuit.class);
   }
 
   @Test
@@ -194,7 +194,8 @@ class ProduceValidationTest {
     var exchange = exchange();
     var request = request(partitions);
     var response = new ProduceResponseData();
-    if (filter.onRequest(exchange, request).toCompletableFuture().join() instanceof Answer answer) {
+    if (filter.onRequest(exchange, request).toCompletableFuture().join()
+        instanceof ShortCircuit answer) {
       response = (ProduceResponseData) answer.response();
     } else {
       var _ = filter.onResponse(exchange, response);
@@ -253,8 +254,8 @@ class ProduceValidationTest {
 
   private static String refused(MemoryRecords records) {
     var verdict = judged(rules(), request(records), exchange());
-    assertThat(verdict).isInstanceOf(Answer.class);
-    var answer = (ProduceResponseData) ((Answer) verdict).response();
+    assertThat(verdict).isInstanceOf(ShortCircuit.class);
+    var answer = (ProduceResponseData) ((ShortCircuit) verdict).response();
     var partition = answer.responses().iterator().next().partitionResponses().getFirst();
     assertThat(partition.errorCode()).isEqualTo(Errors.INVALID_RECORD.code());
     assertThat(partition.recordErrors()).singleElement().extracting("batchIndex").isEqualTo(0);
@@ -269,11 +270,11 @@ class ProduceValidationTest {
   private static Filter filter(Map<String, Object> set) {
     var factory = new ProduceValidationFactory();
     return factory.create(
-        Settings.of(factory.settings(), set), new FilterScope("rules", "orders", 1));
+        Settings.of(factory.settings(), set), new FilterFactoryContext("rules", "orders", 1));
   }
 
-  private static RequestVerdict judged(
-      Map<String, Object> set, ProduceRequestData request, Exchange exchange) {
+  private static RequestFilterResult judged(
+      Map<String, Object> set, ProduceRequestData request, FilterContext exchange) {
     return filter(set).onRequest(exchange, request).toCompletableFuture().join();
   }
 
@@ -296,8 +297,8 @@ class ProduceValidationTest {
     return MemoryRecords.withRecords(Compression.NONE, record);
   }
 
-  private static Exchange exchange() {
-    return new Exchange(
+  private static FilterContext exchange() {
+    return new FilterContext(
         new RequestHeader(ApiKeys.PRODUCE.id, (short) 12, 1, "client"),
         InetSocketAddress.createUnresolved("client", 1));
   }

@@ -24,7 +24,7 @@ public sealed interface ClusterChange {
    * @param after clusters that have to be gone, or to have switched, first: they hold ports that it
    *     needs
    */
-  record Changed(String name, Set<Aspect> aspects, boolean beside, SortedSet<String> after)
+  record Changed(String name, Set<ConfigSection> aspects, boolean beside, SortedSet<String> after)
       implements ClusterChange {
     public Changed {
       aspects = Collections.unmodifiableSet(new TreeSet<>(aspects));
@@ -99,7 +99,7 @@ public sealed interface ClusterChange {
     };
   }
 
-  private static String labels(Set<Aspect> aspects) {
-    return aspects.stream().map(Aspect::label).collect(Collectors.joining(", "));
+  private static String labels(Set<ConfigSection> aspects) {
+    return aspects.stream().map(ConfigSection::label).collect(Collectors.joining(", "));
   }
 }

@@ -4,7 +4,7 @@ package dev.sluice.lifecycle.reload;
 public sealed interface ClusterOutcome {
 
   /** It runs the new generation, which took over this way. */
-  record Switched(WayChoice choice) implements ClusterOutcome {}
+  record Switched(SwitchDecision choice) implements ClusterOutcome {}
 
   /** It did not serve before, and does now. */
   record Begun() implements ClusterOutcome {}
@@ -16,7 +16,7 @@ public sealed interface ClusterOutcome {
   record Kept(String cause) implements ClusterOutcome {}
 
   /** The new generation could not be installed after the drain: the former one serves again. */
-  record RolledBack(WayChoice choice, String cause) implements ClusterOutcome {}
+  record RolledBack(SwitchDecision choice, String cause) implements ClusterOutcome {}
 
   /** It could not be set up, and is not there, as before. */
   record NotAdded(String cause) implements ClusterOutcome {}
@@ -75,7 +75,7 @@ public sealed interface ClusterOutcome {
     };
   }
 
-  private static String wayOf(WayChoice choice) {
+  private static String wayOf(SwitchDecision choice) {
     return switch (choice.way()) {
       case IN_PLACE -> "in place";
       case HANDOVER -> "by handover";

@@ -1,6 +1,6 @@
 package dev.sluice.lifecycle.reload;
 
-import dev.sluice.lifecycle.ClusterState.Fallback;
+import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.SortedSet;
@@ -22,7 +22,7 @@ public sealed interface ReloadAction {
   }
 
   /**
-   * Feed {@link dev.sluice.lifecycle.ClusterEvent.RetryDue} with this time to it, if it is there:
+   * Feed {@link dev.sluice.lifecycle.LifecycleEvent.RetryDue} with this time to it, if it is there:
    * nothing is done to it any more.
    */
   record LetRetry(String name, Instant due) implements ReloadAction {}
@@ -40,7 +40,7 @@ public sealed interface ReloadAction {
   record Admit(String name) implements Request {}
 
   /** Let the prepared generation take over. */
-  record Switch(String name, WayChoice choice, Fallback fallback) implements Request {}
+  record Switch(String name, SwitchDecision choice, Fallback fallback) implements Request {}
 
   /** Give up the generation that is prepared, or being prepared, beside the serving one. */
   record Cancel(String name) implements Request {}

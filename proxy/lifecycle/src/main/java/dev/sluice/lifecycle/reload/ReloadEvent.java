@@ -40,7 +40,7 @@ public sealed interface ReloadEvent {
   /**
    * An automatic retry of a virtual cluster is due, whether the reload concerns that or not.
    *
-   * @param due as in {@link dev.sluice.lifecycle.ClusterEvent.RetryDue}
+   * @param due as in {@link dev.sluice.lifecycle.LifecycleEvent.RetryDue}
    */
   record RetryDue(String name, Instant due) implements ReloadEvent {}
 

@@ -1,6 +1,6 @@
 package dev.sluice.lifecycle.reload;
 
-import dev.sluice.lifecycle.ClusterState.Fallback;
+import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 
 /**
  * How reloads are done.
@@ -9,9 +9,9 @@ import dev.sluice.lifecycle.ClusterState.Fallback;
  * @param strategy which way to prefer
  * @param onFailure what becomes of a cluster whose new generation cannot be brought up
  */
-public record ReloadPolicy(Mode mode, Strategy strategy, Fallback onFailure) {
+public record ReloadPolicy(ReloadMode mode, ReloadStrategy strategy, Fallback onFailure) {
 
   /** What holds where the configuration says nothing. */
   public static final ReloadPolicy DEFAULT =
-      new ReloadPolicy(Mode.BEST_EFFORT, Strategy.LEAST_DISRUPTIVE, Fallback.ROLL_BACK);
+      new ReloadPolicy(ReloadMode.BEST_EFFORT, ReloadStrategy.LEAST_DISRUPTIVE, Fallback.ROLL_BACK);
 }

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 public record ReloadState(
     ReloadPolicy policy,
     Commitment commitment,
-    SortedMap<String, Course> courses,
+    SortedMap<String, ClusterReloadState> courses,
     SortedMap<String, Instant> yielding) {
 
   public ReloadState {
@@ -46,12 +46,15 @@ public record ReloadState(
 
   /** What it is doing as a whole. */
   public Phase phase() {
-    if (courses.values().stream().allMatch(Course.Ended.class::isInstance)) {
+    if (courses.values().stream().allMatch(ClusterReloadState.Ended.class::isInstance)) {
       return Phase.DONE;
     }
     boolean moving =
         courses.values().stream()
-            .anyMatch(one -> one instanceof Course.Switching || one instanceof Course.Withdrawing);
+            .anyMatch(
+                one ->
+                    one instanceof ClusterReloadState.Switching
+                        || one instanceof ClusterReloadState.Withdrawing);
     return moving ? Phase.SWITCHING : Phase.PREPARING;
   }
 
@@ -63,7 +66,7 @@ public record ReloadState(
   /** Whether something is done to a cluster, or is about to. */
   public boolean concerns(String name) {
     var course = courses.get(name);
-    return course != null && !(course instanceof Course.Ended);
+    return course != null && !(course instanceof ClusterReloadState.Ended);
   }
 
   /**
@@ -73,19 +76,26 @@ public record ReloadState(
   public boolean expects(String name) {
     return switch (courses.get(name)) {
       case null -> false;
-      case Course.Held _, Course.AwaitingPorts _, Course.Ended _ -> false;
-      case Course.Preparing _, Course.Prepared _, Course.Switching _, Course.Withdrawing _ -> true;
+      case ClusterReloadState.Held _,
+          ClusterReloadState.AwaitingPorts _,
+          ClusterReloadState.Ended _ ->
+          false;
+      case ClusterReloadState.Preparing _,
+          ClusterReloadState.Prepared _,
+          ClusterReloadState.Switching _,
+          ClusterReloadState.Withdrawing _ ->
+          true;
     };
   }
 
   /** The outcome for one cluster, once it has ended. */
   public Optional<ClusterOutcome> outcome(String name) {
-    return courses.get(name) instanceof Course.Ended(_, var outcome)
+    return courses.get(name) instanceof ClusterReloadState.Ended(_, var outcome)
         ? Optional.of(outcome)
         : Optional.empty();
   }
 
-  ReloadState with(Course course) {
+  ReloadState with(ClusterReloadState course) {
     var next = new TreeMap<>(courses);
     next.put(course.change().name(), course);
     return new ReloadState(policy, commitment, next, yielding);

@@ -2,7 +2,7 @@ package dev.sluice.lifecycle.doors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.reload.Place;
+import dev.sluice.lifecycle.reload.BindAddress;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,17 +16,17 @@ import org.junit.jupiter.api.Test;
 class DoorsTest {
 
   private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
-  private static final Instant OVER = NOW.plus(Doors.LONGEST);
+  private static final Instant OVER = NOW.plus(ListenerSet.LONGEST);
   private static final String LOCAL = "127.0.0.1";
   private static final String GATEWAY = "internal";
-  private static final Doorway OLD = at(LOCAL, 1);
-  private static final Doorway NEW = at(LOCAL, 2);
+  private static final ListenerKey OLD = at(LOCAL, 1);
+  private static final ListenerKey NEW = at(LOCAL, 2);
 
   // ---- named and not -------------------------------------------------------------------------
 
   @Test
   void a_door_is_opened_once_whoever_names_it() {
-    var first = Doors.NONE.named(Set.of(OLD));
+    var first = ListenerSet.NONE.named(Set.of(OLD));
     var second = first.doors().named(Set.of(OLD));
 
     assertThat(first.opening()).containsExactly(OLD);
@@ -91,7 +91,7 @@ class DoorsTest {
 
     assertThat(doors.lingering())
         .containsEntry(OLD, OVER)
-        .containsEntry(NEW, later.plus(Doors.LONGEST));
+        .containsEntry(NEW, later.plus(ListenerSet.LONGEST));
   }
 
   @Test
@@ -113,7 +113,7 @@ class DoorsTest {
 
     var again = back.named(Set.of(NEW)).doors().admitted(gateway(NEW), later).doors();
     assertThat(again.unnamed(Set.of(OLD), later).doors().lingering())
-        .containsEntry(OLD, later.plus(Doors.LONGEST))
+        .containsEntry(OLD, later.plus(ListenerSet.LONGEST))
         .hasSize(1);
   }
 
@@ -128,16 +128,16 @@ class DoorsTest {
 
   @Test
   void when_too_many_linger_the_oldest_are_closed() {
-    var first = new ArrayList<Doorway>();
-    var second = new ArrayList<Doorway>();
-    for (int port = 1; port <= Doors.MOST_LINGERING; port++) {
+    var first = new ArrayList<ListenerKey>();
+    var second = new ArrayList<ListenerKey>();
+    for (int port = 1; port <= ListenerSet.MOST_LINGERING; port++) {
       first.add(at(LOCAL, port));
       second.add(at(LOCAL, 10_000 + port));
     }
     var last = at(LOCAL, 30_000);
-    var doors = go(Doors.NONE, first, List.of(), NOW);
+    var doors = go(ListenerSet.NONE, first, List.of(), NOW);
     doors = go(doors, second, first, NOW);
-    assertThat(doors.lingering()).hasSize(Doors.MOST_LINGERING);
+    assertThat(doors.lingering()).hasSize(ListenerSet.MOST_LINGERING);
 
     doors = go(doors, List.of(last), second, NOW.plusSeconds(1));
     assertThat(doors.lingering()).containsOnlyKeys(second);
@@ -190,13 +190,13 @@ class DoorsTest {
   @Test
   void who_else_wants_a_place_gets_it() {
     assertThat(moved().wanted(Set.of(OLD.place()), NOW).closing()).containsExactly(OLD);
-    assertThat(moved().wanted(Set.of(new Place("", 1)), NOW).closing()).containsExactly(OLD);
+    assertThat(moved().wanted(Set.of(new BindAddress("", 1)), NOW).closing()).containsExactly(OLD);
   }
 
   @Test
   void who_wants_what_is_named_does_not_get_it() {
     assertThat(moved().wanted(Set.of(NEW.place()), NOW).closing()).isEmpty();
-    assertThat(moved().wanted(Set.of(new Place("127.0.0.2", 1)), NOW).closing()).isEmpty();
+    assertThat(moved().wanted(Set.of(new BindAddress("127.0.0.2", 1)), NOW).closing()).isEmpty();
   }
 
   @Test
@@ -208,19 +208,19 @@ class DoorsTest {
 
   @Test
   void names_at_a_shared_place_linger_beside_others_and_are_not_in_their_way() {
-    var place = new Place("", 443).asShared();
-    var old = new Doorway(place, "old");
-    var doors = go(serving(old), List.of(new Doorway(place, "new")), List.of(old), NOW);
+    var place = new BindAddress("", 443).asShared();
+    var old = new ListenerKey(place, "old");
+    var doors = go(serving(old), List.of(new ListenerKey(place, "new")), List.of(old), NOW);
 
     assertThat(doors.lingering()).containsOnlyKeys(old);
     assertThat(doors.wanted(Set.of(place), NOW).closing()).isEmpty();
-    assertThat(doors.wanted(Set.of(new Place("", 443)), NOW).closing()).containsExactly(old);
+    assertThat(doors.wanted(Set.of(new BindAddress("", 443)), NOW).closing()).containsExactly(old);
   }
 
   @Test
   void who_shares_a_port_gets_it_from_its_own_door_that_does_not_and_the_other_way_round() {
-    var shared = new Place(LOCAL, 1).asShared();
-    var old = new Doorway(shared, "old");
+    var shared = new BindAddress(LOCAL, 1).asShared();
+    var old = new ListenerKey(shared, "old");
     var left = go(serving(old), List.of(NEW), List.of(old), NOW);
 
     assertThat(moved().wantedByItself(Set.of(shared), NOW).closing()).containsExactly(OLD);
@@ -244,35 +244,36 @@ class DoorsTest {
 
   // ---- in the words of the tests -------------------------------------------------------------
 
-  private static Doorway at(String address, int port) {
-    return new Doorway(new Place(address, port));
+  private static ListenerKey at(String address, int port) {
+    return new ListenerKey(new BindAddress(address, port));
   }
 
-  private static SortedMap<Doorway, String> gateway(Doorway... doors) {
-    var served = new TreeMap<Doorway, String>();
+  private static SortedMap<ListenerKey, String> gateway(ListenerKey... doors) {
+    var served = new TreeMap<ListenerKey, String>();
     List.of(doors).forEach(door -> served.put(door, GATEWAY));
     return served;
   }
 
-  private static Doors serving(Doorway door) {
-    return go(Doors.NONE, List.of(door), List.of(), NOW);
+  private static ListenerSet serving(ListenerKey door) {
+    return go(ListenerSet.NONE, List.of(door), List.of(), NOW);
   }
 
   /** Another generation serves, and the former one still is there. */
-  private static Doors movingTo(Doorway next) {
+  private static ListenerSet movingTo(ListenerKey next) {
     return serving(OLD).named(Set.of(next)).doors().admitted(gateway(next), NOW).doors();
   }
 
-  private static Doors moved() {
+  private static ListenerSet moved() {
     return movingTo(NEW).unnamed(Set.of(OLD), NOW).doors();
   }
 
   /** A whole handover, from the one to the other. */
-  private static Doors go(Doors doors, List<Doorway> next, List<Doorway> left, Instant now) {
+  private static ListenerSet go(
+      ListenerSet doors, List<ListenerKey> next, List<ListenerKey> left, Instant now) {
     return doors
         .named(next)
         .doors()
-        .admitted(gateway(next.toArray(Doorway[]::new)), now)
+        .admitted(gateway(next.toArray(ListenerKey[]::new)), now)
         .doors()
         .unnamed(left, now)
         .doors();

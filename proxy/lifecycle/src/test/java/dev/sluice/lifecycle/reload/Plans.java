@@ -1,19 +1,19 @@
 package dev.sluice.lifecycle.reload;
 
-import dev.sluice.lifecycle.ClusterState;
-import dev.sluice.lifecycle.ClusterState.Barrier;
-import dev.sluice.lifecycle.ClusterState.Change;
-import dev.sluice.lifecycle.ClusterState.Draining;
-import dev.sluice.lifecycle.ClusterState.Ending;
-import dev.sluice.lifecycle.ClusterState.Failed;
-import dev.sluice.lifecycle.ClusterState.Fallback;
-import dev.sluice.lifecycle.ClusterState.Initializing;
-import dev.sluice.lifecycle.ClusterState.Purpose;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.SetUp;
-import dev.sluice.lifecycle.ClusterState.Stopped;
-import dev.sluice.lifecycle.Failure;
-import dev.sluice.lifecycle.Recovery;
+import dev.sluice.lifecycle.InitializationFailure;
+import dev.sluice.lifecycle.RetryDecision;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.lifecycle.VirtualClusterState.Barrier;
+import dev.sluice.lifecycle.VirtualClusterState.Change;
+import dev.sluice.lifecycle.VirtualClusterState.Draining;
+import dev.sluice.lifecycle.VirtualClusterState.Ending;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.Fallback;
+import dev.sluice.lifecycle.VirtualClusterState.Initializing;
+import dev.sluice.lifecycle.VirtualClusterState.Purpose;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.SetUp;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.lifecycle.reload.ClusterChange.Added;
 import dev.sluice.lifecycle.reload.ClusterChange.Changed;
 import dev.sluice.lifecycle.reload.ClusterChange.Removed;
@@ -29,43 +29,44 @@ import java.util.TreeSet;
 final class Plans {
 
   static final Instant NOON = Instant.parse("2026-01-01T12:00:00Z");
-  static final ClusterState SERVING = new Serving(3, Change.NONE);
-  static final ClusterState INITIALIZING = new Initializing(1, 1, new SetUp.Fresh(), Barrier.OPEN);
-  static final ClusterState DRAINING = new Draining(3, new Purpose.Person(), NOON);
-  static final ClusterState FAILED =
+  static final VirtualClusterState SERVING = new Serving(3, Change.NONE);
+  static final VirtualClusterState INITIALIZING =
+      new Initializing(1, 1, new SetUp.Fresh(), Barrier.OPEN);
+  static final VirtualClusterState DRAINING = new Draining(3, new Purpose.Person(), NOON);
+  static final VirtualClusterState FAILED =
       new Failed(
-          new Failure(NOON, 3, 1, "port-busy", "Port 9192 is taken."),
-          new Recovery.Exhausted(),
+          new InitializationFailure(NOON, 3, 1, "port-busy", "Port 9192 is taken."),
+          new RetryDecision.Exhausted(),
           Barrier.OPEN);
-  static final ClusterState DRAINED = new Stopped(3, Ending.DRAINED, Optional.empty());
-  static final ClusterState REMOVED = new Stopped(3, Ending.REMOVED, Optional.empty());
+  static final VirtualClusterState DRAINED = new Stopped(3, Ending.DRAINED, Optional.empty());
+  static final VirtualClusterState REMOVED = new Stopped(3, Ending.REMOVED, Optional.empty());
 
   static final ReloadPolicy ATOMIC =
-      new ReloadPolicy(Mode.ATOMIC, Strategy.LEAST_DISRUPTIVE, Fallback.ROLL_BACK);
+      new ReloadPolicy(ReloadMode.ATOMIC, ReloadStrategy.LEAST_DISRUPTIVE, Fallback.ROLL_BACK);
   static final ReloadPolicy KEEP_NEW =
-      new ReloadPolicy(Mode.BEST_EFFORT, Strategy.LEAST_DISRUPTIVE, Fallback.KEEP_NEW);
+      new ReloadPolicy(ReloadMode.BEST_EFFORT, ReloadStrategy.LEAST_DISRUPTIVE, Fallback.KEEP_NEW);
 
   private Plans() {}
 
-  static Blueprint blueprint(String limits, String upstream, int port) {
-    return new Blueprint(
+  static ConfigFingerprint blueprint(String limits, String upstream, int port) {
+    return new ConfigFingerprint(
         Map.of(
-            Aspect.LIMITS, limits,
-            Aspect.UPSTREAM_ADDRESSES, upstream,
-            Aspect.GATEWAYS, "localhost:" + port),
-        new TreeSet<>(Set.of(new Place("", port))));
+            ConfigSection.LIMITS, limits,
+            ConfigSection.UPSTREAM_ADDRESSES, upstream,
+            ConfigSection.GATEWAYS, "localhost:" + port),
+        new TreeSet<>(Set.of(new BindAddress("", port))));
   }
 
-  static Changed changed(String name, Aspect... aspects) {
+  static Changed changed(String name, ConfigSection... aspects) {
     return new Changed(name, Set.of(aspects), true, new TreeSet<>());
   }
 
   static Changed changedAfter(String name, String gone) {
-    return new Changed(name, Set.of(Aspect.GATEWAYS), true, new TreeSet<>(Set.of(gone)));
+    return new Changed(name, Set.of(ConfigSection.GATEWAYS), true, new TreeSet<>(Set.of(gone)));
   }
 
   static Changed notServing(String name) {
-    return new Changed(name, Set.of(Aspect.LIMITS), false, new TreeSet<>());
+    return new Changed(name, Set.of(ConfigSection.LIMITS), false, new TreeSet<>());
   }
 
   static Added added(String name) {

@@ -32,12 +32,12 @@ final class PemKey {
   private static final String TO_AES = "openssl pkcs8 -topk8 -v2 aes-256-cbc -in OLD -out NEW";
 
   private final PemFile file;
-  private final @Nullable Secret password;
+  private final @Nullable PasswordSource password;
 
   /**
    * @param password for a key that is encrypted
    */
-  PemKey(PemFile file, Optional<Secret> password) {
+  PemKey(PemFile file, Optional<PasswordSource> password) {
     this.file = file;
     this.password = password.orElse(null);
   }

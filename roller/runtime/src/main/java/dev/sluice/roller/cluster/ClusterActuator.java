@@ -1,14 +1,14 @@
 package dev.sluice.roller.cluster;
 
-import dev.sluice.planner.Assessment;
-import dev.sluice.planner.Need;
-import dev.sluice.planner.Plan;
-import dev.sluice.planner.configuration.KeyTable;
-import dev.sluice.planner.configuration.Operation;
+import dev.sluice.planner.NodeAssessment;
+import dev.sluice.planner.RequiredAction;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.config.ConfigKeyCatalog;
+import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.roller.Actuator;
-import dev.sluice.roller.Look;
+import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.Observation;
 import dev.sluice.roller.Platform;
-import dev.sluice.roller.ServerSpec;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,18 +43,18 @@ public final class ClusterActuator implements Actuator, AutoCloseable {
   private static final int LAST_WORDS = 15;
   private static final Logger LOG = LoggerFactory.getLogger(ClusterActuator.class);
 
-  private final KafkaAccess kafka;
+  private final AdminClients kafka;
   private final Platform platform;
-  private final Map<Integer, ServerSpec> servers = new LinkedHashMap<>();
+  private final Map<Integer, NodeConfig> servers = new LinkedHashMap<>();
   private final Duration changeLimit;
-  private final KeyTable keys = KafkaKeys.load();
+  private final ConfigKeyCatalog keys = ConfigKeyCatalogLoader.load();
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
   /**
    * @param changeLimit for a change of configuration to be accepted, and again to take effect
    */
   public ClusterActuator(
-      KafkaAccess kafka, Platform platform, List<ServerSpec> servers, Duration changeLimit) {
+      AdminClients kafka, Platform platform, List<NodeConfig> servers, Duration changeLimit) {
     this.kafka = kafka;
     this.platform = platform;
     this.changeLimit = changeLimit;
@@ -62,7 +62,7 @@ public final class ClusterActuator implements Actuator, AutoCloseable {
   }
 
   @Override
-  public List<Performed> perform(Plan.Act act) throws InterruptedException {
+  public List<Performed> perform(RollDecision.Act act) throws InterruptedException {
     Map<Integer, Future<Optional<String>>> under = new LinkedHashMap<>();
     act.targets()
         .forEach(
@@ -75,22 +75,22 @@ public final class ClusterActuator implements Actuator, AutoCloseable {
     return performed;
   }
 
-  private Optional<String> perform(int id, Need need, Optional<Instant> process)
+  private Optional<String> perform(int id, RequiredAction need, Optional<Instant> process)
       throws IOException, InterruptedException, ExecutionException, TimeoutException {
-    ServerSpec server = server(id);
+    NodeConfig server = server(id);
     return switch (need) {
-      case Need.Restart _ -> {
+      case RequiredAction.Restart _ -> {
         platform.restart(server, process);
         yield Optional.empty();
       }
-      case Need.Reconfigure(List<Operation> operations) -> {
+      case RequiredAction.Reconfigure(List<ConfigOperation> operations) -> {
         Admin admin =
             kafka
                 .of(server)
                 .orElseThrow(() -> new IOException("no way to controllers is configured"));
-        yield new ConfigurationChange(admin, id, changeLimit, keys).make(operations);
+        yield new DynamicConfigUpdater(admin, id, changeLimit, keys).make(operations);
       }
-      case Need.Nothing _, Need.Undetermined _ ->
+      case RequiredAction.Nothing _, RequiredAction.Undetermined _ ->
           throw new IllegalStateException("expected something to do, found " + need);
     };
   }
@@ -102,19 +102,19 @@ public final class ClusterActuator implements Actuator, AutoCloseable {
     } catch (TimeoutException _) {
       return Optional.empty(); // it goes on, and the next look sees how far it is
     } catch (ExecutionException e) {
-      return Optional.of(Gathering.said(e));
+      return Optional.of(ParallelProbeRunner.said(e));
     }
   }
 
-  private static Optional<Instant> process(Plan.Act act, int server) {
+  private static Optional<Instant> process(RollDecision.Act act, int server) {
     return act.servers().stream()
         .filter(each -> each.server() == server)
         .findFirst()
-        .flatMap(Assessment::process);
+        .flatMap(NodeAssessment::process);
   }
 
   @Override
-  public void electPreferred(List<Look.Astray> astray) throws InterruptedException {
+  public void electPreferred(List<Observation.Astray> astray) throws InterruptedException {
     for (int from = 0; from < astray.size(); from += ELECTION_PARTITIONS) {
       Set<TopicPartition> partitions = new HashSet<>();
       astray
@@ -122,13 +122,13 @@ public final class ClusterActuator implements Actuator, AutoCloseable {
           .forEach(each -> partitions.add(new TopicPartition(each.topic(), each.partition())));
       var options = new ElectLeadersOptions().timeoutMs((int) ELECTION_LIMIT.toMillis());
       try {
-        KafkaAccess.get(
+        AdminClients.get(
             kafka.brokers().electLeaders(ElectionType.PREFERRED, partitions, options).partitions(),
             ELECTION_LIMIT);
       } catch (ExecutionException | TimeoutException e) {
         // Leadership is comfort; brokers balance it by themselves in time.
         LOG.atWarn()
-            .addKeyValue("cause", Gathering.said(e))
+            .addKeyValue("cause", ParallelProbeRunner.said(e))
             .log("Preferred leader election failed; it needs the Alter ACL on the cluster");
         return;
       }
@@ -140,8 +140,8 @@ public final class ClusterActuator implements Actuator, AutoCloseable {
     return platform.lastWords(server(server), LAST_WORDS);
   }
 
-  private ServerSpec server(int id) {
-    ServerSpec server = servers.get(id);
+  private NodeConfig server(int id) {
+    NodeConfig server = servers.get(id);
     if (server == null) {
       throw new IllegalArgumentException(
           "expected one of " + servers.keySet() + ", found server " + id);

@@ -3,33 +3,33 @@ package dev.sluice.roller.cluster;
 import static dev.sluice.roller.cluster.MissingAclCollector.ALTER;
 import static dev.sluice.roller.cluster.MissingAclCollector.DESCRIBE;
 
-import dev.sluice.planner.Memory;
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.Policy;
-import dev.sluice.planner.configuration.Actual;
-import dev.sluice.planner.configuration.ActualEntry;
-import dev.sluice.planner.configuration.ConfigChange;
-import dev.sluice.planner.configuration.Desired;
-import dev.sluice.planner.configuration.Differences;
-import dev.sluice.planner.configuration.KeyTable;
-import dev.sluice.planner.reading.Fact;
-import dev.sluice.planner.reading.Fact.Known;
-import dev.sluice.planner.reading.Fact.Missing;
-import dev.sluice.planner.reading.Partitions;
-import dev.sluice.planner.reading.PlatformReading;
-import dev.sluice.planner.reading.PlatformReading.Asked;
-import dev.sluice.planner.reading.PlatformReading.Kind;
-import dev.sluice.planner.reading.QuorumReading;
-import dev.sluice.planner.reading.Reassignments;
-import dev.sluice.planner.reading.Role;
-import dev.sluice.planner.reading.ServerReading;
-import dev.sluice.planner.reading.View;
-import dev.sluice.roller.Look;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.config.ConfigChange;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigKeyCatalog;
+import dev.sluice.planner.config.CurrentConfig;
+import dev.sluice.planner.config.CurrentConfigEntry;
+import dev.sluice.planner.config.DesiredConfig;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Observed.Known;
+import dev.sluice.planner.snapshot.Observed.Missing;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.PlatformStatus.Asked;
+import dev.sluice.planner.snapshot.PlatformStatus.Kind;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.Role;
+import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.Observation;
 import dev.sluice.roller.Observer;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RecoveryProbe;
 import dev.sluice.roller.RollRequest;
-import dev.sluice.roller.ServerSpec;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
@@ -68,12 +68,12 @@ public final class ClusterObserver implements Observer, AutoCloseable {
   private static final String NOT_NEEDED = "nobody looked: nothing to do depends on them";
 
   private final Parts parts;
-  private final KeyTable keys = KafkaKeys.load();
+  private final ConfigKeyCatalog keys = ConfigKeyCatalogLoader.load();
   private final Clock clock;
-  private final Gathering gathering;
-  private final Gathering partitionGathering;
-  private final PortLook ports;
-  private final Leaderless leaderless = new Leaderless();
+  private final ParallelProbeRunner gathering;
+  private final ParallelProbeRunner partitionGathering;
+  private final PortProbe ports;
+  private final QuorumLossDetector leaderless = new QuorumLossDetector();
   private final MissingAclCollector missingAcls = new MissingAclCollector();
 
   /** Nodes that are configured as brokers or were seen as brokers. */
@@ -89,11 +89,11 @@ public final class ClusterObserver implements Observer, AutoCloseable {
    */
   public record Parts(
       String clusterId,
-      KafkaAccess kafka,
+      AdminClients kafka,
       Platform platform,
       RecoveryProbe recovery,
-      DesiredConfiguration desired,
-      List<ServerSpec> servers,
+      DesiredConfigSource desired,
+      List<NodeConfig> servers,
       Optional<RollRequest> request,
       Duration limit) {
     public Parts {
@@ -110,55 +110,56 @@ public final class ClusterObserver implements Observer, AutoCloseable {
   public ClusterObserver(Parts parts, Clock clock) {
     this.parts = parts;
     this.clock = clock;
-    this.gathering = new Gathering(clock, parts.limit());
+    this.gathering = new ParallelProbeRunner(clock, parts.limit());
     this.partitionGathering =
-        new Gathering(clock, parts.limit().multipliedBy(PARTITIONS_LIMIT_FACTOR));
-    this.ports = new PortLook(parts, missingAcls);
-    parts.servers().stream().filter(ServerSpec::broker).map(ServerSpec::id).forEach(brokerIds::add);
+        new ParallelProbeRunner(clock, parts.limit().multipliedBy(PARTITIONS_LIMIT_FACTOR));
+    this.ports = new PortProbe(parts, missingAcls);
+    parts.servers().stream().filter(NodeConfig::broker).map(NodeConfig::id).forEach(brokerIds::add);
   }
 
   @Override
-  public Look look(Memory memory, Policy policy) throws InterruptedException {
+  public Observation look(RollHistory memory, RollPolicy policy) throws InterruptedException {
     Cheap seen = cheap(memory, policy);
-    View cheap = seen.view();
+    ClusterSnapshot cheap = seen.view();
     if (!Planner.looksAtPartitions(cheap, memory, policy)) {
-      return Look.of(cheap);
+      return Observation.of(cheap);
     }
     return switch (seen.registered()) {
       case Missing<Map<Integer, Node>>(String why) ->
-          Look.of(cheap.withPartitions(Fact.missing(why)));
+          Observation.of(cheap.withPartitions(Observed.missing(why)));
       case Known<Map<Integer, Node>>(Map<Integer, Node> brokers, _) ->
           withPartitions(cheap, brokers.values());
     };
   }
 
-  private Look withPartitions(View cheap, Collection<Node> brokers) throws InterruptedException {
-    Fact<PartitionLook.Reduced> reduced =
+  private Observation withPartitions(ClusterSnapshot cheap, Collection<Node> brokers)
+      throws InterruptedException {
+    Observed<PartitionProbe.Reduced> reduced =
         partitionGathering
             .ask(
                 "partitions",
                 partitionGathering.deadline(),
-                () -> PartitionLook.of(parts.kafka().brokers(), brokers, parts.limit()))
+                () -> PartitionProbe.of(parts.kafka().brokers(), brokers, parts.limit()))
             .answer();
-    View view =
-        new View(
+    ClusterSnapshot view =
+        new ClusterSnapshot(
             clock.instant(),
             cheap.servers(),
             cheap.quorum(),
-            reduced.map(PartitionLook.Reduced::partitions),
+            reduced.map(PartitionProbe.Reduced::partitions),
             cheap.reassignments(),
             cheap.anotherRoll(),
             cheap.missingAcls(),
             cheap.estimatedChanges());
-    return reduced instanceof Known<PartitionLook.Reduced>(PartitionLook.Reduced read, _)
-        ? new Look(view, read.astray(), read.starving())
-        : Look.of(view);
+    return reduced instanceof Known<PartitionProbe.Reduced>(PartitionProbe.Reduced read, _)
+        ? new Observation(view, read.astray(), read.starving())
+        : Observation.of(view);
   }
 
   /** Everything but the partitions; these are asked of brokers that said that they are of us. */
-  private record Cheap(View view, Fact<Map<Integer, Node>> registered) {}
+  private record Cheap(ClusterSnapshot view, Observed<Map<Integer, Node>> registered) {}
 
-  private Cheap cheap(Memory memory, Policy policy) throws InterruptedException {
+  private Cheap cheap(RollHistory memory, RollPolicy policy) throws InterruptedException {
     long deadline = gathering.deadline();
     var brokers = gathering.ask("brokers", deadline, this::brokers);
     var controllers =
@@ -167,33 +168,33 @@ public final class ClusterObserver implements Observer, AutoCloseable {
     var reassignments =
         gathering.ask(
             "reassignments", deadline, missingAcls.requiring(DESCRIBE, this::reassignments));
-    List<ServerQuestions> questions = new ArrayList<>();
-    for (ServerSpec server : parts.servers()) {
+    List<PendingNodeProbes> questions = new ArrayList<>();
+    for (NodeConfig server : parts.servers()) {
       questions.add(ask(server, deadline));
     }
-    Fact<Map<Integer, Node>> registered = brokers.answer();
-    Fact<Map<Integer, Node>> known = controllers.answer();
+    Observed<Map<Integer, Node>> registered = brokers.answer();
+    Observed<Map<Integer, Node>> known = controllers.answer();
     ports.remember(registered, known);
     questions.replaceAll(
         each -> each.port().isPresent() ? each : each.withPort(port(each.server(), deadline)));
-    Fact<QuorumReading> described =
+    Observed<QuorumStatus> described =
         unlessMissing(parts.kafka().controllers().isPresent() ? known : registered, quorum);
-    Fact<Reassignments> moving = unlessMissing(registered, reassignments);
-    List<ServerAnswers> answers = new ArrayList<>();
-    for (ServerQuestions each : questions) {
+    Observed<Reassignments> moving = unlessMissing(registered, reassignments);
+    List<NodeProbeResults> answers = new ArrayList<>();
+    for (PendingNodeProbes each : questions) {
       answers.add(each.answers());
     }
-    Fact<QuorumReading> seenQuorum = leaderless.judge(described, answers, clock.instant());
-    SortedMap<Integer, ServerReading> servers = new TreeMap<>();
-    for (ServerAnswers each : answers) {
+    Observed<QuorumStatus> seenQuorum = leaderless.judge(described, answers, clock.instant());
+    SortedMap<Integer, NodeStatus> servers = new TreeMap<>();
+    for (NodeProbeResults each : answers) {
       servers.put(each.server().id(), reading(each, registered, seenQuorum, memory, policy));
     }
-    View view =
-        new View(
+    ClusterSnapshot view =
+        new ClusterSnapshot(
             clock.instant(),
             servers,
             seenQuorum,
-            Fact.<Partitions>missing(NOT_NEEDED),
+            Observed.<PartitionTable>missing(NOT_NEEDED),
             moving,
             Optional.empty(),
             missingAcls.drain(),
@@ -202,22 +203,24 @@ public final class ClusterObserver implements Observer, AutoCloseable {
   }
 
   private Map<Integer, List<ConfigChange>> estimatedChanges(
-      List<ServerAnswers> answers, Map<Integer, ServerReading> nodes) {
-    Map<Set<Role>, List<Actual>> peersByRoles = new HashMap<>();
-    List<ServerSpec> unreadable = new ArrayList<>();
-    for (ServerAnswers node : answers) {
+      List<NodeProbeResults> answers, Map<Integer, NodeStatus> nodes) {
+    Map<Set<Role>, List<CurrentConfig>> peersByRoles = new HashMap<>();
+    List<NodeConfig> unreadable = new ArrayList<>();
+    for (NodeProbeResults node : answers) {
       Set<Role> roles = Objects.requireNonNull(nodes.get(node.server().id())).roles();
-      if (PortLook.configuration(node.port())
-          instanceof Known<Map<String, ActualEntry>>(var entries, _)) {
+      if (PortProbe.configuration(node.port())
+          instanceof Known<Map<String, CurrentConfigEntry>>(var entries, _)) {
         peersByRoles
             .computeIfAbsent(roles, _ -> new ArrayList<>())
-            .add(Actual.of(entries, roles.contains(Role.BROKER), roles.contains(Role.CONTROLLER)));
+            .add(
+                CurrentConfig.of(
+                    entries, roles.contains(Role.BROKER), roles.contains(Role.CONTROLLER)));
       } else {
         unreadable.add(node.server());
       }
     }
     Map<Integer, List<ConfigChange>> changes = new HashMap<>();
-    for (ServerSpec node : unreadable) {
+    for (NodeConfig node : unreadable) {
       var peers =
           peersByRoles.getOrDefault(
               Objects.requireNonNull(nodes.get(node.id())).roles(), List.of());
@@ -227,7 +230,7 @@ public final class ClusterObserver implements Observer, AutoCloseable {
             .of(node)
             .ifPresent(
                 desired ->
-                    changes.put(node.id(), Differences.destructiveOnPeers(desired, peers, keys)));
+                    changes.put(node.id(), ConfigDiff.destructiveOnPeers(desired, peers, keys)));
       } catch (IOException _) {
         // The node's own observation reports the unreadable file.
       }
@@ -236,23 +239,26 @@ public final class ClusterObserver implements Observer, AutoCloseable {
   }
 
   /** What an end point tells counts only when it has said that it is of this cluster. */
-  private static <T> Fact<T> unlessMissing(
-      Fact<Map<Integer, Node>> members, Gathering.Asked<T> asked) throws InterruptedException {
-    Fact<T> answer = asked.answer();
-    return members instanceof Missing<Map<Integer, Node>>(String why) ? Fact.missing(why) : answer;
+  private static <T> Observed<T> unlessMissing(
+      Observed<Map<Integer, Node>> members, ParallelProbeRunner.Asked<T> asked)
+      throws InterruptedException {
+    Observed<T> answer = asked.answer();
+    return members instanceof Missing<Map<Integer, Node>>(String why)
+        ? Observed.missing(why)
+        : answer;
   }
 
   /** Its port is left for later while only Kafka knows where it is. */
-  private ServerQuestions ask(ServerSpec server, long deadline) {
+  private PendingNodeProbes ask(NodeConfig server, long deadline) {
     String of = " of " + server.id();
-    return new ServerQuestions(
+    return new PendingNodeProbes(
         server,
         gathering.ask("platform" + of, deadline, () -> parts.platform().look(server)),
         gathering.ask("recovery" + of, deadline, () -> parts.recovery().look(server)),
         ports.knows(server) ? Optional.of(port(server, deadline)) : Optional.empty());
   }
 
-  private Gathering.Asked<PortLook.Seen> port(ServerSpec server, long deadline) {
+  private ParallelProbeRunner.Asked<PortProbe.Seen> port(NodeConfig server, long deadline) {
     return gathering.ask("port of " + server.id(), deadline, () -> ports.look(server));
   }
 
@@ -279,19 +285,19 @@ public final class ClusterObserver implements Observer, AutoCloseable {
 
   private Map<Integer, Node> describeBrokers(boolean includeFenced) throws Exception {
     var options = new DescribeClusterOptions().includeFencedBrokers(includeFenced);
-    return MembersLook.of(parts.kafka().brokers(), options, parts.clusterId(), parts.limit());
+    return MembersProbe.of(parts.kafka().brokers(), options, parts.clusterId(), parts.limit());
   }
 
   private Map<Integer, Node> controllers() throws Exception {
     Optional<Admin> controllers = parts.kafka().controllers();
     return controllers.isEmpty()
         ? Map.of()
-        : MembersLook.of(
+        : MembersProbe.of(
             controllers.get(), new DescribeClusterOptions(), parts.clusterId(), parts.limit());
   }
 
-  private QuorumReading quorum() throws Exception {
-    Callable<QuorumReading> request = () -> QuorumLook.of(parts.kafka(), parts.limit());
+  private QuorumStatus quorum() throws Exception {
+    Callable<QuorumStatus> request = () -> QuorumProbe.of(parts.kafka(), parts.limit());
     // The controller client also fails this request if it only lacks Alter, which it needs to
     // bootstrap. Listing the reassignments detects a missing Describe in that case.
     return parts.kafka().controllers().isPresent()
@@ -302,7 +308,7 @@ public final class ClusterObserver implements Observer, AutoCloseable {
   private Reassignments reassignments() throws Exception {
     var options = new ListPartitionReassignmentsOptions().timeoutMs((int) parts.limit().toMillis());
     Map<Integer, String> byServer = new TreeMap<>();
-    KafkaAccess.get(
+    AdminClients.get(
             parts.kafka().brokers().listPartitionReassignments(options).reassignments(),
             parts.limit())
         .forEach(
@@ -313,51 +319,51 @@ public final class ClusterObserver implements Observer, AutoCloseable {
 
   // --- answers
 
-  private ServerReading reading(
-      ServerAnswers told,
-      Fact<Map<Integer, Node>> brokers,
-      Fact<QuorumReading> quorum,
-      Memory memory,
-      Policy policy) {
-    ServerSpec server = told.server();
+  private NodeStatus reading(
+      NodeProbeResults told,
+      Observed<Map<Integer, Node>> brokers,
+      Observed<QuorumStatus> quorum,
+      RollHistory memory,
+      RollPolicy policy) {
+    NodeConfig server = told.server();
     Set<Role> roles = actualRoles(server, brokers, quorum);
-    return new ServerReading(
+    return new NodeStatus(
         server.id(),
         roles,
         told.platform().map(reading -> withRequest(server, reading)),
         told.recovery(),
         answering(told, roles, quorum, policy.patience().startGrace()),
         brokers.map(nodes -> roles.contains(Role.BROKER) && isFenced(nodes, server)),
-        differences(server, roles, PortLook.configuration(told.port()), memory, policy));
+        differences(server, roles, PortProbe.configuration(told.port()), memory, policy));
   }
 
   /**
    * Falls back to the quorum status for a dedicated controller whose listener is not accessible.
    */
-  private Fact<Boolean> answering(
-      ServerAnswers told, Set<Role> roles, Fact<QuorumReading> quorum, Duration grace) {
-    ServerSpec server = told.server();
-    Fact<Boolean> probed = ports.answering(server, told.port(), told.platform(), grace);
+  private Observed<Boolean> answering(
+      NodeProbeResults told, Set<Role> roles, Observed<QuorumStatus> quorum, Duration grace) {
+    NodeConfig server = told.server();
+    Observed<Boolean> probed = ports.answering(server, told.port(), told.platform(), grace);
     // A probe that failed outright may have reached a node of another cluster.
-    boolean probeFailed = ports.knows(server) && told.port() instanceof Missing<PortLook.Seen>;
+    boolean probeFailed = ports.knows(server) && told.port() instanceof Missing<PortProbe.Seen>;
     if (roles.contains(Role.BROKER) || parts.kafka().controllers().isPresent() || probeFailed) {
       return probed;
     }
-    if (quorum instanceof Known<QuorumReading>(QuorumReading status, Instant at)
-        && told.platform() instanceof Known<PlatformReading>(PlatformReading process, _)
+    if (quorum instanceof Known<QuorumStatus>(QuorumStatus status, Instant at)
+        && told.platform() instanceof Known<PlatformStatus>(PlatformStatus process, _)
         && status.isCaughtUp(server.id(), process.since())) {
-      return Fact.known(true, at);
+      return Observed.known(true, at);
     }
     return ports.knows(server)
         ? probed
-        : Fact.missing("the metadata quorum does not report the controller as caught up");
+        : Observed.missing("the metadata quorum does not report the controller as caught up");
   }
 
   /** As Kafka knows it; what it was meant to be counts only where Kafka does not know it at all. */
   static Set<Role> actualRoles(
-      ServerSpec server, Fact<Map<Integer, Node>> brokers, Fact<QuorumReading> quorum) {
+      NodeConfig server, Observed<Map<Integer, Node>> brokers, Observed<QuorumStatus> quorum) {
     if (!(brokers instanceof Known<Map<Integer, Node>>(Map<Integer, Node> nodes, _)
-        && quorum instanceof Known<QuorumReading>(QuorumReading seen, _))) {
+        && quorum instanceof Known<QuorumStatus>(QuorumStatus seen, _))) {
       return server.roles();
     }
     Set<Role> roles = EnumSet.noneOf(Role.class);
@@ -371,12 +377,12 @@ public final class ClusterObserver implements Observer, AutoCloseable {
   }
 
   /** A broker that is not registered serves no partition either. */
-  private static boolean isFenced(Map<Integer, Node> brokers, ServerSpec server) {
+  private static boolean isFenced(Map<Integer, Node> brokers, NodeConfig server) {
     Node node = brokers.get(server.id());
     return node == null || node.isFenced();
   }
 
-  private PlatformReading withRequest(ServerSpec server, PlatformReading platform) {
+  private PlatformStatus withRequest(NodeConfig server, PlatformStatus platform) {
     Optional<RollRequest> request = parts.request().filter(each -> each.includes(server.id()));
     if (request.isEmpty() || request.get().reason().isEmpty()) {
       return platform;
@@ -386,28 +392,29 @@ public final class ClusterObserver implements Observer, AutoCloseable {
     return platform.withAsked(asked);
   }
 
-  private Fact<Differences> differences(
-      ServerSpec server,
+  private Observed<ConfigDiff> differences(
+      NodeConfig server,
       Set<Role> roles,
-      Fact<Map<String, ActualEntry>> entries,
-      Memory memory,
-      Policy policy) {
+      Observed<Map<String, CurrentConfigEntry>> entries,
+      RollHistory memory,
+      RollPolicy policy) {
     try {
-      Optional<Desired> desired = parts.desired().of(server);
+      Optional<DesiredConfig> desired = parts.desired().of(server);
       if (desired.isEmpty()) {
-        return Fact.known(
-            Differences.notCompared(memory.managedConfigs().of(server.id())), clock.instant());
+        return Observed.known(
+            ConfigDiff.notCompared(memory.managedConfigs().of(server.id())), clock.instant());
       }
       return entries.map(
           found ->
-              Differences.between(
+              ConfigDiff.between(
                   desired.get(),
-                  Actual.of(found, roles.contains(Role.BROKER), roles.contains(Role.CONTROLLER)),
+                  CurrentConfig.of(
+                      found, roles.contains(Role.BROKER), roles.contains(Role.CONTROLLER)),
                   keys,
                   memory.managedConfigs().of(server.id()),
                   policy.configApprovals()));
     } catch (IOException e) {
-      return Fact.missing("what is desired could not be read: " + Gathering.said(e));
+      return Observed.missing("what is desired could not be read: " + ParallelProbeRunner.said(e));
     }
   }
 

@@ -57,7 +57,7 @@ final class TopicLister {
     NavigableSet<String> topics = new TreeSet<>();
     try {
       var options = new ListConfigResourcesOptions().timeoutMs((int) timeout.toMillis());
-      KafkaAccess.get(
+      AdminClients.get(
               admin.listConfigResources(Set.of(ConfigResource.Type.TOPIC), options).all(), timeout)
           .forEach(resource -> topics.add(resource.name()));
     } catch (ExecutionException e) {
@@ -67,7 +67,7 @@ final class TopicLister {
       }
       // Metadata adds the topics that have no log on any live broker.
       var options = new ListTopicsOptions().listInternal(true).timeoutMs((int) timeout.toMillis());
-      topics.addAll(KafkaAccess.get(admin.listTopics(options).names(), timeout));
+      topics.addAll(AdminClients.get(admin.listTopics(options).names(), timeout));
       addHostedTopics(topics);
     }
     return topics;
@@ -105,7 +105,7 @@ final class TopicLister {
       Set<String> topics, int brokerId, KafkaFuture<Map<String, LogDirDescription>> response)
       throws InterruptedException {
     try {
-      for (LogDirDescription directory : KafkaAccess.get(response, timeout).values()) {
+      for (LogDirDescription directory : AdminClients.get(response, timeout).values()) {
         // Replicas in an offline directory are unavailable whether or not the broker runs.
         if (directory.error() != null && !(directory.error() instanceof KafkaStorageException)) {
           onLogDirsFailed(brokerId, directory.error());
@@ -119,6 +119,6 @@ final class TopicLister {
 
   private void onLogDirsFailed(int brokerId, Exception failure) {
     missingAcls.onClusterRequestFailed(MissingAclCollector.DESCRIBE, failure);
-    unverifiedBrokers.put(brokerId, "DescribeLogDirs failed: " + Gathering.said(failure));
+    unverifiedBrokers.put(brokerId, "DescribeLogDirs failed: " + ParallelProbeRunner.said(failure));
   }
 }

@@ -1,8 +1,8 @@
 package dev.sluice.roller.platform;
 
-import dev.sluice.planner.reading.PlatformReading;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.Platform;
-import dev.sluice.roller.ServerSpec;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -63,10 +63,10 @@ public final class CommandPlatform implements Platform {
    * @return which, and the command; empty when each has its own
    */
   public static Optional<String> shared(
-      Commands commands, List<ServerSpec> servers, Map<Integer, Map<String, String>> values) {
+      Commands commands, List<NodeConfig> servers, Map<Integer, Map<String, String>> values) {
     for (CommandTemplate template : List.of(commands.restart(), commands.status())) {
       Map<List<String>, Integer> seen = new HashMap<>();
-      for (ServerSpec server : servers) {
+      for (NodeConfig server : servers) {
         try {
           List<String> command = template.of(server, values.getOrDefault(server.id(), Map.of()));
           Integer other = seen.putIfAbsent(command, server.id());
@@ -91,7 +91,7 @@ public final class CommandPlatform implements Platform {
   }
 
   @Override
-  public PlatformReading look(ServerSpec server) throws IOException, InterruptedException {
+  public PlatformStatus look(NodeConfig server) throws IOException, InterruptedException {
     CommandStatus status = status(server);
     UnderWay restart = underWay.get(server.id());
     if (restart != null && restart.process().equals(status.since())) {
@@ -106,7 +106,7 @@ public final class CommandPlatform implements Platform {
             "expected running=... and desired=... of the revision command, found " + revision);
       }
     }
-    return new PlatformReading(
+    return new PlatformStatus(
         status.phase(),
         status.since(),
         status.ready(),
@@ -117,7 +117,7 @@ public final class CommandPlatform implements Platform {
   }
 
   @Override
-  public void restart(ServerSpec server, Optional<Instant> process)
+  public void restart(NodeConfig server, Optional<Instant> process)
       throws IOException, InterruptedException {
     var begins = new UnderWay(Instant.now(), process.orElse(Instant.EPOCH));
     UnderWay before = underWay.putIfAbsent(server.id(), begins);
@@ -129,14 +129,14 @@ public final class CommandPlatform implements Platform {
         return; // restarted since
       }
       List<String> command = filled(commands.restart(), server);
-      ProgramRun.of(command, commands.restartLimit()).checked(command);
+      CommandResult.of(command, commands.restartLimit()).checked(command);
     } finally {
       underWay.remove(server.id(), begins);
     }
   }
 
   @Override
-  public List<String> lastWords(ServerSpec server, int most) {
+  public List<String> lastWords(NodeConfig server, int most) {
     if (commands.log().isEmpty()) {
       return List.of();
     }
@@ -152,9 +152,9 @@ public final class CommandPlatform implements Platform {
   }
 
   /** A status command may well end with another status than 0: systemctl does. Its lines count. */
-  private CommandStatus status(ServerSpec server) throws IOException, InterruptedException {
+  private CommandStatus status(NodeConfig server) throws IOException, InterruptedException {
     List<String> command = filled(commands.status(), server);
-    ProgramRun run = ProgramRun.of(command, commands.lookLimit());
+    CommandResult run = CommandResult.of(command, commands.lookLimit());
     try {
       return CommandStatus.parse(run.output());
     } catch (IOException e) {
@@ -163,13 +163,13 @@ public final class CommandPlatform implements Platform {
     }
   }
 
-  private String run(CommandTemplate template, ServerSpec server)
+  private String run(CommandTemplate template, NodeConfig server)
       throws IOException, InterruptedException {
     List<String> command = filled(template, server);
-    return ProgramRun.of(command, commands.lookLimit()).checked(command);
+    return CommandResult.of(command, commands.lookLimit()).checked(command);
   }
 
-  private List<String> filled(CommandTemplate template, ServerSpec server) throws IOException {
+  private List<String> filled(CommandTemplate template, NodeConfig server) throws IOException {
     try {
       return template.of(server, values.getOrDefault(server.id(), Map.of()));
     } catch (IllegalArgumentException e) {

@@ -1,6 +1,6 @@
 package dev.sluice.roller.platform;
 
-import dev.sluice.planner.reading.Phase;
+import dev.sluice.planner.snapshot.ProcessState;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -17,27 +17,27 @@ import java.util.TreeMap;
  *
  * @param since when this phase began
  */
-record CommandStatus(Phase phase, Instant since, boolean ready, String why) {
+record CommandStatus(ProcessState phase, Instant since, boolean ready, String why) {
 
   static CommandStatus parse(String output) throws IOException {
     Map<String, String> said = pairs(output);
     String state = said.getOrDefault("state", said.getOrDefault("ActiveState", ""));
-    Phase phase =
+    ProcessState phase =
         switch (state) {
-          case "running", "active", "deactivating", "reloading" -> Phase.RUNNING;
+          case "running", "active", "deactivating", "reloading" -> ProcessState.RUNNING;
           case "starting", "activating" ->
               said.getOrDefault("SubState", "").equals("auto-restart")
-                  ? Phase.CANNOT_START
-                  : Phase.PENDING;
-          case "stopped", "inactive" -> Phase.ABSENT;
-          case "failed" -> Phase.CANNOT_START;
+                  ? ProcessState.CANNOT_START
+                  : ProcessState.PENDING;
+          case "stopped", "inactive" -> ProcessState.ABSENT;
+          case "failed" -> ProcessState.CANNOT_START;
           default ->
               throw new IOException(
                   "expected a line state=running, starting, stopped or failed, or systemd's ActiveState, found '"
                       + output.strip().lines().findFirst().orElse("")
                       + "'");
         };
-    boolean running = phase == Phase.RUNNING;
+    boolean running = phase == ProcessState.RUNNING;
     String systemd = running ? "ExecMainStartTimestamp" : "ExecMainExitTimestamp";
     Optional<Instant> since = instant(said.getOrDefault("since", said.getOrDefault(systemd, "")));
     if (since.isEmpty() && running) {

@@ -1,6 +1,6 @@
 package dev.sluice.roller.platform;
 
-import dev.sluice.roller.ServerSpec;
+import dev.sluice.roller.NodeConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +33,7 @@ public record CommandTemplate(List<String> words) {
    * @param values what its places stand for
    * @throws IllegalArgumentException if a place has no value
    */
-  List<String> of(ServerSpec server, Map<String, String> values) {
+  List<String> of(NodeConfig server, Map<String, String> values) {
     Map<String, String> all = new TreeMap<>(values);
     all.put("id", Integer.toString(server.id()));
     List<String> filled = new ArrayList<>();
@@ -43,7 +43,7 @@ public record CommandTemplate(List<String> words) {
     return filled;
   }
 
-  private static String value(String name, Map<String, String> values, ServerSpec server) {
+  private static String value(String name, Map<String, String> values, NodeConfig server) {
     String value = values.get(name);
     if (value == null) {
       throw new IllegalArgumentException(

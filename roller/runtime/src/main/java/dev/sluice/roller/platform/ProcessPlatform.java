@@ -1,10 +1,10 @@
 package dev.sluice.roller.platform;
 
-import dev.sluice.planner.reading.Phase;
-import dev.sluice.planner.reading.PlatformReading;
-import dev.sluice.planner.reading.Role;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.Role;
+import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.Platform;
-import dev.sluice.roller.ServerSpec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,8 +45,8 @@ public final class ProcessPlatform implements Platform {
   }
 
   /** All servers of the folder, by their properties. */
-  public List<ServerSpec> servers() throws IOException {
-    List<ServerSpec> servers = new ArrayList<>();
+  public List<NodeConfig> servers() throws IOException {
+    List<NodeConfig> servers = new ArrayList<>();
     for (SupervisorAnswer answer : supervisor.facts()) {
       servers.add(server(answer.server()));
     }
@@ -64,13 +64,13 @@ public final class ProcessPlatform implements Platform {
   }
 
   @Override
-  public PlatformReading look(ServerSpec server) throws IOException {
+  public PlatformStatus look(NodeConfig server) throws IOException {
     SupervisorAnswer answer = answer(server.id());
-    ProcessFolder files = folder(folder, server.id());
+    ProcessDirectory files = folder(folder, server.id());
     boolean started = answer.starts() > 0;
     // A start reads all of the file; only a server that runs can be told the rest.
     Predicate<String> ignored = answer.alive() ? changesWhileRunning : _ -> false;
-    return new PlatformReading(
+    return new PlatformStatus(
         phase(answer),
         answer.since(),
         answer.alive(), // a process has no readiness test of its own: its port has
@@ -81,7 +81,7 @@ public final class ProcessPlatform implements Platform {
   }
 
   @Override
-  public void restart(ServerSpec server, Optional<Instant> process) throws IOException {
+  public void restart(NodeConfig server, Optional<Instant> process) throws IOException {
     SupervisorAnswer answer = answer(server.id());
     if (process.isEmpty() || process.get().equals(answer.since())) {
       supervisor.restart(server.id(), shutdownLimit, answer.starts());
@@ -89,7 +89,7 @@ public final class ProcessPlatform implements Platform {
   }
 
   @Override
-  public List<String> lastWords(ServerSpec server, int most) {
+  public List<String> lastWords(NodeConfig server, int most) {
     return folder(folder, server.id()).lastWords(most);
   }
 
@@ -101,24 +101,24 @@ public final class ProcessPlatform implements Platform {
   }
 
   /** A process that ended by itself, and not well, is started by nobody. */
-  private static Phase phase(SupervisorAnswer answer) {
+  private static ProcessState phase(SupervisorAnswer answer) {
     if (answer.alive()) {
-      return Phase.RUNNING;
+      return ProcessState.RUNNING;
     }
     boolean failed =
         answer.exitStatus().isPresent() && !ASKED_TO_END.contains(answer.exitStatus().getAsInt());
-    return failed ? Phase.CANNOT_START : Phase.ABSENT;
+    return failed ? ProcessState.CANNOT_START : ProcessState.ABSENT;
   }
 
-  private static String why(SupervisorAnswer answer, ProcessFolder files) {
+  private static String why(SupervisorAnswer answer, ProcessDirectory files) {
     if (answer.alive() || answer.exitStatus().isEmpty()) {
       return "";
     }
     return "it ended with status " + answer.exitStatus().getAsInt() + ": " + files.lastError();
   }
 
-  private ServerSpec server(int id) throws IOException {
-    Map<String, String> properties = ProcessFolder.read(properties(folder, id));
+  private NodeConfig server(int id) throws IOException {
+    Map<String, String> properties = ProcessDirectory.read(properties(folder, id));
     Set<Role> roles = EnumSet.noneOf(Role.class);
     for (String role : properties.getOrDefault("process.roles", "").split(",", -1)) {
       roles.add(Role.valueOf(role.strip().toUpperCase(Locale.ROOT)));
@@ -135,10 +135,10 @@ public final class ProcessPlatform implements Platform {
             .filter(each -> controllers.contains(each.split("://", 2)[0]) != broker)
             .map(each -> each.split("://", 2)[1])
             .findFirst();
-    return new ServerSpec(id, roles, address);
+    return new NodeConfig(id, roles, address);
   }
 
-  private static ProcessFolder folder(Path cluster, int server) {
-    return new ProcessFolder(cluster.resolve("server-" + server));
+  private static ProcessDirectory folder(Path cluster, int server) {
+    return new ProcessDirectory(cluster.resolve("server-" + server));
   }
 }

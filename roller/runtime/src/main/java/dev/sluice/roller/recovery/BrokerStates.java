@@ -1,6 +1,6 @@
 package dev.sluice.roller.recovery;
 
-import dev.sluice.planner.reading.RecoveryReading;
+import dev.sluice.planner.snapshot.RecoveryStatus;
 import java.io.IOException;
 
 /**
@@ -24,13 +24,13 @@ final class BrokerStates {
     return state == STARTING;
   }
 
-  static RecoveryReading reading(int state, int logs, int segments) throws IOException {
+  static RecoveryStatus reading(int state, int logs, int segments) throws IOException {
     if (state < NOT_RUNNING || state > SHUTTING_DOWN) {
       throw new IOException("expected a broker state of 0 to 7, found " + state);
     }
     boolean replays = state == RECOVERY || (state == STARTING && (logs > 0 || segments > 0));
     return replays
-        ? new RecoveryReading(true, Math.max(0, logs), Math.max(0, segments))
-        : RecoveryReading.NOT_RECOVERING;
+        ? new RecoveryStatus(true, Math.max(0, logs), Math.max(0, segments))
+        : RecoveryStatus.NOT_RECOVERING;
   }
 }

@@ -3,9 +3,9 @@ package dev.sluice.roller.recovery;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.planner.reading.RecoveryReading;
+import dev.sluice.planner.snapshot.RecoveryStatus;
+import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.RecoveryProbe;
-import dev.sluice.roller.ServerSpec;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -33,7 +33,7 @@ public final class HttpAgentProbe implements RecoveryProbe {
   @FunctionalInterface
   public interface Where {
     /** Its address, such as {@code http://kafka-1:8080}; throws when it is not known. */
-    URI of(ServerSpec server) throws IOException;
+    URI of(NodeConfig server) throws IOException;
   }
 
   /**
@@ -46,14 +46,14 @@ public final class HttpAgentProbe implements RecoveryProbe {
   }
 
   @Override
-  public RecoveryReading look(ServerSpec server) throws IOException, InterruptedException {
+  public RecoveryStatus look(NodeConfig server) throws IOException, InterruptedException {
     URI uri = where.of(server).resolve("/v1/broker-state");
     HttpResponse<String> answer =
         http.send(
             HttpRequest.newBuilder(uri).timeout(limit).build(),
             BodyHandlers.limiting(BodyHandlers.ofString(), BODY_MAX_CHARACTERS));
     if (answer.statusCode() == NOT_FOUND && !server.broker()) {
-      return RecoveryReading.NOT_RECOVERING; // it answers, and holds no logs but the metadata
+      return RecoveryStatus.NOT_RECOVERING; // it answers, and holds no logs but the metadata
     }
     if (answer.statusCode() != OK) {
       throw new IOException("the agent at " + uri + " answered " + answer.statusCode());
@@ -61,7 +61,7 @@ public final class HttpAgentProbe implements RecoveryProbe {
     return read(uri, answer.body());
   }
 
-  private RecoveryReading read(URI uri, String body) throws IOException {
+  private RecoveryStatus read(URI uri, String body) throws IOException {
     try {
       JsonNode state = mapper.readTree(body);
       JsonNode left = state.path("recoveryState");

@@ -1,8 +1,8 @@
 package dev.sluice.roller.recovery;
 
-import dev.sluice.planner.reading.RecoveryReading;
+import dev.sluice.planner.snapshot.RecoveryStatus;
+import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.RecoveryProbe;
-import dev.sluice.roller.ServerSpec;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -30,7 +30,7 @@ public final class JmxProbe implements RecoveryProbe {
   private static final String SEGMENTS =
       "kafka.log:type=LogManager,name=remainingSegmentsToRecover,*";
 
-  private final Map<Integer, FutureTask<RecoveryReading>> asked = new ConcurrentHashMap<>();
+  private final Map<Integer, FutureTask<RecoveryStatus>> asked = new ConcurrentHashMap<>();
   private final Where where;
   private final Duration limit;
 
@@ -38,7 +38,7 @@ public final class JmxProbe implements RecoveryProbe {
   @FunctionalInterface
   public interface Where {
     /** Its address, such as {@code service:jmx:rmi:///jndi/rmi://kafka-1:9999/jmxrmi}. */
-    JMXServiceURL of(ServerSpec server) throws IOException;
+    JMXServiceURL of(NodeConfig server) throws IOException;
   }
 
   public JmxProbe(Where where, Duration limit) {
@@ -47,8 +47,8 @@ public final class JmxProbe implements RecoveryProbe {
   }
 
   @Override
-  public RecoveryReading look(ServerSpec server) throws IOException, InterruptedException {
-    FutureTask<RecoveryReading> task = new FutureTask<>(() -> askOnce(server));
+  public RecoveryStatus look(NodeConfig server) throws IOException, InterruptedException {
+    FutureTask<RecoveryStatus> task = new FutureTask<>(() -> askOnce(server));
     if (asked.putIfAbsent(server.id(), task) != null) {
       throw new IOException("JMX has not yet answered what it was asked before");
     }
@@ -63,7 +63,7 @@ public final class JmxProbe implements RecoveryProbe {
   }
 
   /** Who has the answer may ask again: the question is over before its answer is told. */
-  private RecoveryReading askOnce(ServerSpec server) throws IOException, JMException {
+  private RecoveryStatus askOnce(NodeConfig server) throws IOException, JMException {
     try {
       return ask(server);
     } finally {
@@ -73,7 +73,7 @@ public final class JmxProbe implements RecoveryProbe {
 
   /** Where JMX is, the person says who rolls; only Kafka's own servers are asked. */
   @SuppressWarnings("BanJNDI")
-  private RecoveryReading ask(ServerSpec server) throws IOException, JMException {
+  private RecoveryStatus ask(NodeConfig server) throws IOException, JMException {
     try (JMXConnector connector = JMXConnectorFactory.connect(where.of(server))) {
       MBeanServerConnection beans = connector.getMBeanServerConnection();
       try {
@@ -81,7 +81,7 @@ public final class JmxProbe implements RecoveryProbe {
         return BrokerStates.reading(state, sum(beans, LOGS), sum(beans, SEGMENTS));
       } catch (InstanceNotFoundException e) {
         if (!server.broker()) {
-          return RecoveryReading.NOT_RECOVERING; // it answers, and holds no logs but the metadata
+          return RecoveryStatus.NOT_RECOVERING; // it answers, and holds no logs but the metadata
         }
         throw e;
       }

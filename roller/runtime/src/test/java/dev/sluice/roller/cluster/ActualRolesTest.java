@@ -2,11 +2,11 @@ package dev.sluice.roller.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.reading.Fact;
-import dev.sluice.planner.reading.QuorumReading;
-import dev.sluice.planner.reading.QuorumReading.Replica;
-import dev.sluice.planner.reading.Role;
-import dev.sluice.roller.ServerSpec;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import dev.sluice.planner.snapshot.Role;
+import dev.sluice.roller.NodeConfig;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -23,11 +23,11 @@ import org.junit.jupiter.api.Test;
 class ActualRolesTest {
 
   private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
-  private static final ServerSpec BOTH =
-      new ServerSpec(3, Set.of(Role.BROKER, Role.CONTROLLER), Optional.empty());
+  private static final NodeConfig BOTH =
+      new NodeConfig(3, Set.of(Role.BROKER, Role.CONTROLLER), Optional.empty());
 
-  private static Fact<Map<Integer, Node>> brokers(Integer... ids) {
-    return Fact.known(
+  private static Observed<Map<Integer, Node>> brokers(Integer... ids) {
+    return Observed.known(
         List.of(ids).stream()
             .collect(
                 java.util.stream.Collectors.toMap(
@@ -35,12 +35,12 @@ class ActualRolesTest {
         NOW);
   }
 
-  private static Fact<QuorumReading> voters(Integer... ids) {
-    return Fact.known(
-        new QuorumReading(
+  private static Observed<QuorumStatus> voters(Integer... ids) {
+    return Observed.known(
+        new QuorumStatus(
             OptionalInt.of(ids[0]),
             List.of(ids).stream()
-                .map(id -> new Replica(id, QuorumReading.ANY_DIRECTORY, NOW.toEpochMilli()))
+                .map(id -> new Replica(id, QuorumStatus.ANY_DIRECTORY, NOW.toEpochMilli()))
                 .toList(),
             List.of(),
             Duration.ofSeconds(2)),
@@ -62,7 +62,7 @@ class ActualRolesTest {
   @Test
   void what_it_was_meant_to_be_counts_while_nobody_knows() {
     assertThat(ClusterObserver.actualRoles(BOTH, brokers(1), voters(1))).isEqualTo(BOTH.roles());
-    assertThat(ClusterObserver.actualRoles(BOTH, Fact.missing("no answer"), voters(1)))
+    assertThat(ClusterObserver.actualRoles(BOTH, Observed.missing("no answer"), voters(1)))
         .isEqualTo(BOTH.roles());
   }
 }

@@ -2,14 +2,14 @@ package dev.sluice.roller.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Plan;
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.Policy;
-import dev.sluice.planner.reading.Role;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.snapshot.Role;
+import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.RecoveryProbe;
 import dev.sluice.roller.RollRequest;
-import dev.sluice.roller.ServerSpec;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
@@ -33,8 +33,8 @@ class ClusterObserverTest {
   private static final int BROKER_ID = Math.floorMod(TOPIC.hashCode() + 3, GeneratedBroker.BROKERS);
 
   private final GeneratedBroker broker;
-  private final List<ServerSpec> nodes =
-      new ArrayList<>(List.of(new ServerSpec(BROKER_ID, Set.of(Role.BROKER), Optional.empty())));
+  private final List<NodeConfig> nodes =
+      new ArrayList<>(List.of(new NodeConfig(BROKER_ID, Set.of(Role.BROKER), Optional.empty())));
 
   ClusterObserverTest() throws IOException {
     broker = new GeneratedBroker(2, 1);
@@ -48,16 +48,16 @@ class ClusterObserverTest {
   @Test
   void shouldRestartBrokerOfKafka39() throws Exception {
     broker.kafka39 = true;
-    assertThat(plan()).isInstanceOf(Plan.Act.class);
+    assertThat(plan()).isInstanceOf(RollDecision.Act.class);
   }
 
   @Test
   void shouldRestartDedicatedControllerWithoutControllerAccess() throws Exception {
     nodes.add(
-        new ServerSpec(GeneratedBroker.CONTROLLER_ID, Set.of(Role.CONTROLLER), Optional.empty()));
+        new NodeConfig(GeneratedBroker.CONTROLLER_ID, Set.of(Role.CONTROLLER), Optional.empty()));
     assertThat(plan())
         .isInstanceOfSatisfying(
-            Plan.Act.class,
+            RollDecision.Act.class,
             act -> assertThat(act.targets()).containsOnlyKeys(GeneratedBroker.CONTROLLER_ID));
   }
 
@@ -65,7 +65,7 @@ class ClusterObserverTest {
   void shouldKeepBrokerRoleOfFencedCombinedNodeOnKafka39() throws Exception {
     broker.kafka39 = true;
     nodes.add(
-        new ServerSpec(
+        new NodeConfig(
             GeneratedBroker.CONTROLLER_ID, Set.of(Role.BROKER, Role.CONTROLLER), Optional.empty()));
     var combined = plan().servers().getLast();
     assertThat(combined.broker()).isTrue();
@@ -115,25 +115,27 @@ class ClusterObserverTest {
   void shouldIgnoreTopicThatWasDeleted() throws Exception {
     broker.kafka39 = true;
     broker.vanish(TOPIC);
-    assertThat(plan()).isInstanceOf(Plan.Act.class);
+    assertThat(plan()).isInstanceOf(RollDecision.Act.class);
   }
 
-  private Plan plan() throws InterruptedException {
+  private RollDecision plan() throws InterruptedException {
     var request = new RollRequest(Instant.now(), Optional.of("test"), Set.of());
-    try (var kafka = KafkaAccess.open(broker.address(), Optional.empty(), Map.of())) {
+    try (var kafka = AdminClients.open(broker.address(), Optional.empty(), Map.of())) {
       var parts =
           new ClusterObserver.Parts(
               "generated",
               kafka,
               new FirstLookTest.Running(),
               RecoveryProbe.NONE,
-              DesiredConfiguration.NONE,
+              DesiredConfigSource.NONE,
               nodes,
               Optional.of(request),
               Duration.ofSeconds(20));
       try (var observer = new ClusterObserver(parts, Clock.systemUTC())) {
         return Planner.next(
-            observer.look(Memory.EMPTY, Policy.DEFAULT).view(), Memory.EMPTY, Policy.DEFAULT);
+            observer.look(RollHistory.EMPTY, RollPolicy.DEFAULT).view(),
+            RollHistory.EMPTY,
+            RollPolicy.DEFAULT);
       }
     }
   }

@@ -3,15 +3,15 @@ package dev.sluice.roller.cluster;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Policy;
-import dev.sluice.planner.reading.Fact;
-import dev.sluice.planner.reading.Phase;
-import dev.sluice.planner.reading.PlatformReading;
-import dev.sluice.planner.reading.Role;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.Role;
+import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RecoveryProbe;
-import dev.sluice.roller.ServerSpec;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,30 +28,30 @@ import org.junit.jupiter.api.Test;
 class FirstLookTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(40);
-  private static final ServerSpec UNWRITTEN =
-      new ServerSpec(3, Set.of(Role.BROKER), Optional.empty());
+  private static final NodeConfig UNWRITTEN =
+      new NodeConfig(3, Set.of(Role.BROKER), Optional.empty());
 
   @Test
   void a_first_look_asks_a_server_whose_address_only_kafka_tells() throws Exception {
     try (var broker = new GeneratedBroker(1, 1);
-        var kafka = KafkaAccess.open(broker.address(), Optional.empty(), Map.of());
+        var kafka = AdminClients.open(broker.address(), Optional.empty(), Map.of());
         var observer = new ClusterObserver(parts(kafka), Clock.systemUTC())) {
-      var view = observer.look(Memory.EMPTY, Policy.DEFAULT).view();
+      var view = observer.look(RollHistory.EMPTY, RollPolicy.DEFAULT).view();
 
       var answering = requireNonNull(view.servers().get(UNWRITTEN.id())).answering();
-      assertThat(answering instanceof Fact.Known<Boolean>(Boolean answers, _) && answers)
+      assertThat(answering instanceof Observed.Known<Boolean>(Boolean answers, _) && answers)
           .as("%s", answering)
           .isTrue();
     }
   }
 
-  private static ClusterObserver.Parts parts(KafkaAccess kafka) {
+  private static ClusterObserver.Parts parts(AdminClients kafka) {
     return new ClusterObserver.Parts(
         "generated",
         kafka,
         new Running(),
         RecoveryProbe.NONE,
-        DesiredConfiguration.NONE,
+        DesiredConfigSource.NONE,
         List.of(UNWRITTEN),
         Optional.empty(),
         LIMIT);
@@ -59,8 +59,8 @@ class FirstLookTest {
 
   record Running() implements Platform {
     @Override
-    public PlatformReading look(ServerSpec server) {
-      return new PlatformReading(Phase.RUNNING, Instant.EPOCH, true, "", "", "", List.of());
+    public PlatformStatus look(NodeConfig server) {
+      return new PlatformStatus(ProcessState.RUNNING, Instant.EPOCH, true, "", "", "", List.of());
     }
 
     @Override
@@ -69,10 +69,10 @@ class FirstLookTest {
     }
 
     @Override
-    public void restart(ServerSpec server, Optional<Instant> process) {}
+    public void restart(NodeConfig server, Optional<Instant> process) {}
 
     @Override
-    public List<String> lastWords(ServerSpec server, int most) {
+    public List<String> lastWords(NodeConfig server, int most) {
       return List.of();
     }
   }

@@ -11,10 +11,10 @@ final class LargeClusterMain {
   private LargeClusterMain() {}
 
   public static void main(String[] arguments) throws Exception {
-    try (KafkaAccess kafka = KafkaAccess.open(arguments[0], Optional.empty(), Map.of())) {
+    try (AdminClients kafka = AdminClients.open(arguments[0], Optional.empty(), Map.of())) {
       for (int look = 1; look <= 2; look++) {
         long began = System.nanoTime();
-        var reduced = PartitionLook.of(kafka.brokers(), List.of(), Duration.ofSeconds(60));
+        var reduced = PartitionProbe.of(kafka.brokers(), List.of(), Duration.ofSeconds(60));
         System.out.printf(
             "look %d: %d partitions, %d bytes of them, in %d ms, in a heap of %d MB%n",
             look,

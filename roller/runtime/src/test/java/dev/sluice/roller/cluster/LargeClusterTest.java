@@ -49,10 +49,10 @@ class LargeClusterTest {
   @Test
   void a_topic_that_vanishes_between_listing_and_description_is_passed_over() throws Exception {
     try (var broker = new GeneratedBroker(100, 3);
-        var kafka = KafkaAccess.open(broker.address(), Optional.empty(), Map.of())) {
+        var kafka = AdminClients.open(broker.address(), Optional.empty(), Map.of())) {
       broker.vanish(GeneratedBroker.topic(42));
 
-      var reduced = PartitionLook.of(kafka.brokers(), List.of(), Duration.ofSeconds(60));
+      var reduced = PartitionProbe.of(kafka.brokers(), List.of(), Duration.ofSeconds(60));
 
       assertThat(reduced.partitions().count()).isEqualTo(99 * 3);
       assertThat(reduced.starving()).isEmpty();

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.planner.reading.Phase;
-import dev.sluice.planner.reading.Role;
-import dev.sluice.roller.ServerSpec;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.Role;
+import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.platform.CommandPlatform.Commands;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
 class CommandPlatformTest {
 
-  private static final ServerSpec SERVER = new ServerSpec(3, Set.of(Role.BROKER), Optional.empty());
+  private static final NodeConfig SERVER = new NodeConfig(3, Set.of(Role.BROKER), Optional.empty());
 
   @TempDir private Path folder;
 
@@ -64,7 +64,7 @@ class CommandPlatformTest {
                 Optional.of("echo running=a; echo desired=b"))
             .look(SERVER);
 
-    assertThat(reading.phase()).isEqualTo(Phase.RUNNING);
+    assertThat(reading.phase()).isEqualTo(ProcessState.RUNNING);
     assertThat(reading.since()).isEqualTo(Instant.ofEpochSecond(1_700_000_000));
     assertThat(reading.revisionRunning()).isEqualTo("a");
     assertThat(reading.revisionDesired()).isEqualTo("b");
@@ -79,8 +79,8 @@ class CommandPlatformTest {
         CommandStatus.parse(
             "ActiveState=activating\nSubState=auto-restart\nExecMainExitTimestamp=@1700000009\nResult=exit-code");
 
-    assertThat(active.phase()).isEqualTo(Phase.RUNNING);
-    assertThat(crashing.phase()).isEqualTo(Phase.CANNOT_START);
+    assertThat(active.phase()).isEqualTo(ProcessState.RUNNING);
+    assertThat(crashing.phase()).isEqualTo(ProcessState.CANNOT_START);
     assertThat(crashing.why()).isEqualTo("exit-code");
     assertThat(crashing.since()).isEqualTo(Instant.ofEpochSecond(1_700_000_009));
   }
@@ -190,7 +190,7 @@ class CommandPlatformTest {
   void two_servers_that_share_a_command_are_named_with_it() {
     var own = new CommandTemplate(List.of("ssh", "{host}", "systemctl", "restart", "kafka"));
     var shared = new CommandTemplate(List.of("systemctl", "restart", "kafka"));
-    var servers = List.of(SERVER, new ServerSpec(4, Set.of(Role.CONTROLLER), Optional.empty()));
+    var servers = List.of(SERVER, new NodeConfig(4, Set.of(Role.CONTROLLER), Optional.empty()));
     var values = Map.of(3, Map.of("host", "a"), 4, Map.of("host", "b"));
 
     assertThat(CommandPlatform.shared(commands(own, own), servers, values)).isEmpty();

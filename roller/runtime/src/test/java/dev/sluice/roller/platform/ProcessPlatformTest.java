@@ -3,9 +3,9 @@ package dev.sluice.roller.platform;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.planner.reading.Phase;
-import dev.sluice.planner.reading.Role;
-import dev.sluice.roller.ServerSpec;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.Role;
+import dev.sluice.roller.NodeConfig;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
 class ProcessPlatformTest {
 
-  private static final ServerSpec SERVER = new ServerSpec(3, Set.of(Role.BROKER), Optional.empty());
+  private static final NodeConfig SERVER = new NodeConfig(3, Set.of(Role.BROKER), Optional.empty());
   private static final String ALIVE =
       "3 99 true false - 2026-01-01T00:00:00Z 1970-01-01T00:00:00Z 2 a b";
   private static final String FAILED =
@@ -98,7 +98,7 @@ class ProcessPlatformTest {
   void a_running_server_is_told_with_its_start() throws IOException {
     var reading = platform().look(SERVER);
 
-    assertThat(reading.phase()).isEqualTo(Phase.RUNNING);
+    assertThat(reading.phase()).isEqualTo(ProcessState.RUNNING);
     assertThat(reading.since()).isEqualTo(STARTED);
     assertThat(reading.revisionRunning()).isEqualTo(reading.revisionDesired());
   }
@@ -130,7 +130,7 @@ class ProcessPlatformTest {
     write("server.log", "INFO all is well\n");
     var reading = platform().look(SERVER);
 
-    assertThat(reading.phase()).isEqualTo(Phase.CANNOT_START);
+    assertThat(reading.phase()).isEqualTo(ProcessState.CANNOT_START);
     assertThat(reading.since()).isEqualTo(STARTED.plusSeconds(5));
     assertThat(reading.why()).isEqualTo("it ended with status 1: Exception in main: no such thing");
   }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.sluice.planner.reading.RecoveryReading;
-import dev.sluice.planner.reading.Role;
-import dev.sluice.roller.ServerSpec;
+import dev.sluice.planner.snapshot.RecoveryStatus;
+import dev.sluice.planner.snapshot.Role;
+import dev.sluice.roller.NodeConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -32,15 +32,15 @@ import org.junit.jupiter.api.Timeout;
 @DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
 class ProbesTest {
 
-  private static final ServerSpec BROKER = new ServerSpec(1, Set.of(Role.BROKER), Optional.empty());
-  private static final ServerSpec CONTROLLER =
-      new ServerSpec(2, Set.of(Role.CONTROLLER), Optional.empty());
+  private static final NodeConfig BROKER = new NodeConfig(1, Set.of(Role.BROKER), Optional.empty());
+  private static final NodeConfig CONTROLLER =
+      new NodeConfig(2, Set.of(Role.CONTROLLER), Optional.empty());
   private static final Duration LIMIT = Duration.ofMillis(500);
 
   /** For answers that come. */
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  private static RecoveryReading answered(ServerSpec server, int status, String body)
+  private static RecoveryStatus answered(NodeConfig server, int status, String body)
       throws IOException, InterruptedException {
     var agent = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     agent.createContext(
@@ -68,7 +68,7 @@ class ProbesTest {
                 BROKER,
                 200,
                 "{\"brokerState\":2,\"recoveryState\":{\"remainingLogsToRecover\":10,\"remainingSegmentsToRecover\":100}}"))
-        .isEqualTo(new RecoveryReading(true, 10, 100));
+        .isEqualTo(new RecoveryStatus(true, 10, 100));
   }
 
   @Test
@@ -76,9 +76,9 @@ class ProbesTest {
     var left =
         "\"recoveryState\":{\"remainingLogsToRecover\":%d,\"remainingSegmentsToRecover\":%d}";
     assertThat(answered(BROKER, 200, "{\"brokerState\":1," + left.formatted(10, 0) + "}"))
-        .isEqualTo(new RecoveryReading(true, 10, 0));
+        .isEqualTo(new RecoveryStatus(true, 10, 0));
     assertThat(answered(BROKER, 200, "{\"brokerState\":1," + left.formatted(0, 0) + "}"))
-        .isEqualTo(RecoveryReading.NOT_RECOVERING);
+        .isEqualTo(RecoveryStatus.NOT_RECOVERING);
   }
 
   @Test
@@ -90,14 +90,14 @@ class ProbesTest {
   @Test
   void a_broker_that_runs_positively_does_not_recover() throws Exception {
     assertThat(answered(BROKER, 200, "{\"brokerState\":3}"))
-        .isEqualTo(RecoveryReading.NOT_RECOVERING);
+        .isEqualTo(RecoveryStatus.NOT_RECOVERING);
   }
 
   @Test
   void a_server_that_is_only_a_controller_has_no_such_metric_and_does_not_recover()
       throws Exception {
     assertThat(answered(CONTROLLER, 404, "Broker state metric not found"))
-        .isEqualTo(RecoveryReading.NOT_RECOVERING);
+        .isEqualTo(RecoveryStatus.NOT_RECOVERING);
   }
 
   @Test
@@ -154,8 +154,8 @@ class ProbesTest {
                 50));
     try {
       var probe = new JmxProbe(_ -> server.getAddress(), PATIENCE);
-      assertThat(probe.look(BROKER)).isEqualTo(new RecoveryReading(true, 7, 50));
-      assertThat(probe.look(BROKER)).isEqualTo(new RecoveryReading(true, 7, 50));
+      assertThat(probe.look(BROKER)).isEqualTo(new RecoveryStatus(true, 7, 50));
+      assertThat(probe.look(BROKER)).isEqualTo(new RecoveryStatus(true, 7, 50));
     } finally {
       server.stop();
     }

@@ -1,12 +1,12 @@
 package dev.sluice.simulation.lifecycle;
 
-import dev.sluice.lifecycle.ClusterEvent;
-import dev.sluice.lifecycle.ClusterState;
 import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.lifecycle.Lifecycle;
-import dev.sluice.lifecycle.Recovery;
-import dev.sluice.lifecycle.StartUp;
-import dev.sluice.lifecycle.Step;
+import dev.sluice.lifecycle.LifecycleEvent;
+import dev.sluice.lifecycle.LifecycleStateMachine;
+import dev.sluice.lifecycle.RetryDecision;
+import dev.sluice.lifecycle.StartupBarrier;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.function.Supplier;
@@ -17,23 +17,24 @@ public interface Decisions {
   /** As they are. */
   Supplier<Decisions> REAL = () -> new Decisions() {};
 
-  /** {@link Lifecycle#on}; the name is for mutants that mix clusters up. */
-  default Step on(String cluster, ClusterState state, ClusterEvent event) {
-    return Lifecycle.on(state, event);
+  /** {@link LifecycleStateMachine#on}; the name is for mutants that mix clusters up. */
+  default TransitionResult on(String cluster, VirtualClusterState state, LifecycleEvent event) {
+    return LifecycleStateMachine.on(state, event);
   }
 
   /** {@link FailurePolicy#recoveryAfter}. */
-  default Recovery recoveryAfter(FailurePolicy policy, int attempt, Instant at, double chance) {
+  default RetryDecision recoveryAfter(
+      FailurePolicy policy, int attempt, Instant at, double chance) {
     return policy.recoveryAfter(attempt, at, chance);
   }
 
   /** {@link FailurePolicy#after}. */
-  default FailurePolicy.Aftermath after(FailurePolicy policy, Step step) {
+  default FailurePolicy.Aftermath after(FailurePolicy policy, TransitionResult step) {
     return policy.after(step);
   }
 
-  /** {@link StartUp#opensBarrier}. */
-  default boolean opensBarrier(Collection<ClusterState> states) {
-    return StartUp.opensBarrier(states);
+  /** {@link StartupBarrier#opensBarrier}. */
+  default boolean opensBarrier(Collection<VirtualClusterState> states) {
+    return StartupBarrier.opensBarrier(states);
   }
 }

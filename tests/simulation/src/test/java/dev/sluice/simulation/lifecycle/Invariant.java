@@ -1,6 +1,6 @@
 package dev.sluice.simulation.lifecycle;
 
-import dev.sluice.simulation.InvariantBroken;
+import dev.sluice.simulation.InvariantViolation;
 import java.util.function.Supplier;
 
 /** What must hold after every event, whatever went wrong. */
@@ -28,8 +28,8 @@ public enum Invariant {
   /** When faults stop, every cluster comes to rest, and the proxy does what its policy says. */
   EVERYTHING_SETTLES;
 
-  InvariantBroken broken(String found) {
-    return new InvariantBroken(name(), found);
+  InvariantViolation broken(String found) {
+    return new InvariantViolation(name(), found);
   }
 
   void require(boolean holds, Supplier<String> found) {

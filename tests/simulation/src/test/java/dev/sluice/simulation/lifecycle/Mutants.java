@@ -1,28 +1,28 @@
 package dev.sluice.simulation.lifecycle;
 
-import dev.sluice.lifecycle.Action;
-import dev.sluice.lifecycle.ClusterEvent;
-import dev.sluice.lifecycle.ClusterEvent.DeadlinePassed;
-import dev.sluice.lifecycle.ClusterEvent.Prepared;
-import dev.sluice.lifecycle.ClusterEvent.Quiesced;
-import dev.sluice.lifecycle.ClusterEvent.RetryAsked;
-import dev.sluice.lifecycle.ClusterEvent.ShutdownAsked;
-import dev.sluice.lifecycle.ClusterState;
-import dev.sluice.lifecycle.ClusterState.Barrier;
-import dev.sluice.lifecycle.ClusterState.Change;
-import dev.sluice.lifecycle.ClusterState.Draining;
-import dev.sluice.lifecycle.ClusterState.Ending;
-import dev.sluice.lifecycle.ClusterState.Failed;
-import dev.sluice.lifecycle.ClusterState.Initializing;
-import dev.sluice.lifecycle.ClusterState.Purpose;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.SetUp;
-import dev.sluice.lifecycle.ClusterState.Stopped;
-import dev.sluice.lifecycle.ClusterState.Way;
 import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.FailurePolicy.Aftermath;
-import dev.sluice.lifecycle.Recovery;
-import dev.sluice.lifecycle.Step;
+import dev.sluice.lifecycle.LifecycleAction;
+import dev.sluice.lifecycle.LifecycleEvent;
+import dev.sluice.lifecycle.LifecycleEvent.DeadlinePassed;
+import dev.sluice.lifecycle.LifecycleEvent.Prepared;
+import dev.sluice.lifecycle.LifecycleEvent.Quiesced;
+import dev.sluice.lifecycle.LifecycleEvent.RetryAsked;
+import dev.sluice.lifecycle.LifecycleEvent.ShutdownAsked;
+import dev.sluice.lifecycle.RetryDecision;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.lifecycle.VirtualClusterState.Barrier;
+import dev.sluice.lifecycle.VirtualClusterState.Change;
+import dev.sluice.lifecycle.VirtualClusterState.Draining;
+import dev.sluice.lifecycle.VirtualClusterState.Ending;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.Initializing;
+import dev.sluice.lifecycle.VirtualClusterState.Purpose;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.SetUp;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -58,15 +58,15 @@ final class Mutants {
         new Mutant(
             "a failure releases nothing",
             Invariant.FAILED_HOLDS_NOTHING,
-            () -> new Forgets(Action.ReleaseEverything.class::isInstance)),
+            () -> new Forgets(LifecycleAction.ReleaseEverything.class::isInstance)),
         new Mutant(
             "an old generation is not released",
             Invariant.RELEASED_ONCE,
-            () -> new Forgets(Action.ReleaseGeneration.class::isInstance)),
+            () -> new Forgets(LifecycleAction.ReleaseGeneration.class::isInstance)),
         new Mutant(
             "an abandoned set up is not released",
             Invariant.RELEASED_ONCE,
-            () -> new Forgets(Action.AbandonSetUp.class::isInstance)),
+            () -> new Forgets(LifecycleAction.AbandonSetUp.class::isInstance)),
         new Mutant(
             "an old generation is released twice", Invariant.RELEASED_ONCE, ReleasesTwice::new),
         new Mutant(
@@ -106,43 +106,44 @@ final class Mutants {
         new Mutant(
             "a due retry is forgotten",
             Invariant.EVERYTHING_SETTLES,
-            () -> new Forgets(Action.ScheduleRetry.class::isInstance)));
+            () -> new Forgets(LifecycleAction.ScheduleRetry.class::isInstance)));
   }
 
-  private static Step as(Step step, ClusterState state, Action... actions) {
-    return new Step.Moved(state, List.of(actions), step.reason());
+  private static TransitionResult as(
+      TransitionResult step, VirtualClusterState state, LifecycleAction... actions) {
+    return new TransitionResult.Moved(state, List.of(actions), step.reason());
   }
 
   private static final class QuiescedReloadStops implements Decisions {
     @Override
-    public Step on(String cluster, ClusterState state, ClusterEvent event) {
+    public TransitionResult on(String cluster, VirtualClusterState state, LifecycleEvent event) {
       var real = Decisions.super.on(cluster, state, event);
       return state instanceof Draining(int generation, Purpose.Reload _, _)
               && event instanceof Quiesced
           ? as(
               real,
               new Stopped(generation, Ending.DRAINED, Optional.empty()),
-              new Action.ReleaseEverything())
+              new LifecycleAction.ReleaseEverything())
           : real;
     }
   }
 
   private static final class StoppedIsRetried implements Decisions {
     @Override
-    public Step on(String cluster, ClusterState state, ClusterEvent event) {
+    public TransitionResult on(String cluster, VirtualClusterState state, LifecycleEvent event) {
       var real = Decisions.super.on(cluster, state, event);
       return state instanceof Stopped && event instanceof RetryAsked
           ? as(
               real,
               new Initializing(state.generation(), 1, new SetUp.Fresh(), Barrier.OPEN),
-              new Action.PrepareGeneration(state.generation(), 1))
+              new LifecycleAction.PrepareGeneration(state.generation(), 1))
           : real;
     }
   }
 
-  private record Forgets(Predicate<Action> what) implements Decisions {
+  private record Forgets(Predicate<LifecycleAction> what) implements Decisions {
     @Override
-    public Step on(String cluster, ClusterState state, ClusterEvent event) {
+    public TransitionResult on(String cluster, VirtualClusterState state, LifecycleEvent event) {
       return withActions(
           Decisions.super.on(cluster, state, event),
           actions -> actions.stream().filter(what.negate()).toList());
@@ -151,13 +152,13 @@ final class Mutants {
 
   private static final class ReleasesTwice implements Decisions {
     @Override
-    public Step on(String cluster, ClusterState state, ClusterEvent event) {
+    public TransitionResult on(String cluster, VirtualClusterState state, LifecycleEvent event) {
       return withActions(
           Decisions.super.on(cluster, state, event),
           actions -> {
-            var doubled = new ArrayList<Action>(actions);
+            var doubled = new ArrayList<LifecycleAction>(actions);
             actions.stream()
-                .filter(Action.ReleaseGeneration.class::isInstance)
+                .filter(LifecycleAction.ReleaseGeneration.class::isInstance)
                 .forEach(doubled::add);
             return doubled;
           });
@@ -169,29 +170,29 @@ final class Mutants {
     private Optional<Failed> failure = Optional.empty();
 
     @Override
-    public Step on(String cluster, ClusterState state, ClusterEvent event) {
+    public TransitionResult on(String cluster, VirtualClusterState state, LifecycleEvent event) {
       var real = Decisions.super.on(cluster, state, event);
-      if (real instanceof Step.Moved(Failed entered, _, _)) {
+      if (real instanceof TransitionResult.Moved(Failed entered, _, _)) {
         failed = Optional.of(cluster);
         failure = Optional.of(entered);
       }
       return state instanceof Serving && failed.filter(name -> !name.equals(cluster)).isPresent()
-          ? as(real, failure.orElseThrow(), new Action.ReleaseEverything())
+          ? as(real, failure.orElseThrow(), new LifecycleAction.ReleaseEverything())
           : real;
     }
   }
 
   private static final class IgnoresDeadline implements Decisions {
     @Override
-    public Step on(String cluster, ClusterState state, ClusterEvent event) {
+    public TransitionResult on(String cluster, VirtualClusterState state, LifecycleEvent event) {
       var real = Decisions.super.on(cluster, state, event);
-      return event instanceof DeadlinePassed ? new Step.Stayed(real.reason()) : real;
+      return event instanceof DeadlinePassed ? new TransitionResult.Stayed(real.reason()) : real;
     }
   }
 
   private static final class IgnoresNearerDeadline implements Decisions {
     @Override
-    public Step on(String cluster, ClusterState state, ClusterEvent event) {
+    public TransitionResult on(String cluster, VirtualClusterState state, LifecycleEvent event) {
       return state instanceof Draining draining && event instanceof ShutdownAsked
           ? Decisions.super.on(cluster, state, new ShutdownAsked(draining.deadline()))
           : Decisions.super.on(cluster, state, event);
@@ -200,21 +201,21 @@ final class Mutants {
 
   private static final class OpensForAny implements Decisions {
     @Override
-    public boolean opensBarrier(Collection<ClusterState> states) {
+    public boolean opensBarrier(Collection<VirtualClusterState> states) {
       return states.stream().anyMatch(state -> Decisions.super.opensBarrier(List.of(state)));
     }
   }
 
   private static final class NeverOpens implements Decisions {
     @Override
-    public boolean opensBarrier(Collection<ClusterState> states) {
+    public boolean opensBarrier(Collection<VirtualClusterState> states) {
       return false;
     }
   }
 
   private static final class OverlooksBarrier implements Decisions {
     @Override
-    public Step on(String cluster, ClusterState state, ClusterEvent event) {
+    public TransitionResult on(String cluster, VirtualClusterState state, LifecycleEvent event) {
       return state instanceof Initializing(int generation, int attempt, SetUp setUp, _)
               && event instanceof Prepared
           ? Decisions.super.on(
@@ -225,14 +226,15 @@ final class Mutants {
 
   private static final class RetriesForEver implements Decisions {
     @Override
-    public Recovery recoveryAfter(FailurePolicy policy, int attempt, Instant at, double chance) {
-      return new Recovery.RetryAt(at.plusMillis(500));
+    public RetryDecision recoveryAfter(
+        FailurePolicy policy, int attempt, Instant at, double chance) {
+      return new RetryDecision.RetryAt(at.plusMillis(500));
     }
   }
 
   private static final class DownAtOnce implements Decisions {
     @Override
-    public Aftermath after(FailurePolicy policy, Step step) {
+    public Aftermath after(FailurePolicy policy, TransitionResult step) {
       var real = Decisions.super.after(policy, step);
       return new Aftermath(real.escalations(), !real.escalations().isEmpty(), real.cause());
     }
@@ -240,28 +242,29 @@ final class Mutants {
 
   private static final class NeverDown implements Decisions {
     @Override
-    public Aftermath after(FailurePolicy policy, Step step) {
+    public Aftermath after(FailurePolicy policy, TransitionResult step) {
       return Aftermath.NOTHING;
     }
   }
 
   private static final class SwitchesTooEarly implements Decisions {
     @Override
-    public Step on(String cluster, ClusterState state, ClusterEvent event) {
+    public TransitionResult on(String cluster, VirtualClusterState state, LifecycleEvent event) {
       var real = Decisions.super.on(cluster, state, event);
-      return real instanceof Step.Noted(Serving(int now, Change.Preparing(int next)), _, _)
+      return real
+              instanceof TransitionResult.Noted(Serving(int now, Change.Preparing(int next)), _, _)
           ? as(
               real,
               new Serving(next, new Change.Leaving(now, Way.HANDOVER, Instant.MAX)),
-              new Action.PrepareGeneration(next, 1),
-              new Action.TakeOver(now, next, Way.HANDOVER, Instant.MAX))
+              new LifecycleAction.PrepareGeneration(next, 1),
+              new LifecycleAction.TakeOver(now, next, Way.HANDOVER, Instant.MAX))
           : real;
     }
   }
 
   private static final class BelievesLateAnswers implements Decisions {
     @Override
-    public Step on(String cluster, ClusterState state, ClusterEvent event) {
+    public TransitionResult on(String cluster, VirtualClusterState state, LifecycleEvent event) {
       return state instanceof Initializing now && event instanceof Prepared
           ? Decisions.super.on(cluster, state, new Prepared(now.generation(), now.attempt()))
           : Decisions.super.on(cluster, state, event);
@@ -269,16 +272,16 @@ final class Mutants {
   }
 
   private interface Edit {
-    List<Action> edited(List<Action> actions);
+    List<LifecycleAction> edited(List<LifecycleAction> actions);
   }
 
-  private static Step withActions(Step step, Edit edit) {
+  private static TransitionResult withActions(TransitionResult step, Edit edit) {
     return switch (step) {
-      case Step.Moved(var state, var actions, var reason) ->
-          new Step.Moved(state, edit.edited(actions), reason);
-      case Step.Noted(var state, var actions, var reason) ->
-          new Step.Noted(state, edit.edited(actions), reason);
-      case Step.Stayed _, Step.Refused _ -> step;
+      case TransitionResult.Moved(var state, var actions, var reason) ->
+          new TransitionResult.Moved(state, edit.edited(actions), reason);
+      case TransitionResult.Noted(var state, var actions, var reason) ->
+          new TransitionResult.Noted(state, edit.edited(actions), reason);
+      case TransitionResult.Stayed _, TransitionResult.Refused _ -> step;
     };
   }
 }

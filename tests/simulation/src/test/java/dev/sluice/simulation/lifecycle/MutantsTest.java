@@ -2,11 +2,11 @@ package dev.sluice.simulation.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.ClusterEvent;
-import dev.sluice.lifecycle.ClusterState;
-import dev.sluice.lifecycle.Reason;
-import dev.sluice.lifecycle.Step;
-import dev.sluice.simulation.InvariantBroken;
+import dev.sluice.lifecycle.LifecycleEvent;
+import dev.sluice.lifecycle.TransitionReason;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.simulation.InvariantViolation;
 import dev.sluice.simulation.lifecycle.Mutants.Mutant;
 import java.util.EnumSet;
 import java.util.Optional;
@@ -23,7 +23,7 @@ class MutantsTest {
   @MethodSource("dev.sluice.simulation.lifecycle.Mutants#all")
   void a_wrong_decision_is_caught_by_the_invariant_that_forbids_it(Mutant mutant) {
     var caught =
-        LongStream.range(0, LifecycleWorldTest.ORDINARY_SEEDS)
+        LongStream.range(0, LifecycleSimulationTest.ORDINARY_SEEDS)
             .mapToObj(seed -> brokenBy(mutant, seed))
             .flatMap(Optional::stream)
             .filter(mutant.caughtBy().name()::equals)
@@ -42,14 +42,14 @@ class MutantsTest {
 
   @Test
   void the_sample_comes_by_every_reason_that_there_is() {
-    var seen = EnumSet.of(Reason.Code.FIRST_CONFIGURATION);
-    Seeds.run(LongStream.range(0, LifecycleWorldTest.ORDINARY_SEEDS), () -> new Notes(seen));
-    assertThat(seen).containsExactlyInAnyOrder(Reason.Code.values());
+    var seen = EnumSet.of(TransitionReason.Code.FIRST_CONFIGURATION);
+    Seeds.run(LongStream.range(0, LifecycleSimulationTest.ORDINARY_SEEDS), () -> new Notes(seen));
+    assertThat(seen).containsExactlyInAnyOrder(TransitionReason.Code.values());
   }
 
-  private record Notes(Set<Reason.Code> seen) implements Decisions {
+  private record Notes(Set<TransitionReason.Code> seen) implements Decisions {
     @Override
-    public Step on(String cluster, ClusterState state, ClusterEvent event) {
+    public TransitionResult on(String cluster, VirtualClusterState state, LifecycleEvent event) {
       var step = Decisions.super.on(cluster, state, event);
       seen.add(step.reason().code());
       return step;
@@ -58,9 +58,9 @@ class MutantsTest {
 
   private static Optional<String> brokenBy(Mutant mutant, long seed) {
     try {
-      new LifecycleWorld(seed, mutant.decisions().get()).run();
+      new LifecycleSimulation(seed, mutant.decisions().get()).run();
       return Optional.empty();
-    } catch (InvariantBroken broken) {
+    } catch (InvariantViolation broken) {
       return Optional.of(broken.invariant());
     }
   }

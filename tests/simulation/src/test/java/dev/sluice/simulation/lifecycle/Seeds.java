@@ -23,8 +23,8 @@ final class Seeds {
     seeds.forEach(seed -> run(seed, decisions.get()));
   }
 
-  private static LifecycleWorld run(long seed, Decisions decisions) {
-    var world = new LifecycleWorld(seed, decisions);
+  private static LifecycleSimulation run(long seed, Decisions decisions) {
+    var world = new LifecycleSimulation(seed, decisions);
     try {
       world.run();
     } catch (RuntimeException broken) {

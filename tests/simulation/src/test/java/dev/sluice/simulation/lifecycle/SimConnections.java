@@ -1,6 +1,6 @@
 package dev.sluice.simulation.lifecycle;
 
-import dev.sluice.simulation.Chance;
+import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -12,10 +12,10 @@ final class SimConnections {
   private static final int ONE_STUCK_IN = 12;
 
   private final VirtualTime time;
-  private final Chance chance;
+  private final SeededRandom chance;
   private final SortedMap<Integer, Integer> byGeneration = new TreeMap<>();
 
-  SimConnections(VirtualTime time, Chance chance) {
+  SimConnections(VirtualTime time, SeededRandom chance) {
     this.time = time;
     this.chance = chance;
   }

@@ -1,16 +1,16 @@
 package dev.sluice.simulation.lifecycle;
 
-import dev.sluice.lifecycle.ClusterEvent.ConfigurationAccepted;
-import dev.sluice.lifecycle.ClusterEvent.ReloadCancelled;
-import dev.sluice.lifecycle.ClusterEvent.RemovalAsked;
-import dev.sluice.lifecycle.ClusterEvent.RetryAsked;
-import dev.sluice.lifecycle.ClusterEvent.SwitchAsked;
-import dev.sluice.lifecycle.ClusterState.Change;
-import dev.sluice.lifecycle.ClusterState.Failed;
-import dev.sluice.lifecycle.ClusterState.Fallback;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.Stopped;
-import dev.sluice.lifecycle.ClusterState.Way;
+import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
+import dev.sluice.lifecycle.LifecycleEvent.ReloadCancelled;
+import dev.sluice.lifecycle.LifecycleEvent.RemovalAsked;
+import dev.sluice.lifecycle.LifecycleEvent.RetryAsked;
+import dev.sluice.lifecycle.LifecycleEvent.SwitchAsked;
+import dev.sluice.lifecycle.VirtualClusterState.Change;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.Fallback;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,13 +22,13 @@ final class SimReloader {
   private static final List<Fallback> FALLBACKS = List.of(Fallback.values());
   private static final List<Way> WAYS = List.of(Way.values());
 
-  private record Affected(SimHost host, int generation) {}
+  private record Affected(SimVirtualCluster host, int generation) {}
 
-  private final LifecycleWorld world;
+  private final LifecycleSimulation world;
   private final List<Affected> affected = new ArrayList<>();
   private boolean running;
 
-  SimReloader(LifecycleWorld world) {
+  SimReloader(LifecycleSimulation world) {
     this.world = world;
   }
 
@@ -52,7 +52,7 @@ final class SimReloader {
     world.time().after(LOOK_AGAIN, () -> awaitPrepared(atomic));
   }
 
-  private void affect(SimHost host) {
+  private void affect(SimVirtualCluster host) {
     if (host.state() instanceof Stopped) {
       world.beginAgain(host);
       return;

@@ -1,23 +1,23 @@
 package dev.sluice.simulation.lifecycle;
 
-import dev.sluice.lifecycle.ClusterEvent;
-import dev.sluice.lifecycle.ClusterEvent.ConfigurationAccepted;
-import dev.sluice.lifecycle.ClusterEvent.DrainAsked;
-import dev.sluice.lifecycle.ClusterEvent.PrepareFailed;
-import dev.sluice.lifecycle.ClusterEvent.RemovalAsked;
-import dev.sluice.lifecycle.ClusterEvent.RetryAsked;
-import dev.sluice.lifecycle.ClusterEvent.RetryDue;
-import dev.sluice.lifecycle.ClusterEvent.ShutdownAsked;
-import dev.sluice.lifecycle.ClusterEvent.SwitchAsked;
-import dev.sluice.lifecycle.ClusterState;
-import dev.sluice.lifecycle.ClusterState.Change.Leaving;
-import dev.sluice.lifecycle.ClusterState.Draining;
-import dev.sluice.lifecycle.ClusterState.Failed;
-import dev.sluice.lifecycle.ClusterState.Initializing;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.Stopped;
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.lifecycle.Step;
+import dev.sluice.lifecycle.LifecycleEvent;
+import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
+import dev.sluice.lifecycle.LifecycleEvent.DrainAsked;
+import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
+import dev.sluice.lifecycle.LifecycleEvent.RemovalAsked;
+import dev.sluice.lifecycle.LifecycleEvent.RetryAsked;
+import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
+import dev.sluice.lifecycle.LifecycleEvent.ShutdownAsked;
+import dev.sluice.lifecycle.LifecycleEvent.SwitchAsked;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.lifecycle.VirtualClusterState.Change.Leaving;
+import dev.sluice.lifecycle.VirtualClusterState.Draining;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.Initializing;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -44,7 +44,7 @@ final class Witness {
     return failuresSinceAsked > maxRetries;
   }
 
-  void saw(ClusterState before, ClusterEvent event, Step step) {
+  void saw(VirtualClusterState before, LifecycleEvent event, TransitionResult step) {
     var after = step.stateAfter(before);
     writeDown(before, event, step, after);
     if (before instanceof Stopped) {
@@ -52,13 +52,13 @@ final class Witness {
     } else if (after instanceof Stopped) {
       Invariant.A_RELOAD_NEVER_STOPS.require(endAsked, () -> before + " stopped on " + event);
     }
-    if (step instanceof Step.Moved) {
+    if (step instanceof TransitionResult.Moved) {
       checkMove(before, event, after);
     }
   }
 
   /** Whatever happens elsewhere: no deadline is overrun. */
-  void looked(ClusterState state, Instant now) {
+  void looked(VirtualClusterState state, Instant now) {
     boolean bound =
         state instanceof Draining
             || (state instanceof Serving serving && serving.change() instanceof Leaving);
@@ -68,7 +68,8 @@ final class Witness {
     }
   }
 
-  private void checkMove(ClusterState before, ClusterEvent event, ClusterState after) {
+  private void checkMove(
+      VirtualClusterState before, LifecycleEvent event, VirtualClusterState after) {
     if (after instanceof Failed && !(before instanceof Failed)) {
       Invariant.FAILURES_STAY_AT_HOME.require(
           before instanceof Initializing && event instanceof PrepareFailed,
@@ -84,7 +85,7 @@ final class Witness {
     }
   }
 
-  private static boolean asksToLeaveServing(ClusterEvent event) {
+  private static boolean asksToLeaveServing(LifecycleEvent event) {
     return switch (event) {
       case DrainAsked _, RemovalAsked _, ShutdownAsked _ -> true;
       case SwitchAsked asked -> asked.way() == Way.DRAIN;
@@ -92,11 +93,15 @@ final class Witness {
     };
   }
 
-  private void writeDown(ClusterState before, ClusterEvent event, Step step, ClusterState after) {
-    if (step instanceof Step.Refused) {
+  private void writeDown(
+      VirtualClusterState before,
+      LifecycleEvent event,
+      TransitionResult step,
+      VirtualClusterState after) {
+    if (step instanceof TransitionResult.Refused) {
       return;
     }
-    boolean moved = step instanceof Step.Moved;
+    boolean moved = step instanceof TransitionResult.Moved;
     switch (event) {
       case DrainAsked _, RemovalAsked _, ShutdownAsked _ -> endAsked = true;
       case RetryAsked _, ConfigurationAccepted _ -> failuresSinceAsked = 0;
@@ -109,11 +114,11 @@ final class Witness {
   }
 
   /** A drain that is under way may only be shortened. */
-  private Instant nearer(ClusterState before, Instant given) {
+  private Instant nearer(VirtualClusterState before, Instant given) {
     return before instanceof Draining && promise.isBefore(given) ? promise : given;
   }
 
-  private static Optional<Instant> deadline(ClusterEvent event) {
+  private static Optional<Instant> deadline(LifecycleEvent event) {
     return switch (event) {
       case DrainAsked(Instant given) -> Optional.of(given);
       case RemovalAsked(Instant given) -> Optional.of(given);

@@ -1,6 +1,6 @@
 package dev.sluice.simulation.reload;
 
-import dev.sluice.simulation.InvariantBroken;
+import dev.sluice.simulation.InvariantViolation;
 import java.util.function.Supplier;
 
 /** What must hold of reloads, whatever went wrong. */
@@ -41,8 +41,8 @@ public enum ReloadInvariant {
   /** When faults stop, a reload brings up all that is configured. */
   EVERYTHING_SETTLES;
 
-  InvariantBroken broken(String found) {
-    return new InvariantBroken(name(), found);
+  InvariantViolation broken(String found) {
+    return new InvariantViolation(name(), found);
   }
 
   void require(boolean holds, Supplier<String> found) {

@@ -1,25 +1,25 @@
 package dev.sluice.simulation.reload;
 
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.lifecycle.doors.Doors;
-import dev.sluice.lifecycle.doors.Doorway;
-import dev.sluice.lifecycle.reload.Aspect;
-import dev.sluice.lifecycle.reload.Blueprint;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.doors.ListenerKey;
+import dev.sluice.lifecycle.doors.ListenerSet;
+import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.lifecycle.reload.ClusterChange;
 import dev.sluice.lifecycle.reload.ClusterChange.Added;
 import dev.sluice.lifecycle.reload.ClusterChange.Changed;
 import dev.sluice.lifecycle.reload.ClusterChange.Retried;
 import dev.sluice.lifecycle.reload.ClusterChange.Unchanged;
-import dev.sluice.lifecycle.reload.Line;
-import dev.sluice.lifecycle.reload.Place;
-import dev.sluice.lifecycle.reload.Present;
+import dev.sluice.lifecycle.reload.ConfigFingerprint;
+import dev.sluice.lifecycle.reload.ConfigSection;
 import dev.sluice.lifecycle.reload.ReloadAction;
 import dev.sluice.lifecycle.reload.ReloadEvent;
 import dev.sluice.lifecycle.reload.ReloadPlan;
+import dev.sluice.lifecycle.reload.ReloadQueue;
 import dev.sluice.lifecycle.reload.ReloadState;
 import dev.sluice.lifecycle.reload.ReloadState.Commitment;
-import dev.sluice.lifecycle.reload.ReloadStep;
-import dev.sluice.lifecycle.reload.WayChoice;
+import dev.sluice.lifecycle.reload.ReloadTransition;
+import dev.sluice.lifecycle.reload.RunningCluster;
+import dev.sluice.lifecycle.reload.SwitchDecision;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -55,7 +55,7 @@ final class ReloadMutants {
             new ChangesTo(
                 change ->
                     change instanceof Unchanged(var name)
-                        ? new Changed(name, EnumSet.of(Aspect.LIMITS), true, new TreeSet<>())
+                        ? new Changed(name, EnumSet.of(ConfigSection.LIMITS), true, new TreeSet<>())
                         : change)),
         new Mutant(
             "a failed cluster is not tried again",
@@ -131,7 +131,8 @@ final class ReloadMutants {
 
   private record ChangesTo(UnaryOperator<ClusterChange> wrongly) implements ReloadDecisions {
     @Override
-    public ReloadPlan compare(Collection<Present> present, SortedMap<String, Blueprint> asked) {
+    public ReloadPlan compare(
+        Collection<RunningCluster> present, SortedMap<String, ConfigFingerprint> asked) {
       var real = ReloadDecisions.super.compare(present, asked);
       return new ReloadPlan(
           real.changes().stream().map(wrongly).toList(), real.warnings(), real.obstacle());
@@ -140,7 +141,8 @@ final class ReloadMutants {
 
   private static final class WaitsForTheRemoved implements ReloadDecisions {
     @Override
-    public ReloadPlan compare(Collection<Present> present, SortedMap<String, Blueprint> asked) {
+    public ReloadPlan compare(
+        Collection<RunningCluster> present, SortedMap<String, ConfigFingerprint> asked) {
       var real = ReloadDecisions.super.compare(present, asked);
       var changes =
           real.changes().stream()
@@ -156,24 +158,25 @@ final class ReloadMutants {
 
   private record SwitchesBy(Way way) implements ReloadDecisions {
     @Override
-    public ReloadStep on(ReloadState state, ReloadEvent event) {
+    public ReloadTransition on(ReloadState state, ReloadEvent event) {
       var real = ReloadDecisions.super.on(state, event);
-      return new ReloadStep(real.state(), real.actions().stream().map(this::changed).toList());
+      return new ReloadTransition(
+          real.state(), real.actions().stream().map(this::changed).toList());
     }
 
     private ReloadAction changed(ReloadAction action) {
       return action instanceof ReloadAction.Switch(var name, var choice, var fallback)
           ? new ReloadAction.Switch(
-              name, new WayChoice(way, choice.because(), choice.aspects()), fallback)
+              name, new SwitchDecision(way, choice.because(), choice.aspects()), fallback)
           : action;
     }
   }
 
   private record Forgets(Class<? extends ReloadAction> what) implements ReloadDecisions {
     @Override
-    public ReloadStep on(ReloadState state, ReloadEvent event) {
+    public ReloadTransition on(ReloadState state, ReloadEvent event) {
       var real = ReloadDecisions.super.on(state, event);
-      return new ReloadStep(
+      return new ReloadTransition(
           real.state(),
           real.actions().stream().filter(action -> !what.isInstance(action)).toList());
     }
@@ -181,7 +184,7 @@ final class ReloadMutants {
 
   private static final class DoesNotWait implements ReloadDecisions {
     @Override
-    public ReloadStep on(ReloadState state, ReloadEvent event) {
+    public ReloadTransition on(ReloadState state, ReloadEvent event) {
       return ReloadDecisions.super.on(
           new ReloadState(state.policy(), Commitment.GIVEN, state.courses(), state.yielding()),
           event);
@@ -190,7 +193,7 @@ final class ReloadMutants {
 
   private static final class BelievesTooEarly implements ReloadDecisions {
     @Override
-    public ReloadStep on(ReloadState state, ReloadEvent event) {
+    public ReloadTransition on(ReloadState state, ReloadEvent event) {
       return ReloadDecisions.super.on(
           state,
           event instanceof ReloadEvent.Prepared(var name, _)
@@ -201,53 +204,53 @@ final class ReloadMutants {
 
   private static final class LetsRetry implements ReloadDecisions {
     @Override
-    public ReloadStep on(ReloadState state, ReloadEvent event) {
+    public ReloadTransition on(ReloadState state, ReloadEvent event) {
       return event instanceof ReloadEvent.RetryDue(var name, var due)
-          ? new ReloadStep(state, List.of(new ReloadAction.LetRetry(name, due)))
+          ? new ReloadTransition(state, List.of(new ReloadAction.LetRetry(name, due)))
           : ReloadDecisions.super.on(state, event);
     }
   }
 
   private static final class Overlaps implements ReloadDecisions {
     @Override
-    public Line.Turn asked(Line line, long number) {
-      return ReloadDecisions.super.asked(Line.EMPTY, number);
+    public ReloadQueue.Turn asked(ReloadQueue line, long number) {
+      return ReloadDecisions.super.asked(ReloadQueue.EMPTY, number);
     }
   }
 
   private static final class KeepsOldest implements ReloadDecisions {
     @Override
-    public Line.Turn asked(Line line, long number) {
+    public ReloadQueue.Turn asked(ReloadQueue line, long number) {
       return line.waiting().isEmpty()
           ? ReloadDecisions.super.asked(line, number)
-          : new Line.Turn(line, OptionalLong.empty(), OptionalLong.of(number));
+          : new ReloadQueue.Turn(line, OptionalLong.empty(), OptionalLong.of(number));
     }
   }
 
   private static final class ForgetsWaiting implements ReloadDecisions {
     @Override
-    public Line.Turn ended(Line line) {
-      return ReloadDecisions.super.ended(new Line(line.running(), OptionalLong.empty()));
+    public ReloadQueue.Turn ended(ReloadQueue line) {
+      return ReloadDecisions.super.ended(new ReloadQueue(line.running(), OptionalLong.empty()));
     }
   }
 
   private static final class ClosesAtOnce implements ReloadDecisions {
     @Override
-    public Doors.Turn leave(Doors doors, Collection<Doorway> left, Instant now) {
+    public ListenerSet.Turn leave(ListenerSet doors, Collection<ListenerKey> left, Instant now) {
       return doors.held().unnamed(left, now);
     }
   }
 
   private static final class GivesNothingUp implements ReloadDecisions {
     @Override
-    public Doors.Turn want(Doors doors, Collection<Place> places, Instant now) {
+    public ListenerSet.Turn want(ListenerSet doors, Collection<BindAddress> places, Instant now) {
       return doors.at(now);
     }
   }
 
   private static final class LingersForEver implements ReloadDecisions {
     @Override
-    public Doors.Turn tick(Doors doors, Instant now) {
+    public ListenerSet.Turn tick(ListenerSet doors, Instant now) {
       return doors.at(now.minusMillis(1));
     }
   }

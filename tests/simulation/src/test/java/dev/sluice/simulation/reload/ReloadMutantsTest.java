@@ -2,7 +2,7 @@ package dev.sluice.simulation.reload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.simulation.InvariantBroken;
+import dev.sluice.simulation.InvariantViolation;
 import dev.sluice.simulation.reload.ReloadMutants.Mutant;
 import java.util.EnumSet;
 import java.util.Optional;
@@ -18,7 +18,7 @@ class ReloadMutantsTest {
   @MethodSource("dev.sluice.simulation.reload.ReloadMutants#all")
   void a_wrong_decision_is_caught_by_the_invariant_that_forbids_it(Mutant mutant) {
     var caught =
-        LongStream.range(0, ReloadWorldTest.ORDINARY_SEEDS)
+        LongStream.range(0, ReloadSimulationTest.ORDINARY_SEEDS)
             .mapToObj(seed -> brokenBy(mutant, seed))
             .flatMap(Optional::stream)
             .filter(mutant.caughtBy().name()::equals)
@@ -38,9 +38,9 @@ class ReloadMutantsTest {
 
   private static Optional<String> brokenBy(Mutant mutant, long seed) {
     try {
-      new ReloadWorld(seed, mutant.decisions()).run();
+      new ReloadSimulation(seed, mutant.decisions()).run();
       return Optional.empty();
-    } catch (InvariantBroken broken) {
+    } catch (InvariantViolation broken) {
       return Optional.of(broken.invariant());
     } catch (RuntimeException _) {
       return Optional.empty(); // It has lost its way altogether: no invariant's merit.

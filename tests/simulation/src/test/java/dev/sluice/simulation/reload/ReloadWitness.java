@@ -1,15 +1,15 @@
 package dev.sluice.simulation.reload;
 
-import dev.sluice.lifecycle.ClusterState.Change;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.Stopped;
-import dev.sluice.lifecycle.reload.Blueprint;
+import dev.sluice.lifecycle.VirtualClusterState.Change;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.lifecycle.reload.ClusterChange;
 import dev.sluice.lifecycle.reload.ClusterOutcome;
-import dev.sluice.lifecycle.reload.Course;
-import dev.sluice.lifecycle.reload.Mode;
-import dev.sluice.lifecycle.reload.Present;
+import dev.sluice.lifecycle.reload.ClusterReloadState;
+import dev.sluice.lifecycle.reload.ConfigFingerprint;
+import dev.sluice.lifecycle.reload.ReloadMode;
 import dev.sluice.lifecycle.reload.ReloadState;
+import dev.sluice.lifecycle.reload.RunningCluster;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -27,7 +27,7 @@ final class ReloadWitness {
 
   private final SimReloadProxy proxy;
   private final Set<Long> unanswered = new HashSet<>();
-  private final Map<String, Blueprint> ranBefore = new HashMap<>();
+  private final Map<String, ConfigFingerprint> ranBefore = new HashMap<>();
   private final Set<String> untouchable = new TreeSet<>();
   private final Set<String> leaving = new TreeSet<>();
   private long newestAsked;
@@ -77,7 +77,7 @@ final class ReloadWitness {
     }
   }
 
-  private static boolean leaves(Present now, @Nullable Blueprint next) {
+  private static boolean leaves(RunningCluster now, @Nullable ConfigFingerprint next) {
     return next == null || !next.places().containsAll(now.blueprint().places());
   }
 
@@ -95,7 +95,8 @@ final class ReloadWitness {
   /** A preparation finds its port held by another cluster; a retry by policy may, at any time. */
   void portHeld(String forWhom, String holder) {
     boolean stillThere = leaving.contains(holder) && proxy.course(holder).isPresent();
-    boolean begun = proxy.course(forWhom).filter(one -> !(one instanceof Course.Held)).isPresent();
+    boolean begun =
+        proxy.course(forWhom).filter(one -> !(one instanceof ClusterReloadState.Held)).isPresent();
     ReloadInvariant.PORTS_ARE_FREED_FIRST.require(
         !stillThere || !begun,
         () -> forWhom + " is prepared while " + holder + " holds its port, and leaves it");
@@ -108,13 +109,13 @@ final class ReloadWitness {
     }
     state.courses().forEach((name, course) -> checkEnd(one, name, course));
     untouchable.forEach(name -> checkRuns(name, Objects.requireNonNull(ranBefore.get(name))));
-    if (one.policy().mode() == Mode.ATOMIC) {
+    if (one.policy().mode() == ReloadMode.ATOMIC) {
       checkAtomic(state);
     }
   }
 
-  private void checkEnd(SimReloadProxy.Asked one, String name, Course course) {
-    if (!(course instanceof Course.Ended(_, var outcome))) {
+  private void checkEnd(SimReloadProxy.Asked one, String name, ClusterReloadState course) {
+    if (!(course instanceof ClusterReloadState.Ended(_, var outcome))) {
       throw ReloadInvariant.RUNS_THE_NEWEST_OR_ITS_ROLL_BACK.broken(name + " is at " + course);
     }
     switch (outcome) {
@@ -148,7 +149,7 @@ final class ReloadWitness {
     checkRuns(name, before);
   }
 
-  private void checkRuns(String name, Blueprint expected) {
+  private void checkRuns(String name, ConfigFingerprint expected) {
     var cluster = cluster(name);
     var settled =
         cluster.life().state() instanceof Serving serving && serving.change().equals(Change.NONE);
@@ -165,14 +166,15 @@ final class ReloadWitness {
     }
     for (var course : state.courses().values()) {
       ReloadInvariant.ATOMIC_IS_ALL_OR_NONE.require(
-          !(course instanceof Course.Ended(_, ClusterOutcome.Switched _))
-              && !(course instanceof Course.Ended(_, ClusterOutcome.Gone _)),
+          !(course instanceof ClusterReloadState.Ended(_, ClusterOutcome.Switched _))
+              && !(course instanceof ClusterReloadState.Ended(_, ClusterOutcome.Gone _)),
           () -> course + " beside " + kept);
     }
   }
 
-  private static boolean wasKept(Course course) {
-    return course instanceof Course.Ended(ClusterChange.Changed change, ClusterOutcome.Kept _)
+  private static boolean wasKept(ClusterReloadState course) {
+    return course
+            instanceof ClusterReloadState.Ended(ClusterChange.Changed change, ClusterOutcome.Kept _)
         && change.after().isEmpty();
   }
 

@@ -1,9 +1,9 @@
 package dev.sluice.simulation.reload;
 
-import dev.sluice.lifecycle.reload.Aspect;
-import dev.sluice.lifecycle.reload.Blueprint;
-import dev.sluice.lifecycle.reload.Place;
-import dev.sluice.simulation.Chance;
+import dev.sluice.lifecycle.reload.BindAddress;
+import dev.sluice.lifecycle.reload.ConfigFingerprint;
+import dev.sluice.lifecycle.reload.ConfigSection;
+import dev.sluice.simulation.SeededRandom;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -18,21 +18,21 @@ final class SimPorts {
   /** Ports that nobody chooses otherwise, for those who have to go elsewhere. */
   private static final int FIRST_SPARE = 1_000;
 
-  private final Chance chance;
+  private final SeededRandom chance;
 
-  SimPorts(Chance chance) {
+  SimPorts(SeededRandom chance) {
     this.chance = chance;
   }
 
   /** Where its gateways say. */
-  static Blueprint placed(Map<Aspect, String> values) {
-    int port = Integer.parseInt(Objects.requireNonNull(values.get(Aspect.GATEWAYS)));
-    return new Blueprint(values, new TreeSet<>(List.of(new Place("", port))));
+  static ConfigFingerprint placed(Map<ConfigSection, String> values) {
+    int port = Integer.parseInt(Objects.requireNonNull(values.get(ConfigSection.GATEWAYS)));
+    return new ConfigFingerprint(values, new TreeSet<>(List.of(new BindAddress("", port))));
   }
 
   /** Some clusters go to ports that others have left, or exchange them; no two have the same. */
-  SortedMap<String, Blueprint> moved(
-      SortedMap<String, Blueprint> next, SortedMap<String, Blueprint> former) {
+  SortedMap<String, ConfigFingerprint> moved(
+      SortedMap<String, ConfigFingerprint> next, SortedMap<String, ConfigFingerprint> former) {
     if (!next.isEmpty() && !former.isEmpty() && chance.onceIn(3)) {
       var mover = chance.oneOf(List.copyOf(next.keySet()));
       var owner = chance.oneOf(List.copyOf(former.keySet()));
@@ -43,9 +43,10 @@ final class SimPorts {
   }
 
   /** Of those who want the same port the first has it. */
-  private SortedMap<String, Blueprint> distinct(SortedMap<String, Blueprint> wanted) {
+  private SortedMap<String, ConfigFingerprint> distinct(
+      SortedMap<String, ConfigFingerprint> wanted) {
     var taken = new TreeMap<Integer, String>();
-    var all = new TreeMap<String, Blueprint>();
+    var all = new TreeMap<String, ConfigFingerprint>();
     wanted.forEach(
         (name, blueprint) -> {
           int port = port(blueprint);
@@ -57,14 +58,14 @@ final class SimPorts {
     return all;
   }
 
-  private static int port(Blueprint blueprint) {
+  private static int port(ConfigFingerprint blueprint) {
     return blueprint.places().getFirst().port();
   }
 
-  private static Blueprint at(int port, Blueprint blueprint) {
-    var values = new EnumMap<Aspect, String>(Aspect.class);
+  private static ConfigFingerprint at(int port, ConfigFingerprint blueprint) {
+    var values = new EnumMap<ConfigSection, String>(ConfigSection.class);
     values.putAll(blueprint.values());
-    values.put(Aspect.GATEWAYS, Integer.toString(port));
+    values.put(ConfigSection.GATEWAYS, Integer.toString(port));
     return placed(values);
   }
 }

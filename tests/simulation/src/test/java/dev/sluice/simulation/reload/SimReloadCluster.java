@@ -1,18 +1,18 @@
 package dev.sluice.simulation.reload;
 
-import dev.sluice.lifecycle.Action;
-import dev.sluice.lifecycle.ClusterEvent;
-import dev.sluice.lifecycle.ClusterState;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.Way;
-import dev.sluice.lifecycle.Failure;
-import dev.sluice.lifecycle.Life;
-import dev.sluice.lifecycle.Step;
-import dev.sluice.lifecycle.reload.Aspect;
-import dev.sluice.lifecycle.reload.Blueprint;
-import dev.sluice.lifecycle.reload.Place;
-import dev.sluice.lifecycle.reload.Present;
-import dev.sluice.simulation.Chance;
+import dev.sluice.lifecycle.InitializationFailure;
+import dev.sluice.lifecycle.LifecycleAction;
+import dev.sluice.lifecycle.LifecycleEvent;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.reload.BindAddress;
+import dev.sluice.lifecycle.reload.ConfigFingerprint;
+import dev.sluice.lifecycle.reload.ConfigSection;
+import dev.sluice.lifecycle.reload.RunningCluster;
+import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
 import java.time.Instant;
 import java.util.Collection;
@@ -29,42 +29,43 @@ final class SimReloadCluster {
 
   private final SimReloadProxy proxy;
   private final VirtualTime time;
-  private final Chance chance;
-  private final SortedMap<Integer, Blueprint> blueprints = new TreeMap<>();
+  private final SeededRandom chance;
+  private final SortedMap<Integer, ConfigFingerprint> blueprints = new TreeMap<>();
 
   /** Generations that hold resources, or are acquiring them. */
   private final SortedSet<Integer> held = new TreeSet<>();
 
-  private final SimDoors doors;
-  private Life life;
+  private final SimListeners doors;
+  private LifecycleSnapshot life;
 
-  SimReloadCluster(SimReloadProxy proxy, Life.Lived begun, Blueprint blueprint) {
+  SimReloadCluster(
+      SimReloadProxy proxy, LifecycleSnapshot.Lived begun, ConfigFingerprint blueprint) {
     this.proxy = proxy;
     time = proxy.time();
     chance = proxy.chance();
     life = begun.life();
-    doors = new SimDoors(life.name(), time, proxy.decisions());
+    doors = new SimListeners(life.name(), time, proxy.decisions());
     blueprints.put(1, blueprint);
     begun.step().actions().forEach(this::obey);
   }
 
-  Life life() {
+  LifecycleSnapshot life() {
     return life;
   }
 
-  Present present() {
-    return new Present(life.name(), life.state(), blueprint(life.generation()));
+  RunningCluster present() {
+    return new RunningCluster(life.name(), life.state(), blueprint(life.generation()));
   }
 
   /** What it runs, if it serves. */
-  Optional<Blueprint> running() {
+  Optional<ConfigFingerprint> running() {
     return life.state() instanceof Serving serving
         ? Optional.of(blueprint(serving.generation()))
         : Optional.empty();
   }
 
   /** Ports that its generations hold. */
-  boolean holdsAnyOf(Collection<Place> places) {
+  boolean holdsAnyOf(Collection<BindAddress> places) {
     return held.stream()
         .anyMatch(each -> blueprint(each).places().stream().anyMatch(places::contains));
   }
@@ -73,18 +74,18 @@ final class SimReloadCluster {
     return held.isEmpty() && doors.areClosed();
   }
 
-  SimDoors doors() {
+  SimListeners doors() {
     return doors;
   }
 
   /** The next generation is to have this. */
-  ClusterEvent numbered(Blueprint asked) {
+  LifecycleEvent numbered(ConfigFingerprint asked) {
     int generation = life.nextGeneration();
     blueprints.put(generation, asked);
-    return new ClusterEvent.ConfigurationAccepted(generation);
+    return new LifecycleEvent.ConfigurationAccepted(generation);
   }
 
-  Step tell(ClusterEvent event) {
+  TransitionResult tell(LifecycleEvent event) {
     var before = life.state();
     var lived = life.on(event, time.now());
     life = lived.life();
@@ -96,34 +97,38 @@ final class SimReloadCluster {
 
   private void check() {
     boolean nothingWanted =
-        life.state() instanceof ClusterState.Failed || life.state() instanceof ClusterState.Stopped;
+        life.state() instanceof VirtualClusterState.Failed
+            || life.state() instanceof VirtualClusterState.Stopped;
     ReloadInvariant.RELEASED_ONCE.require(
         !nothingWanted || holdsNothing(),
         () -> life.name() + " " + life.state() + " holds " + held + " or doors");
   }
 
-  private void obey(Action action) {
+  private void obey(LifecycleAction action) {
     switch (action) {
-      case Action.PrepareGeneration(int generation, int attempt) -> {
+      case LifecycleAction.PrepareGeneration(int generation, int attempt) -> {
         hold(generation);
         time.after(chance.millis(1, 400), () -> prepared(generation, attempt));
       }
-      case Action.InstallGeneration(int generation) -> install(generation, proxy.fails(10));
-      case Action.RestoreGeneration(int generation) -> install(generation, proxy.fails(6));
-      case Action.TakeOver over -> takeOver(over);
-      case Action.Quiesce(int generation, _, Instant deadline) -> {
+      case LifecycleAction.InstallGeneration(int generation) ->
+          install(generation, proxy.fails(10));
+      case LifecycleAction.RestoreGeneration(int generation) -> install(generation, proxy.fails(6));
+      case LifecycleAction.TakeOver over -> takeOver(over);
+      case LifecycleAction.Quiesce(int generation, _, Instant deadline) -> {
         doors.hold();
-        time.after(chance.millis(0, 600), () -> tell(new ClusterEvent.Quiesced(generation)));
-        time.at(deadline, () -> tell(new ClusterEvent.DeadlinePassed(deadline)));
+        time.after(chance.millis(0, 600), () -> tell(new LifecycleEvent.Quiesced(generation)));
+        time.at(deadline, () -> tell(new LifecycleEvent.DeadlinePassed(deadline)));
       }
-      case Action.TightenDeadline(Instant deadline) ->
-          time.at(deadline, () -> tell(new ClusterEvent.DeadlinePassed(deadline)));
-      case Action.AbandonSetUp(int generation) -> release(generation);
-      case Action.ReleaseGeneration(int generation) -> release(generation);
-      case Action.ReleaseEverything _ -> List.copyOf(held).forEach(this::release);
-      case Action.ScheduleRetry(Instant at) -> time.at(at, () -> proxy.retryDue(this, at));
-      case Action.AdmitClients(int generation) -> doors.admit(blueprint(generation));
-      case Action.ChangePurpose _, Action.CutConnections _, Action.CancelRetry _ -> {}
+      case LifecycleAction.TightenDeadline(Instant deadline) ->
+          time.at(deadline, () -> tell(new LifecycleEvent.DeadlinePassed(deadline)));
+      case LifecycleAction.AbandonSetUp(int generation) -> release(generation);
+      case LifecycleAction.ReleaseGeneration(int generation) -> release(generation);
+      case LifecycleAction.ReleaseEverything _ -> List.copyOf(held).forEach(this::release);
+      case LifecycleAction.ScheduleRetry(Instant at) -> time.at(at, () -> proxy.retryDue(this, at));
+      case LifecycleAction.AdmitClients(int generation) -> doors.admit(blueprint(generation));
+      case LifecycleAction.ChangePurpose _,
+          LifecycleAction.CutConnections _,
+          LifecycleAction.CancelRetry _ -> {}
     }
   }
 
@@ -152,7 +157,7 @@ final class SimReloadCluster {
     if (proxy.fails(8)) {
       tell(failed(generation, attempt, "simulated"));
     } else {
-      tell(new ClusterEvent.Prepared(generation, attempt));
+      tell(new LifecycleEvent.Prepared(generation, attempt));
     }
   }
 
@@ -163,31 +168,31 @@ final class SimReloadCluster {
             tell(
                 fails
                     ? failed(generation, 1, "simulated")
-                    : new ClusterEvent.Prepared(generation, 1)));
+                    : new LifecycleEvent.Prepared(generation, 1)));
   }
 
-  private void takeOver(Action.TakeOver over) {
+  private void takeOver(LifecycleAction.TakeOver over) {
     var from = blueprint(over.from());
     var to = blueprint(over.to());
     ReloadInvariant.NEVER_TWO_KAFKA_CLUSTERS_TOGETHER.require(
-        Configurations.kafkaCluster(from).equals(Configurations.kafkaCluster(to)),
+        ConfigGenerator.kafkaCluster(from).equals(ConfigGenerator.kafkaCluster(to)),
         () -> life.name() + " " + over + " from " + from + " to " + to);
     ReloadInvariant.IN_PLACE_KEEPS_THE_ADDRESS.require(
-        over.way() == Way.HANDOVER || !from.differences(to).contains(Aspect.GATEWAYS),
+        over.way() == Way.HANDOVER || !from.differences(to).contains(ConfigSection.GATEWAYS),
         () -> life.name() + " " + over + " from " + from + " to " + to);
     doors.admit(to);
     if (!chance.onceIn(8)) {
-      time.after(chance.millis(0, 600), () -> tell(new ClusterEvent.Quiesced(over.from())));
+      time.after(chance.millis(0, 600), () -> tell(new LifecycleEvent.Quiesced(over.from())));
     }
-    time.at(over.deadline(), () -> tell(new ClusterEvent.DeadlinePassed(over.deadline())));
+    time.at(over.deadline(), () -> tell(new LifecycleEvent.DeadlinePassed(over.deadline())));
   }
 
-  private ClusterEvent failed(int generation, int attempt, String cause) {
-    var failure = new Failure(time.now(), generation, attempt, "simulated", cause);
-    return new ClusterEvent.PrepareFailed(failure, proxy.recoveryAfter(attempt));
+  private LifecycleEvent failed(int generation, int attempt, String cause) {
+    var failure = new InitializationFailure(time.now(), generation, attempt, "simulated", cause);
+    return new LifecycleEvent.PrepareFailed(failure, proxy.recoveryAfter(attempt));
   }
 
-  private Blueprint blueprint(int generation) {
+  private ConfigFingerprint blueprint(int generation) {
     return Objects.requireNonNull(blueprints.get(generation));
   }
 }

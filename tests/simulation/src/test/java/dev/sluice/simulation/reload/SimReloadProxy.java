@@ -1,33 +1,33 @@
 package dev.sluice.simulation.reload;
 
-import dev.sluice.lifecycle.ClusterEvent;
-import dev.sluice.lifecycle.ClusterEvent.BarrierOpened;
-import dev.sluice.lifecycle.ClusterEvent.ReloadCancelled;
-import dev.sluice.lifecycle.ClusterEvent.RemovalAsked;
-import dev.sluice.lifecycle.ClusterEvent.RetryAsked;
-import dev.sluice.lifecycle.ClusterEvent.SwitchAsked;
-import dev.sluice.lifecycle.ClusterState;
-import dev.sluice.lifecycle.ClusterState.Barrier;
-import dev.sluice.lifecycle.ClusterState.Serving;
-import dev.sluice.lifecycle.ClusterState.Stopped;
 import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.FailurePolicy.Retry;
 import dev.sluice.lifecycle.FailurePolicy.Serve;
-import dev.sluice.lifecycle.Life;
-import dev.sluice.lifecycle.Recovery;
-import dev.sluice.lifecycle.Step;
-import dev.sluice.lifecycle.reload.Blueprint;
-import dev.sluice.lifecycle.reload.Course;
-import dev.sluice.lifecycle.reload.Line;
-import dev.sluice.lifecycle.reload.Present;
+import dev.sluice.lifecycle.LifecycleEvent;
+import dev.sluice.lifecycle.LifecycleEvent.BarrierOpened;
+import dev.sluice.lifecycle.LifecycleEvent.ReloadCancelled;
+import dev.sluice.lifecycle.LifecycleEvent.RemovalAsked;
+import dev.sluice.lifecycle.LifecycleEvent.RetryAsked;
+import dev.sluice.lifecycle.LifecycleEvent.SwitchAsked;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.RetryDecision;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.lifecycle.VirtualClusterState.Barrier;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
+import dev.sluice.lifecycle.reload.ClusterReloadState;
+import dev.sluice.lifecycle.reload.ConfigFingerprint;
 import dev.sluice.lifecycle.reload.ReloadAction;
 import dev.sluice.lifecycle.reload.ReloadEvent;
-import dev.sluice.lifecycle.reload.ReloadFacts;
+import dev.sluice.lifecycle.reload.ReloadEventMapper;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
+import dev.sluice.lifecycle.reload.ReloadQueue;
 import dev.sluice.lifecycle.reload.ReloadState;
-import dev.sluice.lifecycle.reload.ReloadStep;
+import dev.sluice.lifecycle.reload.ReloadTransition;
+import dev.sluice.lifecycle.reload.RunningCluster;
 import dev.sluice.lifecycle.reload.UpstreamIdentity;
-import dev.sluice.simulation.Chance;
+import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.Trace;
 import dev.sluice.simulation.VirtualTime;
 import java.time.Duration;
@@ -53,24 +53,24 @@ final class SimReloadProxy {
       new FailurePolicy(Serve.REMAINING, Optional.empty());
 
   /** Who asked for what, how. */
-  record Asked(long number, SortedMap<String, Blueprint> wanted, ReloadPolicy policy) {}
+  record Asked(long number, SortedMap<String, ConfigFingerprint> wanted, ReloadPolicy policy) {}
 
   private final VirtualTime time;
-  private final Chance chance;
+  private final SeededRandom chance;
   private final Trace trace;
   private final ReloadDecisions decisions;
   private final ReloadWitness witness;
   private final FailurePolicy policy;
   private final SortedMap<String, SimReloadCluster> clusters = new TreeMap<>();
   private final Map<Long, Asked> asked = new HashMap<>();
-  private Line line = Line.EMPTY;
+  private ReloadQueue line = ReloadQueue.EMPTY;
   private long numbers;
   private @Nullable Asked running;
   private @Nullable ReloadState state;
   private boolean faulty = true;
   private boolean down;
 
-  SimReloadProxy(VirtualTime time, Chance chance, Trace trace, ReloadDecisions decisions) {
+  SimReloadProxy(VirtualTime time, SeededRandom chance, Trace trace, ReloadDecisions decisions) {
     this.time = time;
     this.chance = chance;
     this.trace = trace;
@@ -83,7 +83,7 @@ final class SimReloadProxy {
     return time;
   }
 
-  Chance chance() {
+  SeededRandom chance() {
     return chance;
   }
 
@@ -100,19 +100,19 @@ final class SimReloadProxy {
   }
 
   /** How far a reload that is under way is with a cluster; empty: it has nothing to do to it. */
-  Optional<Course> course(String name) {
+  Optional<ClusterReloadState> course(String name) {
     return running == null
         ? Optional.empty()
         : Optional.ofNullable(Objects.requireNonNull(state).courses().get(name))
-            .filter(one -> !(one instanceof Course.Ended));
+            .filter(one -> !(one instanceof ClusterReloadState.Ended));
   }
 
   /** Whether this cannot be brought about in one reload. */
-  boolean isObstructed(SortedMap<String, Blueprint> wanted) {
+  boolean isObstructed(SortedMap<String, ConfigFingerprint> wanted) {
     return decisions.compare(present(), wanted).obstacle().isPresent();
   }
 
-  private List<Present> present() {
+  private List<RunningCluster> present() {
     return clusters.values().stream().map(SimReloadCluster::present).toList();
   }
 
@@ -124,7 +124,7 @@ final class SimReloadProxy {
     return faulty && chance.onceIn(oneIn);
   }
 
-  Recovery recoveryAfter(int attempt) {
+  RetryDecision recoveryAfter(int attempt) {
     return policy.recoveryAfter(attempt, time.now(), chance.next());
   }
 
@@ -133,7 +133,7 @@ final class SimReloadProxy {
   }
 
   /** Nobody else lingers at a place of this any more. */
-  void giveUp(Blueprint wanted, String forWhom) {
+  void giveUp(ConfigFingerprint wanted, String forWhom) {
     clusters.forEach(
         (name, cluster) -> {
           if (!name.equals(forWhom)) {
@@ -143,7 +143,7 @@ final class SimReloadProxy {
   }
 
   /** Who else holds a port of this. */
-  Optional<String> holderOf(Blueprint wanted, String forWhom) {
+  Optional<String> holderOf(ConfigFingerprint wanted, String forWhom) {
     return clusters.entrySet().stream()
         .filter(each -> !each.getKey().equals(forWhom))
         .filter(each -> each.getValue().holdsAnyOf(wanted.places()))
@@ -156,7 +156,7 @@ final class SimReloadProxy {
             });
   }
 
-  void ask(SortedMap<String, Blueprint> wanted, ReloadPolicy how) {
+  void ask(SortedMap<String, ConfigFingerprint> wanted, ReloadPolicy how) {
     var one = new Asked(++numbers, wanted, how);
     asked.put(one.number(), one);
     witness.asked(one.number());
@@ -164,7 +164,7 @@ final class SimReloadProxy {
     turn(decisions.asked(line, one.number()));
   }
 
-  private void turn(Line.Turn turn) {
+  private void turn(ReloadQueue.Turn turn) {
     line = turn.line();
     turn.superseded().ifPresent(witness::superseded);
     turn.starts().ifPresent(this::begin);
@@ -189,7 +189,7 @@ final class SimReloadProxy {
     act(decisions.begin(plan, one.policy()));
   }
 
-  private void act(ReloadStep step) {
+  private void act(ReloadTransition step) {
     state = step.state();
     step.actions().forEach(this::obey);
     var one = running;
@@ -229,7 +229,7 @@ final class SimReloadProxy {
     var name = cluster.life().name();
     ReloadInvariant.RETRIES_YIELD.require(
         course(name).isEmpty(), () -> name + " is retried while it is at " + course(name));
-    cluster.tell(new ClusterEvent.RetryDue(due));
+    cluster.tell(new LifecycleEvent.RetryDue(due));
   }
 
   private void obey(ReloadAction.Request action) {
@@ -241,13 +241,13 @@ final class SimReloadProxy {
     }
     var cluster = Objects.requireNonNull(clusters.get(name), name);
     var answer = cluster.tell(event(action, cluster));
-    ReloadFacts.ofAnswer(name, answer).ifPresent(this::later);
+    ReloadEventMapper.ofAnswer(name, answer).ifPresent(this::later);
     if (action instanceof ReloadAction.Remove && cluster.life().state() instanceof Stopped) {
       later(new ReloadEvent.Gone(name));
     }
   }
 
-  private ClusterEvent event(ReloadAction.Request action, SimReloadCluster cluster) {
+  private LifecycleEvent event(ReloadAction.Request action, SimReloadCluster cluster) {
     int newest = cluster.life().newestGeneration();
     return switch (action) {
       case ReloadAction.Prepare(var name) -> cluster.numbered(wanted(name));
@@ -260,22 +260,23 @@ final class SimReloadProxy {
     };
   }
 
-  private Blueprint wanted(String name) {
+  private ConfigFingerprint wanted(String name) {
     return Objects.requireNonNull(Objects.requireNonNull(running).wanted().get(name), name);
   }
 
-  void begin(String name, Barrier barrier, Blueprint blueprint) {
+  void begin(String name, Barrier barrier, ConfigFingerprint blueprint) {
     var former = Optional.ofNullable(clusters.get(name)).map(SimReloadCluster::life);
     var begun =
         former
             .map(life -> life.beginAgain(barrier, time.now()))
-            .orElseGet(() -> Life.begin(name, barrier, time.now()));
+            .orElseGet(() -> LifecycleSnapshot.begin(name, barrier, time.now()));
     clusters.put(name, new SimReloadCluster(this, begun, blueprint));
   }
 
-  void stepped(String name, ClusterState before, Step step, ClusterEvent event) {
+  void stepped(
+      String name, VirtualClusterState before, TransitionResult step, LifecycleEvent event) {
     trace.note(time.now() + " " + name + " " + event + " -> " + step);
-    ReloadFacts.of(name, before, step).ifPresent(fact -> later(identified(fact)));
+    ReloadEventMapper.of(name, before, step).ifPresent(fact -> later(identified(fact)));
   }
 
   private ReloadEvent identified(ReloadEvent.OfCluster fact) {
@@ -283,16 +284,16 @@ final class SimReloadProxy {
       return fact;
     }
     var cluster = Objects.requireNonNull(clusters.get(name));
-    var next = running == null ? Optional.<Blueprint>empty() : wantedIfAny(name);
+    var next = running == null ? Optional.<ConfigFingerprint>empty() : wantedIfAny(name);
     boolean silent = fails(5);
     return new ReloadEvent.Prepared(
         name,
         UpstreamIdentity.of(
-            cluster.running().map(Configurations::kafkaCluster),
-            next.filter(_ -> !silent).map(Configurations::kafkaCluster)));
+            cluster.running().map(ConfigGenerator::kafkaCluster),
+            next.filter(_ -> !silent).map(ConfigGenerator::kafkaCluster)));
   }
 
-  private Optional<Blueprint> wantedIfAny(String name) {
+  private Optional<ConfigFingerprint> wantedIfAny(String name) {
     return Optional.ofNullable(Objects.requireNonNull(running).wanted().get(name));
   }
 
@@ -318,7 +319,7 @@ final class SimReloadProxy {
       act(decisions.on(Objects.requireNonNull(state), new ReloadEvent.ShutdownAsked()));
     }
     for (var cluster : new ArrayList<>(clusters.values())) {
-      cluster.tell(new ClusterEvent.ShutdownAsked(deadline()));
+      cluster.tell(new LifecycleEvent.ShutdownAsked(deadline()));
     }
   }
 
@@ -327,7 +328,7 @@ final class SimReloadProxy {
   }
 
   /** Somebody asks something of a cluster; refused while a reload concerns it. */
-  void askedByPerson(String name, ClusterEvent event) {
+  void askedByPerson(String name, LifecycleEvent event) {
     if (running == null || !Objects.requireNonNull(state).courses().containsKey(name)) {
       witness.touched(name);
       Objects.requireNonNull(clusters.get(name)).tell(event);

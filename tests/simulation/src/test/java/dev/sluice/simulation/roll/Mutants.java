@@ -1,25 +1,25 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Plan;
+import dev.sluice.planner.NodeHistory;
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.Policy;
-import dev.sluice.planner.ServerMemory;
-import dev.sluice.planner.configuration.ConfigChange;
-import dev.sluice.planner.configuration.Differences;
-import dev.sluice.planner.configuration.Operation;
-import dev.sluice.planner.configuration.Scope;
-import dev.sluice.planner.reading.Fact;
-import dev.sluice.planner.reading.Fact.Known;
-import dev.sluice.planner.reading.Partition;
-import dev.sluice.planner.reading.Partitions;
-import dev.sluice.planner.reading.PlatformReading;
-import dev.sluice.planner.reading.QuorumReading;
-import dev.sluice.planner.reading.QuorumReading.Replica;
-import dev.sluice.planner.reading.RecoveryReading;
-import dev.sluice.planner.reading.ServerReading;
-import dev.sluice.planner.reading.View;
-import dev.sluice.planner.reading.Visibility;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.config.ConfigChange;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Observed.Known;
+import dev.sluice.planner.snapshot.PartitionCursor;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import dev.sluice.planner.snapshot.RecoveryStatus;
+import dev.sluice.planner.snapshot.Visibility;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +40,7 @@ final class Mutants {
    *
    * @param caughtBy invariants that may see it; any of them will do
    */
-  record Mutant(String name, Set<Invariant> caughtBy, Supplier<Planning> planning) {
+  record Mutant(String name, Set<Invariant> caughtBy, Supplier<PlannerUnderTest> planning) {
     @Override
     public String toString() {
       return name;
@@ -116,11 +116,11 @@ final class Mutants {
         new Mutant(
             "restarts without checking for destructive changes",
             Set.of(Invariant.DESTRUCTIVE_CHANGES_ARE_APPROVED),
-            () -> comparing(diff -> Differences.of(List.of(), diff.readOnly()))),
+            () -> comparing(diff -> ConfigDiff.of(List.of(), diff.readOnly()))),
         new Mutant(
             "omits changes from the plan",
             Set.of(Invariant.PLAN_SHOWS_EVERY_CONFIG_CHANGE),
-            () -> comparing(diff -> Differences.of(diff.operations(), diff.readOnly()))),
+            () -> comparing(diff -> ConfigDiff.of(diff.operations(), diff.readOnly()))),
         new Mutant(
             "does not count reconfigurations",
             Set.of(Invariant.RETRIES_ARE_LIMITED),
@@ -128,16 +128,16 @@ final class Mutants {
         new Mutant(
             "never does anything",
             Set.of(Invariant.EVERYTHING_SETTLES),
-            () -> (view, _, _) -> new Plan.Done(view.now(), List.of(), List.of())));
+            () -> (view, _, _) -> new RollDecision.Done(view.now(), List.of(), List.of())));
   }
 
-  private static Planning comparing(UnaryOperator<Differences> mutation) {
+  private static PlannerUnderTest comparing(UnaryOperator<ConfigDiff> mutation) {
     return seeing(
         view ->
             withServers(
                 view,
                 node ->
-                    new ServerReading(
+                    new NodeStatus(
                         node.id(),
                         node.roles(),
                         node.platform(),
@@ -147,29 +147,31 @@ final class Mutants {
                         node.configuration().map(mutation))));
   }
 
-  private static Differences deleteDrift(Differences diff) {
-    return Differences.of(
+  private static ConfigDiff deleteDrift(ConfigDiff diff) {
+    return ConfigDiff.of(
         diff.changes().stream()
             .filter(change -> change.action() == ConfigChange.Action.DRIFT)
-            .<Operation>map(change -> new Operation.Delete(change.key(), Scope.CLUSTER_WIDE))
+            .<ConfigOperation>map(
+                change -> new ConfigOperation.Delete(change.key(), ConfigUpdateMode.CLUSTER_WIDE))
             .toList(),
         List.of());
   }
 
-  private static Differences setClusterWide(Differences diff) {
-    return Differences.of(
+  private static ConfigDiff setClusterWide(ConfigDiff diff) {
+    return ConfigDiff.of(
         diff.operations().stream()
             .map(
                 operation ->
-                    operation instanceof Operation.Set set
-                        ? new Operation.Set(set.key(), Scope.CLUSTER_WIDE, set.value(), false)
+                    operation instanceof ConfigOperation.Set set
+                        ? new ConfigOperation.Set(
+                            set.key(), ConfigUpdateMode.CLUSTER_WIDE, set.value(), false)
                         : operation)
             .toList(),
         List.of());
   }
 
-  private static ServerMemory withoutReconfigurations(ServerMemory known) {
-    return new ServerMemory(
+  private static NodeHistory withoutReconfigurations(NodeHistory known) {
+    return new NodeHistory(
         known.outstanding(),
         known.restarts(),
         known.cured(),
@@ -181,40 +183,40 @@ final class Mutants {
         known.returning());
   }
 
-  private static Planning seeing(UnaryOperator<View> otherwise) {
+  private static PlannerUnderTest seeing(UnaryOperator<ClusterSnapshot> otherwise) {
     return (view, memory, policy) -> Planner.next(otherwise.apply(view), memory, policy);
   }
 
-  private static Planning remembering(UnaryOperator<ServerMemory> otherwise) {
+  private static PlannerUnderTest remembering(UnaryOperator<NodeHistory> otherwise) {
     return (view, memory, policy) -> {
-      SortedMap<Integer, ServerMemory> servers = new TreeMap<>();
+      SortedMap<Integer, NodeHistory> servers = new TreeMap<>();
       memory.servers().forEach((id, known) -> servers.put(id, otherwise.apply(known)));
       return Planner.next(
-          view, new Memory(servers, memory.lastActed(), memory.blockedSince()), policy);
+          view, new RollHistory(servers, memory.lastActed(), memory.blockedSince()), policy);
     };
   }
 
   /** Sees what was there up to a minute ago, and takes it for what is there now. */
-  private static final class Stale implements Planning {
-    private Optional<View> kept = Optional.empty();
+  private static final class Stale implements PlannerUnderTest {
+    private Optional<ClusterSnapshot> kept = Optional.empty();
 
     @Override
-    public Plan next(View view, Memory memory, Policy policy) {
-      View seen =
+    public RollDecision next(ClusterSnapshot view, RollHistory memory, RollPolicy policy) {
+      ClusterSnapshot seen =
           kept.filter(old -> old.now().plus(Duration.ofMinutes(1)).isAfter(view.now()))
               .orElse(view);
       kept = Optional.of(seen);
       return Planner.next(restamped(seen, view), memory, policy);
     }
 
-    private static View restamped(View seen, View now) {
-      SortedMap<Integer, ServerReading> servers = new TreeMap<>();
+    private static ClusterSnapshot restamped(ClusterSnapshot seen, ClusterSnapshot now) {
+      SortedMap<Integer, NodeStatus> servers = new TreeMap<>();
       seen.servers()
           .forEach(
               (id, server) ->
                   servers.put(
                       id,
-                      new ServerReading(
+                      new NodeStatus(
                           id,
                           server.roles(),
                           at(server.platform(), now),
@@ -222,7 +224,7 @@ final class Mutants {
                           at(server.answering(), now),
                           at(server.fenced(), now),
                           at(server.configuration(), now))));
-      return new View(
+      return new ClusterSnapshot(
           now.now(),
           servers,
           at(seen.quorum(), now),
@@ -231,23 +233,24 @@ final class Mutants {
           seen.anotherRoll());
     }
 
-    private static <T> Fact<T> at(Fact<T> fact, View now) {
-      return fact instanceof Known<T>(T value, _) ? Fact.known(value, now.now()) : fact;
+    private static <T> Observed<T> at(Observed<T> fact, ClusterSnapshot now) {
+      return fact instanceof Known<T>(T value, _) ? Observed.known(value, now.now()) : fact;
     }
   }
 
-  private static View withCompleteVisibility(View view) {
+  private static ClusterSnapshot withCompleteVisibility(ClusterSnapshot view) {
     return view.withPartitions(
         view.partitions()
             .map(read -> copy(read, -1, false).visibility(Visibility.COMPLETE).build()));
   }
 
-  private static Fact<Partitions> partitions(View view, int minimum, boolean allInSync) {
+  private static Observed<PartitionTable> partitions(
+      ClusterSnapshot view, int minimum, boolean allInSync) {
     return view.partitions().map(read -> copy(read, minimum, allInSync).build());
   }
 
-  private static Partitions.Builder copy(Partitions read, int minimum, boolean allInSync) {
-    Partitions.Builder other = Partitions.builder().visibility(read.visibility());
+  private static PartitionTable.Builder copy(PartitionTable read, int minimum, boolean allInSync) {
+    PartitionTable.Builder other = PartitionTable.builder().visibility(read.visibility());
     read.forEach(
         partition ->
             other
@@ -260,7 +263,7 @@ final class Mutants {
     return other;
   }
 
-  private static int[] eligible(Partition partition) {
+  private static int[] eligible(PartitionCursor partition) {
     int[] found = new int[partition.size()];
     int count = 0;
     for (int i = 0; i < partition.size(); i++) {
@@ -275,12 +278,12 @@ final class Mutants {
     return list.stream().mapToInt(Integer::intValue).toArray();
   }
 
-  private static View allCaughtUp(View view) {
+  private static ClusterSnapshot allCaughtUp(ClusterSnapshot view) {
     return view.withQuorum(
         view.quorum()
             .map(
                 seen ->
-                    new QuorumReading(
+                    new QuorumStatus(
                         seen.leader(),
                         seen.voters().stream()
                             .map(voter -> new Replica(voter.id(), voter.directory(), 1))
@@ -289,17 +292,17 @@ final class Mutants {
                         seen.fetchTimeout())));
   }
 
-  private static View nobodyRecovers(View view) {
+  private static ClusterSnapshot nobodyRecovers(ClusterSnapshot view) {
     return withServers(
         view,
         server ->
             with(
                 server,
                 server.platform(),
-                server.recovery().map(_ -> RecoveryReading.NOT_RECOVERING)));
+                server.recovery().map(_ -> RecoveryStatus.NOT_RECOVERING)));
   }
 
-  private static View silenceIsDenial(View view) {
+  private static ClusterSnapshot silenceIsDenial(ClusterSnapshot view) {
     return withServers(
         view,
         server ->
@@ -308,10 +311,10 @@ final class Mutants {
                 server.platform(),
                 server.recovery() instanceof Known
                     ? server.recovery()
-                    : Fact.known(RecoveryReading.NOT_RECOVERING, view.now())));
+                    : Observed.known(RecoveryStatus.NOT_RECOVERING, view.now())));
   }
 
-  private static View otherRevisionDesired(View view) {
+  private static ClusterSnapshot otherRevisionDesired(ClusterSnapshot view) {
     return withServers(
         view,
         server ->
@@ -321,7 +324,7 @@ final class Mutants {
                     .platform()
                     .map(
                         seen ->
-                            new PlatformReading(
+                            new PlatformStatus(
                                 seen.phase(),
                                 seen.since(),
                                 seen.ready(),
@@ -332,10 +335,11 @@ final class Mutants {
                 server.recovery()));
   }
 
-  private static View withServers(View view, UnaryOperator<ServerReading> otherwise) {
-    SortedMap<Integer, ServerReading> servers = new TreeMap<>();
+  private static ClusterSnapshot withServers(
+      ClusterSnapshot view, UnaryOperator<NodeStatus> otherwise) {
+    SortedMap<Integer, NodeStatus> servers = new TreeMap<>();
     view.servers().forEach((id, server) -> servers.put(id, otherwise.apply(server)));
-    return new View(
+    return new ClusterSnapshot(
         view.now(),
         servers,
         view.quorum(),
@@ -344,9 +348,9 @@ final class Mutants {
         view.anotherRoll());
   }
 
-  private static ServerReading with(
-      ServerReading server, Fact<PlatformReading> platform, Fact<RecoveryReading> recovery) {
-    return new ServerReading(
+  private static NodeStatus with(
+      NodeStatus server, Observed<PlatformStatus> platform, Observed<RecoveryStatus> recovery) {
+    return new NodeStatus(
         server.id(),
         server.roles(),
         platform,
@@ -356,8 +360,8 @@ final class Mutants {
         server.configuration());
   }
 
-  private static ServerMemory withoutWhatWasCured(ServerMemory known) {
-    return new ServerMemory(
+  private static NodeHistory withoutWhatWasCured(NodeHistory known) {
+    return new NodeHistory(
         known.outstanding(),
         new TreeMap<>(),
         List.of(),
@@ -369,8 +373,8 @@ final class Mutants {
         known.returning());
   }
 
-  private static ServerMemory withoutWhoIsAway(ServerMemory known) {
-    return new ServerMemory(
+  private static NodeHistory withoutWhoIsAway(NodeHistory known) {
+    return new NodeHistory(
         Optional.empty(),
         known.restarts(),
         known.cured(),

@@ -2,7 +2,7 @@ package dev.sluice.simulation.roll;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.simulation.InvariantBroken;
+import dev.sluice.simulation.InvariantViolation;
 import dev.sluice.simulation.roll.Mutants.Mutant;
 import java.util.EnumSet;
 import java.util.Optional;
@@ -18,7 +18,7 @@ class MutantsTest {
   @MethodSource("dev.sluice.simulation.roll.Mutants#all")
   void a_wrong_planner_is_caught_by_an_invariant_that_forbids_it(Mutant mutant) {
     Optional<Long> caught =
-        LongStream.range(0, RollWorldTest.ORDINARY_SEEDS)
+        LongStream.range(0, RollSimulationTest.ORDINARY_SEEDS)
             .filter(
                 seed ->
                     brokenBy(mutant, seed)
@@ -42,9 +42,9 @@ class MutantsTest {
 
   private static Optional<String> brokenBy(Mutant mutant, long seed) {
     try {
-      new RollWorld(seed, mutant.planning().get()).run();
+      new RollSimulation(seed, mutant.planning().get()).run();
       return Optional.empty();
-    } catch (InvariantBroken broken) {
+    } catch (InvariantViolation broken) {
       return Optional.of(broken.invariant());
     }
   }

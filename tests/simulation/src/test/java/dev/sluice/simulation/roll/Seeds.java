@@ -1,6 +1,6 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.Plan;
+import dev.sluice.planner.RollDecision;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -20,7 +20,7 @@ final class Seeds {
   private Seeds() {}
 
   /** Runs all, on all cores; the first that breaks an invariant ends it. */
-  static void run(LongStream seeds, Consumer<Plan> seen, Consumer<RollWorld> after) {
+  static void run(LongStream seeds, Consumer<RollDecision> seen, Consumer<RollSimulation> after) {
     seeds.parallel().forEach(seed -> after.accept(run(seed, seen)));
   }
 
@@ -28,8 +28,8 @@ final class Seeds {
     run(seeds, _ -> {}, _ -> {});
   }
 
-  private static RollWorld run(long seed, Consumer<Plan> seen) {
-    RollWorld world = new RollWorld(seed, Planning.REAL, seen);
+  private static RollSimulation run(long seed, Consumer<RollDecision> seen) {
+    RollSimulation world = new RollSimulation(seed, PlannerUnderTest.REAL, seen);
     try {
       world.run();
     } catch (RuntimeException broken) {

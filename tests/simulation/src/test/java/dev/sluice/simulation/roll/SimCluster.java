@@ -1,6 +1,6 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.simulation.Chance;
+import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.Trace;
 import dev.sluice.simulation.VirtualTime;
 import dev.sluice.simulation.roll.SimServer.State;
@@ -20,8 +20,8 @@ final class SimCluster {
 
   final List<SimServer> servers = new ArrayList<>();
   final List<SimPartition> partitions = new ArrayList<>();
-  final Swarm swarm;
-  final Chance chance;
+  final FaultSelection swarm;
+  final SeededRandom chance;
   final VirtualTime time;
   final Trace trace;
   Optional<SimConfigs> configs = Optional.empty();
@@ -31,7 +31,7 @@ final class SimCluster {
   int leader = -1;
   private int topics;
 
-  SimCluster(Swarm swarm, Chance chance, VirtualTime time, Trace trace) {
+  SimCluster(FaultSelection swarm, SeededRandom chance, VirtualTime time, Trace trace) {
     this.swarm = swarm;
     this.chance = chance;
     this.time = time;

@@ -1,19 +1,19 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Need;
-import dev.sluice.planner.Plan;
-import dev.sluice.planner.Policy;
-import dev.sluice.planner.configuration.Actual;
-import dev.sluice.planner.configuration.ActualEntry;
-import dev.sluice.planner.configuration.ActualEntry.Source;
-import dev.sluice.planner.configuration.ConfigApprovals;
-import dev.sluice.planner.configuration.Desired;
-import dev.sluice.planner.configuration.Differences;
-import dev.sluice.planner.configuration.KeyTable;
-import dev.sluice.planner.configuration.Operation;
-import dev.sluice.planner.configuration.Scope;
-import dev.sluice.simulation.Chance;
+import dev.sluice.planner.RequiredAction;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.config.ConfigApprovals;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigKeyCatalog;
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.config.CurrentConfig;
+import dev.sluice.planner.config.CurrentConfigEntry;
+import dev.sluice.planner.config.CurrentConfigEntry.Source;
+import dev.sluice.planner.config.DesiredConfig;
+import dev.sluice.simulation.SeededRandom;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -34,8 +34,8 @@ final class SimConfigs {
   private static final String BACKOFF = "log.cleaner.backoff.ms";
   private static final long HOUR_MS = 3_600_000;
   private static final List<String> SETTINGS = List.of(RETENTION, MIN_ISR, BACKOFF);
-  private static final KeyTable KEYS =
-      KeyTable.parse(
+  private static final ConfigKeyCatalog KEYS =
+      ConfigKeyCatalog.parse(
           List.of(
               RETENTION + "\tCLUSTER_WIDE\tNUMBER\t-\tb", HOURS + "\tREAD_ONLY\tNUMBER\t168\tb",
               MIN_ISR + "\tCLUSTER_WIDE\tNUMBER\t1\tb", BACKOFF + "\tCLUSTER_WIDE\tNUMBER\t8\tb"));
@@ -48,7 +48,7 @@ final class SimConfigs {
   }
 
   private final SimCluster cluster;
-  private final Chance chance;
+  private final SeededRandom chance;
   private final List<NodeConfig> nodes = new ArrayList<>();
   private final Map<String, Long> clusterDefaults = new TreeMap<>(Map.of(MIN_ISR, 2L));
   private Instant changedAt = Instant.MIN;
@@ -61,7 +61,7 @@ final class SimConfigs {
   }
 
   /** Chooses the approvals and node selection of a roll. */
-  Policy randomRequest(Policy policy) {
+  RollPolicy randomRequest(RollPolicy policy) {
     return policy
         .withConfigApprovals(new ConfigApprovals(randomKeys(), randomKeys()))
         .withFrozen(chance.onceIn(3) ? Set.of(chance.oneOf(cluster.servers).id) : Set.of());
@@ -74,7 +74,7 @@ final class SimConfigs {
   /**
    * Makes the files agree on the cluster-level setting, selects all nodes and approves everything.
    */
-  Policy finalRequest(Policy policy) {
+  RollPolicy finalRequest(RollPolicy policy) {
     nodes.forEach(node -> node.file.put(MIN_ISR, 2L));
     return policy
         .withFrozen(Set.of())
@@ -113,11 +113,11 @@ final class SimConfigs {
     nodes.get(server.id).loaded = Map.copyOf(nodes.get(server.id).file);
   }
 
-  Differences compare(SimServer server, Memory memory, Policy policy) {
+  ConfigDiff compare(SimServer server, RollHistory memory, RollPolicy policy) {
     NodeConfig node = nodes.get(server.id);
     Map<String, String> desired = new TreeMap<>();
     node.file.forEach((key, value) -> desired.put(key, value.toString()));
-    Map<String, ActualEntry> entries = new TreeMap<>();
+    Map<String, CurrentConfigEntry> entries = new TreeMap<>();
     var levels =
         Map.of(
             Source.DYNAMIC_BROKER,
@@ -136,34 +136,34 @@ final class SimConfigs {
           });
       entries.put(
           key,
-          new ActualEntry(
+          new CurrentConfigEntry(
               values.isEmpty() ? null : values.values().iterator().next(), values, false));
     }
-    return Differences.between(
-        Desired.of(desired),
-        Actual.of(entries, server.broker, server.controller),
+    return ConfigDiff.between(
+        DesiredConfig.of(desired),
+        CurrentConfig.of(entries, server.broker, server.controller),
         KEYS,
         memory.managedConfigs().of(server.id),
         policy.configApprovals());
   }
 
   /** Applies the dynamic updates of a plan and checks what it changes. */
-  void onAction(Plan.Act act, Policy policy) {
+  void onAction(RollDecision.Act act, RollPolicy policy) {
     act.targets()
         .forEach(
             (id, need) -> {
               SimServer server = cluster.servers.get(id);
               NodeConfig node = nodes.get(id);
-              if (need instanceof Need.Reconfigure(List<Operation> operations)
+              if (need instanceof RequiredAction.Reconfigure(List<ConfigOperation> operations)
                   && !server.refusesChanges) {
-                for (Operation operation : operations) {
+                for (ConfigOperation operation : operations) {
                   String key = operation.key();
                   long before = effective(node, node.loaded, key);
                   checkScope(node, operation, policy);
                   apply(node, operation);
                   checkChange(act, id, key, before, effective(node, node.loaded, key), policy);
                 }
-              } else if (need instanceof Need.Restart
+              } else if (need instanceof RequiredAction.Restart
                   && server.broker
                   && act.servers().get(id).steady()
                   && act.exempted().isEmpty()) {
@@ -180,20 +180,20 @@ final class SimConfigs {
             });
   }
 
-  private void apply(NodeConfig node, Operation operation) {
+  private void apply(NodeConfig node, ConfigOperation operation) {
     Map<String, Long> level =
-        operation.scope() == Scope.CLUSTER_WIDE ? clusterDefaults : node.dynamic;
+        operation.scope() == ConfigUpdateMode.CLUSTER_WIDE ? clusterDefaults : node.dynamic;
     switch (operation) {
-      case Operation.Set set -> level.put(set.key(), Long.valueOf(set.value()));
-      case Operation.Delete delete -> level.remove(delete.key());
+      case ConfigOperation.Set set -> level.put(set.key(), Long.valueOf(set.value()));
+      case ConfigOperation.Delete delete -> level.remove(delete.key());
     }
     node.setByRoller.add(operation.key());
     node.setByRoller.retainAll(node.dynamic.keySet());
   }
 
-  private void checkScope(NodeConfig node, Operation operation, Policy policy) {
+  private void checkScope(NodeConfig node, ConfigOperation operation, RollPolicy policy) {
     String key = operation.key();
-    boolean clusterWide = operation.scope() == Scope.CLUSTER_WIDE;
+    boolean clusterWide = operation.scope() == ConfigUpdateMode.CLUSTER_WIDE;
     Invariant.PARTIAL_ROLL_KEEPS_CLUSTER_CONFIGS.require(
         !clusterWide || policy.frozen().isEmpty(), operation::sentence);
     if (raced()) {
@@ -204,7 +204,7 @@ final class SimConfigs {
             && !node.setByRoller.contains(key);
     Invariant.OPERATOR_CONFIGS_ARE_PRESERVED.require(
         !setByOperator || policy.configApprovals().overwrite().contains(key), operation::sentence);
-    if (operation instanceof Operation.Set set) {
+    if (operation instanceof ConfigOperation.Set set) {
       for (NodeConfig affected : clusterWide ? brokers() : List.of(node)) {
         Invariant.EACH_NODE_GETS_ITS_OWN_VALUE.require(
             resolve(affected.file, key) == Long.parseLong(set.value()), operation::sentence);
@@ -213,7 +213,7 @@ final class SimConfigs {
   }
 
   private void checkChange(
-      Plan.Act act, int nodeId, String key, long before, long after, Policy policy) {
+      RollDecision.Act act, int nodeId, String key, long before, long after, RollPolicy policy) {
     if (before == after || raced()) {
       return;
     }

@@ -1,15 +1,15 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.Block;
-import dev.sluice.planner.Blocked;
+import dev.sluice.planner.BlockReason;
+import dev.sluice.planner.BlockedNode;
 import dev.sluice.planner.Exemption;
 import dev.sluice.planner.HaltReason;
-import dev.sluice.planner.Memory;
-import dev.sluice.planner.Need;
-import dev.sluice.planner.Plan;
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.Policy;
-import dev.sluice.simulation.Chance;
+import dev.sluice.planner.RequiredAction;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
 import java.time.Duration;
 import java.util.HashSet;
@@ -24,14 +24,14 @@ import java.util.function.Consumer;
 final class SimRoller {
 
   private final SimCluster cluster;
-  private final Planning planning;
+  private final PlannerUnderTest planning;
   private final Witness witness;
-  private final Consumer<Plan> seen;
-  private final Chance chance;
+  private final Consumer<RollDecision> seen;
+  private final SeededRandom chance;
   private final VirtualTime time;
-  private Memory memory = Memory.EMPTY;
-  private Memory journal = Memory.EMPTY;
-  private Policy policy;
+  private RollHistory memory = RollHistory.EMPTY;
+  private RollHistory journal = RollHistory.EMPTY;
+  private RollPolicy policy;
   private boolean dies;
   private boolean finalRoll;
   private int life;
@@ -39,7 +39,8 @@ final class SimRoller {
   private int dropped;
   private String said = "";
 
-  SimRoller(SimCluster cluster, Planning planning, Witness witness, Consumer<Plan> seen) {
+  SimRoller(
+      SimCluster cluster, PlannerUnderTest planning, Witness witness, Consumer<RollDecision> seen) {
     this.cluster = cluster;
     this.planning = planning;
     this.witness = witness;
@@ -70,7 +71,7 @@ final class SimRoller {
     dies = false;
     finalRoll = true;
     cluster.configs.ifPresent(model -> policy = model.finalRequest(policy));
-    memory = Memory.EMPTY.withManagedConfigs(journal.managedConfigs());
+    memory = RollHistory.EMPTY.withManagedConfigs(journal.managedConfigs());
     journal = memory;
     done = false;
     witness.newRoll();
@@ -82,16 +83,16 @@ final class SimRoller {
     if (as != life || diesHere()) {
       return;
     }
-    Looks looks = Looks.begin(cluster);
+    SimObserver looks = SimObserver.begin(cluster);
     time.after(chance.millis(50, 2_000), () -> decide(as, looks));
   }
 
-  private void decide(int as, Looks looks) {
+  private void decide(int as, SimObserver looks) {
     if (as != life || diesHere()) {
       return;
     }
-    Plan plan = planning.next(looks.end(memory, policy), memory, policy);
-    if (cluster.swarm.looksTwice() && plan instanceof Plan.Act act) {
+    RollDecision plan = planning.next(looks.end(memory, policy), memory, policy);
+    if (cluster.swarm.looksTwice() && plan instanceof RollDecision.Act act) {
       time.after(chance.millis(20, 1_500), () -> recheck(as, act));
     } else {
       obey(as, plan);
@@ -99,11 +100,12 @@ final class SimRoller {
   }
 
   /** A plan that a second look speaks against is dropped as if it had not been made. */
-  private void recheck(int as, Plan.Act act) {
+  private void recheck(int as, RollDecision.Act act) {
     if (as != life || diesHere()) {
       return;
     }
-    if (Planner.recheck(act, Looks.begin(cluster).end(memory, policy), memory, policy).isEmpty()) {
+    if (Planner.recheck(act, SimObserver.begin(cluster).end(memory, policy), memory, policy)
+        .isEmpty()) {
       obey(as, act);
     } else {
       cluster.trace.note(time.now() + " dropped: " + act.sentence());
@@ -112,28 +114,28 @@ final class SimRoller {
     }
   }
 
-  private void obey(int as, Plan plan) {
+  private void obey(int as, RollDecision plan) {
     memory = memory.after(plan);
-    if (plan instanceof Plan.Act || plan instanceof Plan.Halt) {
+    if (plan instanceof RollDecision.Act || plan instanceof RollDecision.Halt) {
       journal = journal.after(plan);
     }
     journal = journal.withManagedConfigs(memory.managedConfigs());
     seen.accept(plan);
     note(plan);
-    done = plan instanceof Plan.Done;
+    done = plan instanceof RollDecision.Done;
     if (diesHere()) {
       return;
     }
     switch (plan) {
-      case Plan.Act act -> time.after(chance.millis(20, 1_000), () -> act(as, act));
-      case Plan.Hold _ -> time.after(chance.millis(1_500, 9_000), () -> look(as));
-      case Plan.Done _ -> time.after(chance.millis(5_000, 30_000), () -> look(as));
-      case Plan.Halt halt ->
+      case RollDecision.Act act -> time.after(chance.millis(20, 1_000), () -> act(as, act));
+      case RollDecision.Hold _ -> time.after(chance.millis(1_500, 9_000), () -> look(as));
+      case RollDecision.Done _ -> time.after(chance.millis(5_000, 30_000), () -> look(as));
+      case RollDecision.Halt halt ->
           time.after(chance.millis(30_000, 200_000), () -> resumed(as, halt.why()));
     }
   }
 
-  private void act(int as, Plan.Act act) {
+  private void act(int as, RollDecision.Act act) {
     if (as != life) {
       return;
     }
@@ -145,14 +147,14 @@ final class SimRoller {
     }
   }
 
-  private void perform(SimServer server, Need need) {
+  private void perform(SimServer server, RequiredAction need) {
     switch (need) {
-      case Need.Restart _ -> {
+      case RequiredAction.Restart _ -> {
         server.pendingChange &= server.refusesChanges;
         cluster.restart(server);
       }
-      case Need.Reconfigure _ -> server.pendingChange &= server.refusesChanges;
-      case Need.Nothing _, Need.Undetermined _ ->
+      case RequiredAction.Reconfigure _ -> server.pendingChange &= server.refusesChanges;
+      case RequiredAction.Nothing _, RequiredAction.Undetermined _ ->
           throw new IllegalStateException("expected something to do, found " + need);
     }
   }
@@ -165,7 +167,7 @@ final class SimRoller {
     if (as != life) {
       return;
     }
-    if (why instanceof HaltReason.NothingMoved(_, List<Blocked> blocked)) {
+    if (why instanceof HaltReason.NothingMoved(_, List<BlockedNode> blocked)) {
       Set<Exemption> exemptions = new HashSet<>(policy.exemptions());
       blocked.stream()
           .filter(each -> cluster.servers.get(each.server()).state != SimServer.State.UP)
@@ -176,16 +178,17 @@ final class SimRoller {
     if (!finalRoll) {
       cluster.configs.ifPresent(model -> policy = model.randomRequest(policy));
     }
-    memory = Memory.EMPTY.withManagedConfigs(journal.managedConfigs());
+    memory = RollHistory.EMPTY.withManagedConfigs(journal.managedConfigs());
     journal = memory;
     witness.newRoll();
     look(as);
   }
 
-  private boolean onlyAPersonDecides(Block why) {
-    return why instanceof Block.MayBeLastLeader
+  private boolean onlyAPersonDecides(BlockReason why) {
+    return why instanceof BlockReason.MayBeLastLeader
         || (cluster.serving() == 0
-            && (why instanceof Block.PartitionsUnknown || why instanceof Block.BeingReassigned));
+            && (why instanceof BlockReason.PartitionsUnknown
+                || why instanceof BlockReason.BeingReassigned));
   }
 
   private boolean diesHere() {
@@ -203,9 +206,11 @@ final class SimRoller {
     return true;
   }
 
-  private void note(Plan plan) {
+  private void note(RollDecision plan) {
     String now =
-        plan instanceof Plan.Hold hold ? hold.why().getClass().getSimpleName() : plan.sentence();
+        plan instanceof RollDecision.Hold hold
+            ? hold.why().getClass().getSimpleName()
+            : plan.sentence();
     if (!now.equals(said)) {
       said = now;
       cluster.trace.note(time.now() + " " + now);

@@ -1,6 +1,6 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.reading.Role;
+import dev.sluice.planner.snapshot.Role;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;

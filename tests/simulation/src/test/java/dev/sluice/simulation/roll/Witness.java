@@ -1,8 +1,8 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.Need;
-import dev.sluice.planner.Plan;
+import dev.sluice.planner.RequiredAction;
 import dev.sluice.planner.RestartReason;
+import dev.sluice.planner.RollDecision;
 import dev.sluice.simulation.roll.SimServer.State;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,11 +44,11 @@ final class Witness {
   }
 
   /** Before an action takes place. */
-  void acts(Plan.Act act) {
+  void acts(RollDecision.Act act) {
     List<SimServer> stopped = new ArrayList<>();
-    for (Map.Entry<Integer, Need> target : act.targets().entrySet()) {
+    for (Map.Entry<Integer, RequiredAction> target : act.targets().entrySet()) {
       SimServer server = cluster.servers.get(target.getKey());
-      if (target.getValue() instanceof Need.Restart(List<RestartReason> reasons)) {
+      if (target.getValue() instanceof RequiredAction.Restart(List<RestartReason> reasons)) {
         checkServer(server, reasons);
         if (server.state != State.DOWN && past(server.since)) {
           stopped.add(server); // what it has become in the last moments, no look could show
@@ -69,7 +69,7 @@ final class Witness {
     act.targets()
         .forEach(
             (id, need) -> {
-              if (need instanceof Need.Restart) {
+              if (need instanceof RequiredAction.Restart) {
                 away.add(id);
               }
             });
@@ -126,7 +126,7 @@ final class Witness {
     };
   }
 
-  private void checkOthersAreBack(Plan.Act act) {
+  private void checkOthersAreBack(RollDecision.Act act) {
     Set<Integer> others = new TreeSet<>(away);
     others.removeAll(act.targets().keySet());
     boolean controller =

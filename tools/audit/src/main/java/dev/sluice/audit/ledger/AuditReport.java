@@ -18,7 +18,7 @@ public record AuditReport(List<ClientReport> clients, List<String> skipped, List
   }
 
   /** The count over all clients and windows. */
-  public long total(Measure measure) {
+  public long total(AuditMetric measure) {
     return clients.stream().mapToLong(client -> client.total(measure)).sum();
   }
 }

@@ -12,7 +12,7 @@ import java.util.SortedMap;
  * @param role what it does
  * @param windows one page for every window
  */
-public record ClientReport(String client, Role role, Map<Window, Page> windows) {
+public record ClientReport(String client, Role role, Map<AuditPhase, Page> windows) {
 
   /** What a client does. */
   public enum Role {
@@ -30,20 +30,20 @@ public record ClientReport(String client, Role role, Map<Window, Page> windows) 
    * @param kinds what was noticed, in words, with how often
    */
   public record Page(
-      Map<Measure, Long> counts, Duration longestPause, SortedMap<String, Long> kinds) {}
+      Map<AuditMetric, Long> counts, Duration longestPause, SortedMap<String, Long> kinds) {}
 
   /** What a producer wrote, by what the witness saw. */
-  public static ClientReport producer(SeenLedger witness, Occurrences occurrences) {
-    WrittenLedger written = witness.written();
-    var windows = new EnumMap<Window, Page>(Window.class);
-    for (Window window : Window.values()) {
+  public static ClientReport producer(ConsumedSequences witness, ClientIncidents occurrences) {
+    ProducedSequences written = witness.written();
+    var windows = new EnumMap<AuditPhase, Page>(AuditPhase.class);
+    for (AuditPhase window : AuditPhase.values()) {
       long from = written.firstOf(window);
       long to = written.endOf(window);
-      Map<Measure, Long> counts = noticed(occurrences, window);
-      counts.put(Measure.SENT, to - from);
-      counts.put(Measure.ACKNOWLEDGED, written.acknowledged(window));
-      counts.put(Measure.SEEN, witness.seen().count(from, to));
-      counts.put(Measure.LOST, written.acknowledged().countWithout(witness.seen(), from, to));
+      Map<AuditMetric, Long> counts = noticed(occurrences, window);
+      counts.put(AuditMetric.SENT, to - from);
+      counts.put(AuditMetric.ACKNOWLEDGED, written.acknowledged(window));
+      counts.put(AuditMetric.SEEN, witness.seen().count(from, to));
+      counts.put(AuditMetric.LOST, written.acknowledged().countWithout(witness.seen(), from, to));
       add(counts, witness, window, true);
       windows.put(window, page(counts, occurrences, window));
     }
@@ -52,16 +52,16 @@ public record ClientReport(String client, Role role, Map<Window, Page> windows) 
 
   /** What a reader saw, by what the witness saw. */
   public static ClientReport reader(
-      String client, SeenLedger witness, Reading reading, Occurrences occurrences) {
-    WrittenLedger written = witness.written();
-    SeenLedger seen = reading.seen();
-    var windows = new EnumMap<Window, Page>(Window.class);
-    for (Window window : Window.values()) {
+      String client, ConsumedSequences witness, Reading reading, ClientIncidents occurrences) {
+    ProducedSequences written = witness.written();
+    ConsumedSequences seen = reading.seen();
+    var windows = new EnumMap<AuditPhase, Page>(AuditPhase.class);
+    for (AuditPhase window : AuditPhase.values()) {
       long from = written.firstOf(window);
       long to = written.endOf(window);
-      Map<Measure, Long> counts = noticed(occurrences, window);
-      counts.put(Measure.SEEN, seen.seen().count(from, to));
-      counts.put(Measure.LOST, witness.seen().countWithout(seen.seen(), from, to));
+      Map<AuditMetric, Long> counts = noticed(occurrences, window);
+      counts.put(AuditMetric.SEEN, seen.seen().count(from, to));
+      counts.put(AuditMetric.LOST, witness.seen().countWithout(seen.seen(), from, to));
       add(counts, seen, window, reading.ordered());
       windows.put(window, page(counts, occurrences, window));
     }
@@ -75,50 +75,51 @@ public record ClientReport(String client, Role role, Map<Window, Page> windows) 
    * @param role reader or copier
    * @param ordered whether it was promised records in order (a share group was not)
    */
-  public record Reading(SeenLedger seen, Role role, boolean ordered) {}
+  public record Reading(ConsumedSequences seen, Role role, boolean ordered) {}
 
   /** The count over all windows; 0 for a measure that does not apply. */
-  public long total(Measure measure) {
+  public long total(AuditMetric measure) {
     return windows.values().stream()
         .mapToLong(page -> page.counts().getOrDefault(measure, 0L))
         .sum();
   }
 
   /** The count of one window; 0 for a measure that does not apply. */
-  public long count(Measure measure, Window window) {
+  public long count(AuditMetric measure, AuditPhase window) {
     Page page = windows.get(window);
     return page == null ? 0 : page.counts().getOrDefault(measure, 0L);
   }
 
-  public boolean tells(Measure measure) {
+  public boolean tells(AuditMetric measure) {
     return windows.values().stream().anyMatch(page -> page.counts().containsKey(measure));
   }
 
-  public Duration longestPause(Window window) {
+  public Duration longestPause(AuditPhase window) {
     Page page = windows.get(window);
     return page == null ? Duration.ZERO : page.longestPause();
   }
 
   private static void add(
-      Map<Measure, Long> counts, SeenLedger seen, Window window, boolean ordered) {
-    counts.put(Measure.DUPLICATED, seen.faults(Measure.DUPLICATED, window));
-    counts.put(Measure.CORRUPTED, seen.faults(Measure.CORRUPTED, window));
+      Map<AuditMetric, Long> counts, ConsumedSequences seen, AuditPhase window, boolean ordered) {
+    counts.put(AuditMetric.DUPLICATED, seen.faults(AuditMetric.DUPLICATED, window));
+    counts.put(AuditMetric.CORRUPTED, seen.faults(AuditMetric.CORRUPTED, window));
     if (ordered) {
-      counts.put(Measure.REORDERED, seen.faults(Measure.REORDERED, window));
+      counts.put(AuditMetric.REORDERED, seen.faults(AuditMetric.REORDERED, window));
     }
   }
 
-  private static Map<Measure, Long> noticed(Occurrences occurrences, Window window) {
-    var counts = new EnumMap<Measure, Long>(Measure.class);
-    for (Measure measure : Measure.values()) {
-      if (measure.compareTo(Measure.EXCEPTIONS) >= 0) {
+  private static Map<AuditMetric, Long> noticed(ClientIncidents occurrences, AuditPhase window) {
+    var counts = new EnumMap<AuditMetric, Long>(AuditMetric.class);
+    for (AuditMetric measure : AuditMetric.values()) {
+      if (measure.compareTo(AuditMetric.EXCEPTIONS) >= 0) {
         counts.put(measure, occurrences.count(measure, window));
       }
     }
     return counts;
   }
 
-  private static Page page(Map<Measure, Long> counts, Occurrences occurrences, Window window) {
+  private static Page page(
+      Map<AuditMetric, Long> counts, ClientIncidents occurrences, AuditPhase window) {
     return new Page(counts, occurrences.longestPause(window), occurrences.kinds(window));
   }
 }

@@ -10,9 +10,9 @@ import org.junit.jupiter.api.Test;
 
 class LedgerTest {
 
-  private final WrittenLedger written = new WrittenLedger("p");
-  private final SeenLedger witness = new SeenLedger(written);
-  private final Occurrences occurrences = new Occurrences();
+  private final ProducedSequences written = new ProducedSequences("p");
+  private final ConsumedSequences witness = new ConsumedSequences(written);
+  private final ClientIncidents occurrences = new ClientIncidents();
 
   @Test
   void a_clean_run_has_no_fault() {
@@ -20,8 +20,8 @@ class LedgerTest {
     see(witness, 0, 100);
 
     assertThat(faults(producer())).isZero();
-    assertThat(producer().total(Measure.SENT)).isEqualTo(100);
-    assertThat(producer().total(Measure.SEEN)).isEqualTo(100);
+    assertThat(producer().total(AuditMetric.SENT)).isEqualTo(100);
+    assertThat(producer().total(AuditMetric.SEEN)).isEqualTo(100);
   }
 
   @Test
@@ -30,7 +30,7 @@ class LedgerTest {
     see(witness, 0, 4);
     see(witness, 6, 10);
 
-    assertThat(producer().total(Measure.LOST)).isEqualTo(2);
+    assertThat(producer().total(AuditMetric.LOST)).isEqualTo(2);
     assertThat(faults(producer())).isEqualTo(2);
   }
 
@@ -48,8 +48,8 @@ class LedgerTest {
     see(witness, 0, 10);
     see(witness, 5, 8);
 
-    assertThat(producer().total(Measure.DUPLICATED)).isEqualTo(3);
-    assertThat(producer().total(Measure.REORDERED)).isZero();
+    assertThat(producer().total(AuditMetric.DUPLICATED)).isEqualTo(3);
+    assertThat(producer().total(AuditMetric.REORDERED)).isZero();
   }
 
   @Test
@@ -60,8 +60,8 @@ class LedgerTest {
     witness.saw(0, 1);
     witness.saw(0, 2);
 
-    assertThat(producer().total(Measure.REORDERED)).isEqualTo(2);
-    assertThat(producer().total(Measure.DUPLICATED)).isZero();
+    assertThat(producer().total(AuditMetric.REORDERED)).isEqualTo(2);
+    assertThat(producer().total(AuditMetric.DUPLICATED)).isZero();
   }
 
   @Test
@@ -72,34 +72,34 @@ class LedgerTest {
     witness.saw(2, 0);
     witness.saw(1, 2);
 
-    assertThat(producer().total(Measure.REORDERED)).isZero();
+    assertThat(producer().total(AuditMetric.REORDERED)).isZero();
   }
 
   @Test
   void other_bytes_than_were_sent_are_corrupted() {
     acknowledge(0, 2);
-    byte[] changed = new Stamp("p", 0).value(50);
+    byte[] changed = new RecordPayload("p", 0).value(50);
     changed[30] = '!';
     witness.saw(0, changed);
-    witness.saw(0, new Stamp("q", 1).value(50));
+    witness.saw(0, new RecordPayload("q", 1).value(50));
 
-    assertThat(producer().total(Measure.CORRUPTED)).isEqualTo(2);
-    assertThat(producer().total(Measure.LOST)).isEqualTo(2);
+    assertThat(producer().total(AuditMetric.CORRUPTED)).isEqualTo(2);
+    assertThat(producer().total(AuditMetric.LOST)).isEqualTo(2);
   }
 
   @Test
   void a_reader_lost_what_is_in_the_log_and_was_never_delivered() {
     acknowledge(0, 10);
     see(witness, 0, 9);
-    var seen = new SeenLedger(written);
+    var seen = new ConsumedSequences(written);
     see(seen, 0, 7);
     see(seen, 6, 7);
 
     var reader = reader(seen, true);
 
-    assertThat(reader.total(Measure.LOST)).isEqualTo(2);
-    assertThat(reader.total(Measure.DUPLICATED)).isEqualTo(1);
-    assertThat(producer().total(Measure.LOST)).isEqualTo(1);
+    assertThat(reader.total(AuditMetric.LOST)).isEqualTo(2);
+    assertThat(reader.total(AuditMetric.DUPLICATED)).isEqualTo(1);
+    assertThat(producer().total(AuditMetric.LOST)).isEqualTo(1);
     assertThat(seen.missing(witness)).isEqualTo(2);
   }
 
@@ -107,20 +107,20 @@ class LedgerTest {
   void order_is_not_told_of_a_reader_that_was_not_promised_it() {
     acknowledge(0, 2);
     see(witness, 0, 2);
-    var seen = new SeenLedger(written);
+    var seen = new ConsumedSequences(written);
     seen.saw(0, 1);
     seen.saw(0, 0);
 
-    assertThat(reader(seen, false).tells(Measure.REORDERED)).isFalse();
-    assertThat(reader(seen, true).total(Measure.REORDERED)).isEqualTo(1);
+    assertThat(reader(seen, false).tells(AuditMetric.REORDERED)).isFalse();
+    assertThat(reader(seen, true).total(AuditMetric.REORDERED)).isEqualTo(1);
   }
 
   @Test
   void faults_belong_to_the_window_in_which_the_record_was_sent() {
     acknowledge(0, 10);
-    written.enter(Window.BASELINE);
+    written.enter(AuditPhase.BASELINE);
     acknowledge(10, 20);
-    written.enter(Window.EVENT);
+    written.enter(AuditPhase.EVENT);
     acknowledge(20, 40);
     see(witness, 0, 9);
     see(witness, 10, 20);
@@ -128,23 +128,23 @@ class LedgerTest {
     see(witness, 12, 13);
     see(witness, 30, 32);
 
-    assertThat(count(Measure.LOST, Window.WARMING)).isEqualTo(1);
-    assertThat(count(Measure.LOST, Window.BASELINE)).isZero();
-    assertThat(count(Measure.LOST, Window.EVENT)).isEqualTo(5);
-    assertThat(count(Measure.DUPLICATED, Window.BASELINE)).isEqualTo(1);
-    assertThat(count(Measure.DUPLICATED, Window.EVENT)).isEqualTo(2);
-    assertThat(count(Measure.SENT, Window.EVENT)).isEqualTo(20);
+    assertThat(count(AuditMetric.LOST, AuditPhase.WARMING)).isEqualTo(1);
+    assertThat(count(AuditMetric.LOST, AuditPhase.BASELINE)).isZero();
+    assertThat(count(AuditMetric.LOST, AuditPhase.EVENT)).isEqualTo(5);
+    assertThat(count(AuditMetric.DUPLICATED, AuditPhase.BASELINE)).isEqualTo(1);
+    assertThat(count(AuditMetric.DUPLICATED, AuditPhase.EVENT)).isEqualTo(2);
+    assertThat(count(AuditMetric.SENT, AuditPhase.EVENT)).isEqualTo(20);
   }
 
   @Test
   void a_window_that_is_left_out_is_empty() {
     acknowledge(0, 10);
-    written.enter(Window.EVENT);
+    written.enter(AuditPhase.EVENT);
     acknowledge(10, 12);
 
-    assertThat(count(Measure.SENT, Window.WARMING)).isEqualTo(10);
-    assertThat(count(Measure.SENT, Window.BASELINE)).isZero();
-    assertThat(count(Measure.SENT, Window.EVENT)).isEqualTo(2);
+    assertThat(count(AuditMetric.SENT, AuditPhase.WARMING)).isEqualTo(10);
+    assertThat(count(AuditMetric.SENT, AuditPhase.BASELINE)).isZero();
+    assertThat(count(AuditMetric.SENT, AuditPhase.EVENT)).isEqualTo(2);
   }
 
   @Test
@@ -158,29 +158,30 @@ class LedgerTest {
     LongStream.range(from, to).peek(written::sent).forEach(written::acknowledged);
   }
 
-  private static void see(SeenLedger ledger, long from, long to) {
-    LongStream.range(from, to).forEach(i -> ledger.saw((int) (i % 3), new Stamp("p", i).value(60)));
+  private static void see(ConsumedSequences ledger, long from, long to) {
+    LongStream.range(from, to)
+        .forEach(i -> ledger.saw((int) (i % 3), new RecordPayload("p", i).value(60)));
   }
 
   private ClientReport producer() {
     return ClientReport.producer(witness, occurrences);
   }
 
-  private ClientReport reader(SeenLedger seen, boolean ordered) {
+  private ClientReport reader(ConsumedSequences seen, boolean ordered) {
     return ClientReport.reader(
-        "r", witness, new Reading(seen, Role.READER, ordered), new Occurrences());
+        "r", witness, new Reading(seen, Role.READER, ordered), new ClientIncidents());
   }
 
-  private long count(Measure measure, Window window) {
+  private long count(AuditMetric measure, AuditPhase window) {
     return java.util.Objects.requireNonNull(producer().windows().get(window))
         .counts()
         .getOrDefault(measure, 0L);
   }
 
   private static long faults(ClientReport report) {
-    return report.total(Measure.LOST)
-        + report.total(Measure.DUPLICATED)
-        + report.total(Measure.REORDERED)
-        + report.total(Measure.CORRUPTED);
+    return report.total(AuditMetric.LOST)
+        + report.total(AuditMetric.DUPLICATED)
+        + report.total(AuditMetric.REORDERED)
+        + report.total(AuditMetric.CORRUPTED);
   }
 }

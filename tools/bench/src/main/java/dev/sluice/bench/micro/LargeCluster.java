@@ -1,17 +1,17 @@
 package dev.sluice.bench.micro;
 
-import dev.sluice.planner.configuration.Differences;
-import dev.sluice.planner.reading.Fact;
-import dev.sluice.planner.reading.Partitions;
-import dev.sluice.planner.reading.Phase;
-import dev.sluice.planner.reading.PlatformReading;
-import dev.sluice.planner.reading.QuorumReading;
-import dev.sluice.planner.reading.QuorumReading.Replica;
-import dev.sluice.planner.reading.Reassignments;
-import dev.sluice.planner.reading.RecoveryReading;
-import dev.sluice.planner.reading.Role;
-import dev.sluice.planner.reading.ServerReading;
-import dev.sluice.planner.reading.View;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.RecoveryStatus;
+import dev.sluice.planner.snapshot.Role;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -38,47 +38,47 @@ record LargeCluster(int servers, int partitions, long seed) {
   private static final int CONTROLLER = 100_000;
   private static final Instant NOW = Instant.parse("2026-03-01T00:00:00Z");
 
-  View view() {
-    SortedMap<Integer, ServerReading> readings = new TreeMap<>();
+  ClusterSnapshot view() {
+    SortedMap<Integer, NodeStatus> readings = new TreeMap<>();
     for (int id = 0; id < servers; id++) {
       readings.put(id, outdated(id));
     }
-    Replica voter = new Replica(CONTROLLER, QuorumReading.ANY_DIRECTORY, NOW.toEpochMilli());
-    QuorumReading quorum =
-        new QuorumReading(
+    Replica voter = new Replica(CONTROLLER, QuorumStatus.ANY_DIRECTORY, NOW.toEpochMilli());
+    QuorumStatus quorum =
+        new QuorumStatus(
             OptionalInt.of(CONTROLLER), List.of(voter), List.of(), Duration.ofSeconds(2));
-    return new View(
+    return new ClusterSnapshot(
         NOW,
         readings,
-        Fact.known(quorum, NOW),
-        Fact.known(placed(), NOW),
-        Fact.known(Reassignments.NONE, NOW),
+        Observed.known(quorum, NOW),
+        Observed.known(placed(), NOW),
+        Observed.known(Reassignments.NONE, NOW),
         Optional.empty());
   }
 
-  private static ServerReading outdated(int id) {
-    PlatformReading running =
-        new PlatformReading(
-            Phase.RUNNING,
+  private static NodeStatus outdated(int id) {
+    PlatformStatus running =
+        new PlatformStatus(
+            ProcessState.RUNNING,
             NOW.minus(Duration.ofDays(1)),
             true,
             "",
             "as it runs",
             "as it should be",
             List.of());
-    return new ServerReading(
+    return new NodeStatus(
         id,
         Set.of(Role.BROKER),
-        Fact.known(running, NOW),
-        Fact.known(RecoveryReading.NOT_RECOVERING, NOW),
-        Fact.known(true, NOW),
-        Fact.known(false, NOW),
-        Fact.known(Differences.NONE, NOW));
+        Observed.known(running, NOW),
+        Observed.known(RecoveryStatus.NOT_RECOVERING, NOW),
+        Observed.known(true, NOW),
+        Observed.known(false, NOW),
+        Observed.known(ConfigDiff.NONE, NOW));
   }
 
-  private Partitions placed() {
+  private PartitionTable placed() {
     SplittableRandom chance = new SplittableRandom(seed);
-    Partitions.Builder builder = Partitions.builder();
+    PartitionTable.Builder builder = PartitionTable.builder();
     int[] replicas = new int[RACKS];
     for (int i = 0; i < partitions; i++) {
       if (i % PARTITIONS_PER_TOPIC == 0) {

@@ -1,0 +1,216 @@
+package dev.sluice.app.management;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.app.command.CommandLines;
+import dev.sluice.app.command.Terminal;
+import dev.sluice.planner.NodeState;
+import dev.sluice.planner.Planner;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.RollState;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.RecoveryStatus;
+import dev.sluice.planner.snapshot.Role;
+import dev.sluice.proxy.MetricDefinition;
+import dev.sluice.roller.Actuator.Performed;
+import dev.sluice.roller.Observation;
+import dev.sluice.roller.RollOutcome;
+import dev.sluice.roller.RollStatusTracker;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RollStatusServerTest {
+
+  private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
+
+  private final RollStatusTracker scribe = new RollStatusTracker();
+  private final PrometheusMeterRegistry registry =
+      new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+  private final RollMetrics meters = new RollMetrics(registry);
+
+  /** One broker that runs another revision than the desired one. */
+  private static ClusterSnapshot view() {
+    var reading =
+        new NodeStatus(
+            3,
+            Set.of(Role.BROKER),
+            Observed.known(
+                new PlatformStatus(
+                    ProcessState.RUNNING, NOW.minusSeconds(900), true, "", "a", "b", List.of()),
+                NOW),
+            Observed.known(RecoveryStatus.NOT_RECOVERING, NOW),
+            Observed.known(true, NOW),
+            Observed.known(false, NOW),
+            Observed.known(ConfigDiff.NONE, NOW));
+    var quorum = new QuorumStatus(OptionalInt.of(9), List.of(), List.of(), Duration.ofSeconds(2));
+    return new ClusterSnapshot(
+        NOW,
+        new TreeMap<>(Map.of(3, reading)),
+        Observed.known(quorum, NOW),
+        Observed.known(PartitionTable.NONE, NOW),
+        Observed.known(Reassignments.NONE, NOW),
+        Optional.empty());
+  }
+
+  private void act() {
+    var look = Observation.of(view());
+    var act = (RollDecision.Act) Planner.next(look.view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    for (var listener : List.of(scribe, meters)) {
+      listener.decided(look, act);
+      listener.acting(act);
+      listener.acted(act, List.of(new Performed(3, Optional.of("refused"))));
+    }
+  }
+
+  @Test
+  void before_the_first_look_there_is_nothing_to_tell() throws Exception {
+    try (var server = RollStatusServer.start(0, Optional.empty(), scribe, registry::scrape)) {
+      var answer = get(server, "/api/v1/rolls/current");
+
+      assertThat(answer.statusCode()).isEqualTo(404);
+      assertThat(answer.headers().firstValue("Content-Type")).hasValue("application/problem+json");
+    }
+  }
+
+  @Test
+  void shouldRequireConfiguredTokenExceptForProbes(@TempDir Path directory) throws Exception {
+    act();
+    var token = Files.writeString(directory.resolve("token"), "test-token");
+    var health = new ControllerHealth(Clock.systemUTC());
+    health.acts("waiting for payments-0");
+    try (var server =
+        RollStatusServer.start(
+            "127.0.0.1", 0, Optional.of(token), scribe, registry::scrape, health)) {
+      for (var path : List.of("/api/v1/rolls/current", "/metrics", "/api/v1/events")) {
+        assertThat(get(server, path).statusCode()).as(path).isEqualTo(401);
+      }
+      for (var path : List.of("/livez", "/readyz")) {
+        assertThat(get(server, path).statusCode()).isEqualTo(200);
+        assertThat(get(server, path).body()).doesNotContain("payments");
+      }
+      var output = new PrintWriter(Writer.nullWriter());
+      int status =
+          CommandLines.of(new Terminal(output, output, false))
+              .execute(
+                  "roll",
+                  "status",
+                  "--management",
+                  "http://127.0.0.1:" + server.port(),
+                  "--token-file",
+                  token.toString());
+      assertThat(status).isZero();
+    }
+  }
+
+  @Test
+  void a_roll_tells_what_it_thinks_and_what_it_did() throws Exception {
+    act();
+    try (var server = RollStatusServer.start(0, Optional.empty(), scribe, registry::scrape)) {
+      assertThat(get(server, "/api/v1/rolls/current").body())
+          .contains("\"state\":\"Rolling\"")
+          .contains("\"condition\":\"Steady\"")
+          .contains("runs revision 'a', desired is 'b'")
+          .contains("\"failure\":\"refused\"");
+    }
+  }
+
+  @Test
+  void a_roll_is_measured() throws Exception {
+    act();
+    try (var server = RollStatusServer.start(0, Optional.empty(), scribe, registry::scrape)) {
+      assertThat(get(server, "/metrics").body())
+          .contains("sluice_roll_server_state{server=\"3\",state=\"Steady\"} 1.0")
+          .contains("sluice_roll_server_state{server=\"3\",state=\"Unknown\"} 0.0")
+          .contains("sluice_roll_actions_total{action=\"restart\",outcome=\"failed\"} 1.0")
+          .contains("sluice_roll_blocked_partitions 0.0")
+          .contains("sluice_roll_batch_size 1.0")
+          .contains("sluice_roll_state{state=\"Rolling\"} 1.0")
+          .contains("sluice_roll_state{state=\"Halted\"} 0.0");
+    }
+  }
+
+  @Test
+  void how_a_roll_ended_is_left_in_a_file(@TempDir Path directory) throws Exception {
+    var file = directory.resolve("roll.prom");
+    var left = new MetricsFile(file, registry::scrape);
+    var stopped = new RollOutcome.Stopped("time is up");
+    act();
+    for (var listener : List.of(meters, left)) {
+      listener.ended(stopped);
+    }
+
+    assertThat(Files.readString(file))
+        .contains("sluice_roll_ended{outcome=\"stopped\"} 1.0")
+        .contains("sluice_roll_ended{outcome=\"halted\"} 0.0")
+        .contains("sluice_roll_state{state=\"Rolling\"} 0.0");
+    assertThat(directory).isDirectoryNotContaining(path -> !path.equals(file));
+  }
+
+  @Test
+  void all_that_is_measured_of_a_roll_is_defined_and_the_other_way_round() {
+    act();
+
+    assertThat(registry.getMeters())
+        .extracting(meter -> meter.getId().getName())
+        .containsAll(RollMetrics.METRICS.stream().map(MetricDefinition::name).toList())
+        .isSubsetOf(RollMetrics.METRICS.stream().map(MetricDefinition::name).toList());
+  }
+
+  @Test
+  void every_condition_of_a_server_and_every_state_of_a_roll_has_its_series() {
+    assertThat(labelValues("state", RollMetrics.METRICS.getFirst()))
+        .containsExactlyInAnyOrderElementsOf(names(RollState.class));
+    assertThat(labelValues("state", RollMetrics.METRICS.get(2)))
+        .containsExactlyInAnyOrderElementsOf(names(NodeState.class));
+  }
+
+  private static List<String> labelValues(String name, MetricDefinition metric) {
+    return metric.labels().stream()
+        .filter(label -> label.name().equals(name))
+        .findFirst()
+        .orElseThrow()
+        .values();
+  }
+
+  private static List<String> names(Class<?> sealed) {
+    return Stream.of(sealed.getPermittedSubclasses()).map(Class::getSimpleName).toList();
+  }
+
+  private static HttpResponse<String> get(RollStatusServer server, String path) throws Exception {
+    try (var http = HttpClient.newHttpClient()) {
+      var uri = URI.create("http://127.0.0.1:" + server.port() + path);
+      return http.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString());
+    }
+  }
+}

@@ -1,0 +1,176 @@
+package dev.sluice.filters.prefix;
+
+import dev.sluice.filter.FilterContext;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
+import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData.Cursor;
+import org.apache.kafka.common.message.ElectLeadersRequestData;
+import org.apache.kafka.common.message.ElectLeadersResponseData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** Requests about topics: their names get the prefix. */
+final class TopicRequestRewriter {
+
+  /** Produce and Fetch name topics up to here, and tell their ids after. */
+  static final int LAST_BY_NAME = 12;
+
+  /** DeleteTopics may tell ids from here on. */
+  static final int FIRST_DELETE_BY_ID = 6;
+
+  private final Prefix prefix;
+
+  TopicRequestRewriter(Prefix prefix) {
+    this.prefix = prefix;
+  }
+
+  void addTo(RewriterTable rows) {
+    rows.add(ApiKeys.PRODUCE, ProduceRequestData.class, this::produce)
+        .add(ApiKeys.FETCH, FetchRequestData.class, 4, LAST_BY_NAME, this::fetch)
+        .add(ApiKeys.LIST_OFFSETS, ListOffsetsRequestData.class, this::listOffsets)
+        .add(ApiKeys.METADATA, MetadataRequestData.class, this::metadata)
+        .add(ApiKeys.DELETE_RECORDS, DeleteRecordsRequestData.class, this::deleteRecords)
+        .add(ApiKeys.CREATE_TOPICS, CreateTopicsRequestData.class, this::createTopics)
+        .add(ApiKeys.DELETE_TOPICS, DeleteTopicsRequestData.class, this::deleteTopics)
+        .add(ApiKeys.CREATE_PARTITIONS, CreatePartitionsRequestData.class, this::createPartitions)
+        .add(
+            ApiKeys.OFFSET_FOR_LEADER_EPOCH,
+            OffsetForLeaderEpochRequestData.class,
+            this::offsetForLeaderEpoch)
+        .add(ApiKeys.DESCRIBE_PRODUCERS, DescribeProducersRequestData.class, this::producers)
+        .add(
+            ApiKeys.DESCRIBE_TOPIC_PARTITIONS,
+            DescribeTopicPartitionsRequestData.class,
+            this::describeTopicPartitions);
+    addPlacementTo(rows);
+  }
+
+  /** Where replicas and leaders are. */
+  private void addPlacementTo(RewriterTable rows) {
+    rows.judge(ApiKeys.ELECT_LEADERS, ElectLeadersRequestData.class, this::electLeaders)
+        .add(
+            ApiKeys.ALTER_PARTITION_REASSIGNMENTS,
+            AlterPartitionReassignmentsRequestData.class,
+            this::reassign)
+        .add(
+            ApiKeys.LIST_PARTITION_REASSIGNMENTS,
+            ListPartitionReassignmentsRequestData.class,
+            this::listReassignments)
+        .add(
+            ApiKeys.ALTER_REPLICA_LOG_DIRS,
+            AlterReplicaLogDirsRequestData.class,
+            this::alterLogDirs)
+        .add(ApiKeys.DESCRIBE_LOG_DIRS, DescribeLogDirsRequestData.class, this::logDirs);
+  }
+
+  private void produce(ProduceRequestData body, FilterContext exchange) {
+    body.setTransactionalId(prefix.outOrNull(body.transactionalId()));
+    if (exchange.apiVersion() <= LAST_BY_NAME) {
+      Prefix.rename(body.topicData(), topic -> topic.setName(prefix.topicOut(topic.name())));
+    }
+  }
+
+  private void fetch(FetchRequestData body, FilterContext exchange) {
+    body.topics().forEach(topic -> topic.setTopic(prefix.topicOut(topic.topic())));
+    body.forgottenTopicsData().forEach(topic -> topic.setTopic(prefix.topicOut(topic.topic())));
+  }
+
+  private void listOffsets(ListOffsetsRequestData body, FilterContext exchange) {
+    body.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));
+  }
+
+  private void metadata(MetadataRequestData body, FilterContext exchange) {
+    if (body.topics() == null) {
+      return;
+    }
+    for (var topic : body.topics()) {
+      topic.setName(prefix.topicOut(topic.name()));
+    }
+  }
+
+  private void deleteRecords(DeleteRecordsRequestData body, FilterContext exchange) {
+    body.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));
+  }
+
+  private void createTopics(CreateTopicsRequestData body, FilterContext exchange) {
+    Prefix.rename(body.topics(), topic -> topic.setName(prefix.topicOut(topic.name())));
+  }
+
+  private void deleteTopics(DeleteTopicsRequestData body, FilterContext exchange) {
+    body.setTopicNames(prefix.out(body.topicNames()));
+    body.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));
+  }
+
+  private void createPartitions(CreatePartitionsRequestData body, FilterContext exchange) {
+    Prefix.rename(body.topics(), topic -> topic.setName(prefix.topicOut(topic.name())));
+  }
+
+  private void offsetForLeaderEpoch(OffsetForLeaderEpochRequestData body, FilterContext exchange) {
+    Prefix.rename(body.topics(), topic -> topic.setTopic(prefix.topicOut(topic.topic())));
+  }
+
+  private void producers(DescribeProducersRequestData body, FilterContext exchange) {
+    Prefix.rename(body.topics(), topic -> topic.setName(prefix.topicOut(topic.name())));
+  }
+
+  /** Brokers list topics in order: who asks for all begins with the first of the tenant's. */
+  private void describeTopicPartitions(
+      DescribeTopicPartitionsRequestData body, FilterContext exchange) {
+    body.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));
+    if (body.cursor() != null) {
+      body.cursor().setTopicName(prefix.out(body.cursor().topicName()));
+    } else if (body.topics().isEmpty()) {
+      body.setCursor(new Cursor().setTopicName(prefix.text()));
+    }
+  }
+
+  private @Nullable ApiMessage electLeaders(ElectLeadersRequestData body, FilterContext exchange) {
+    if (body.topicPartitions() == null) {
+      // Null means every partition of every tenant. Version 0 has no top-level error code.
+      if (exchange.apiVersion() == 0) {
+        throw new IllegalArgumentException(
+            "A tenant's ElectLeaders request must name its partitions");
+      }
+      return new ElectLeadersResponseData()
+          .setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
+    }
+    Prefix.rename(body.topicPartitions(), topic -> topic.setTopic(prefix.topicOut(topic.topic())));
+    return null;
+  }
+
+  private void reassign(AlterPartitionReassignmentsRequestData body, FilterContext exchange) {
+    body.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));
+  }
+
+  private void listReassignments(
+      ListPartitionReassignmentsRequestData body, FilterContext exchange) {
+    if (body.topics() != null) {
+      body.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));
+    }
+  }
+
+  private void alterLogDirs(AlterReplicaLogDirsRequestData body, FilterContext exchange) {
+    for (var dir : body.dirs()) {
+      Prefix.rename(dir.topics(), topic -> topic.setName(prefix.topicOut(topic.name())));
+    }
+  }
+
+  private void logDirs(DescribeLogDirsRequestData body, FilterContext exchange) {
+    Prefix.rename(body.topics(), topic -> topic.setTopic(prefix.topicOut(topic.topic())));
+  }
+}

@@ -1,0 +1,47 @@
+package dev.sluice.proxy;
+
+import io.netty.util.concurrent.SingleThreadEventExecutor;
+import java.util.concurrent.ThreadFactory;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The one thread on which the states of all virtual clusters change. It outlives a step that fails:
+ * Netty's own executor for such tasks ends with the first exception, and with it every virtual
+ * cluster could never be drained, reloaded or shut down again.
+ */
+final class ControlExecutor extends SingleThreadEventExecutor {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ControlExecutor.class);
+
+  ControlExecutor(ThreadFactory threads) {
+    super(null, threads, true);
+  }
+
+  @Override
+  protected void run() {
+    do {
+      var task = takeTask();
+      if (task != null) {
+        runGuarded(task);
+        updateLastExecutionTime();
+      }
+    } while (!confirmShutdown());
+  }
+
+  /**
+   * Runs a task and logs what it throws. Periodic tasks need this because an executor silently
+   * cancels one that throws.
+   */
+  static void runGuarded(Runnable task) {
+    try {
+      task.run();
+    } catch (RuntimeException | Error e) {
+      try {
+        LOG.atError().setCause(e).log("Uncaught exception in control thread task");
+      } catch (OutOfMemoryError _) {
+        // Logging needs memory too, and later tasks must still run.
+      }
+    }
+  }
+}

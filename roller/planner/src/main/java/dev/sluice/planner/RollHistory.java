@@ -1,0 +1,78 @@
+package dev.sluice.planner;
+
+import dev.sluice.planner.NodeAssessment.Awaited;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * What the planner remembers of a roll, as a value: it grows with the number of servers and with
+ * nothing else. Fed with the plans of a journal, in order, it is rebuilt after a crash.
+ *
+ * @param servers by id; a server of which there is nothing to remember is not there
+ * @param lastActed when we acted last; readings taken before are too old to decide on
+ * @param blockedSince since when nothing at all could be done; empty when something can
+ * @param managedConfigs the dynamic configs that Sluice set in this roll or an earlier one
+ */
+public record RollHistory(
+    SortedMap<Integer, NodeHistory> servers,
+    Optional<Instant> lastActed,
+    Optional<Instant> blockedSince,
+    ManagedConfigs managedConfigs) {
+
+  public static final RollHistory EMPTY =
+      new RollHistory(new TreeMap<>(), Optional.empty(), Optional.empty());
+
+  public RollHistory {
+    servers = Collections.unmodifiableSortedMap(new TreeMap<>(servers));
+  }
+
+  public RollHistory(
+      SortedMap<Integer, NodeHistory> servers,
+      Optional<Instant> lastActed,
+      Optional<Instant> blockedSince) {
+    this(servers, lastActed, blockedSince, ManagedConfigs.NONE);
+  }
+
+  public RollHistory withManagedConfigs(ManagedConfigs configs) {
+    return new RollHistory(servers, lastActed, blockedSince, configs);
+  }
+
+  public NodeHistory of(int server) {
+    return servers.getOrDefault(server, NodeHistory.EMPTY);
+  }
+
+  /** What is remembered once a plan was made and, if it acts, is about to be obeyed. */
+  public RollHistory after(RollDecision plan) {
+    SortedMap<Integer, NodeHistory> next = new TreeMap<>();
+    boolean somethingMoved = false;
+    for (NodeAssessment server : plan.servers()) {
+      NodeHistory before = of(server.server());
+      NodeHistory after = before.after(server, plan.at());
+      somethingMoved |= after.movedFrom(before) || server.awaited() == Awaited.RETURNED;
+      if (plan instanceof RollDecision.Act act && act.targets().containsKey(server.server())) {
+        after = after.actedOn(server, act.need(server.server()), plan.at());
+      }
+      if (!after.equals(NodeHistory.EMPTY)) {
+        next.put(server.server(), after);
+      }
+    }
+    Optional<Instant> acted = plan instanceof RollDecision.Act ? Optional.of(plan.at()) : lastActed;
+    boolean blocked =
+        plan instanceof RollDecision.Hold hold && hold.why().blocks() && !somethingMoved;
+    boolean halted = plan instanceof RollDecision.Halt;
+    return new RollHistory(
+        next,
+        acted,
+        blocked || halted ? blockedSince.or(() -> Optional.of(plan.at())) : Optional.empty(),
+        managedConfigs.after(plan));
+  }
+
+  /** How long restarts of one server took, on average; empty when none was seen. */
+  Optional<Duration> seen(int server) {
+    return of(server).averageReturn();
+  }
+}

@@ -1,0 +1,50 @@
+package dev.sluice.planner;
+
+import java.util.List;
+
+/** What the roll of the cluster as a whole is doing. */
+public sealed interface RollState {
+
+  /** Nothing is needed. */
+  record Idle() implements RollState {}
+
+  /** Servers are being acted upon, or come back from it. */
+  record Rolling(List<Integer> servers) implements RollState {
+    public Rolling {
+      servers = List.copyOf(servers);
+    }
+  }
+
+  /** Something is needed and may not be done now. */
+  record Waiting(WaitReason why) implements RollState {}
+
+  /** A person has to look. */
+  record Halted(HaltReason why) implements RollState {}
+
+  /** No maintenance window is open. */
+  record OutOfWindow(WaitReason why) implements RollState {}
+
+  /** The state that a plan means. */
+  static RollState of(RollDecision plan) {
+    return switch (plan) {
+      case RollDecision.Done _ -> new Idle();
+      case RollDecision.Act act -> new Rolling(List.copyOf(act.targets().keySet()));
+      case RollDecision.Halt(_, _, HaltReason why) -> new Halted(why);
+      case RollDecision.Hold(_, _, WaitReason.AwaitingReturn(List<NodeAssessment> awaited)) ->
+          new Rolling(awaited.stream().map(NodeAssessment::server).toList());
+      case RollDecision.Hold(_, _, WaitReason.OutOfWindow why) -> new OutOfWindow(why);
+      case RollDecision.Hold(_, _, WaitReason why) -> new Waiting(why);
+    };
+  }
+
+  /** Returns the name used in metrics and JSON. */
+  default String label() {
+    return switch (this) {
+      case Idle _ -> "Idle";
+      case Rolling _ -> "Rolling";
+      case Waiting _ -> "Waiting";
+      case Halted _ -> "Halted";
+      case OutOfWindow _ -> "OutOfWindow";
+    };
+  }
+}

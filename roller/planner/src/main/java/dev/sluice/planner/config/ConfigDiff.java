@@ -1,0 +1,110 @@
+package dev.sluice.planner.config;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * How one node's configuration differs from the desired one. Lists are ordered by key.
+ *
+ * @param operations the dynamic updates to make
+ * @param readOnly keys that require a restart
+ * @param unknown keys that cannot be compared; never a reason to act
+ * @param changes the effect on each setting that differs, including drift
+ * @param managed the configs set by Sluice that the node still has
+ * @param desiredClusterDefaults this node's desired value for each cluster-level setting
+ * @param rejectedAtStartup dynamic thread counts that the node would reject if it started with the
+ *     desired file
+ */
+public record ConfigDiff(
+    List<ConfigOperation> operations,
+    List<String> readOnly,
+    List<String> unknown,
+    List<ConfigChange> changes,
+    Set<ManagedConfig> managed,
+    Map<String, String> desiredClusterDefaults,
+    List<String> rejectedAtStartup) {
+
+  public static final ConfigDiff NONE = of(List.of(), List.of());
+
+  public ConfigDiff {
+    operations = List.copyOf(operations);
+    readOnly = List.copyOf(readOnly);
+    unknown = List.copyOf(unknown);
+    changes = List.copyOf(changes);
+    managed = Set.copyOf(managed);
+    rejectedAtStartup = List.copyOf(rejectedAtStartup);
+    desiredClusterDefaults = Map.copyOf(desiredClusterDefaults);
+  }
+
+  public static ConfigDiff of(List<ConfigOperation> operations, List<String> readOnly) {
+    return new ConfigDiff(
+        operations, readOnly, List.of(), List.of(), Set.of(), Map.of(), List.of());
+  }
+
+  /** Returns the result for a node without a desired configuration, which keeps its overrides. */
+  public static ConfigDiff notCompared(Set<ManagedConfig> managed) {
+    return new ConfigDiff(List.of(), List.of(), List.of(), List.of(), managed, Map.of(), List.of());
+  }
+
+  /**
+   * Estimates the destructive changes of a node whose configuration cannot be read. Returns the
+   * changes that would be destructive on every running peer, or none if there is no peer.
+   */
+  public static List<ConfigChange> destructiveOnPeers(
+      DesiredConfig desired, List<CurrentConfig> peers, ConfigKeyCatalog table) {
+    var changesByPeer =
+        peers.stream()
+            .map(
+                peer ->
+                    between(
+                            desired,
+                            peer.withoutBrokerOverrides(),
+                            table,
+                            Set.of(),
+                            ConfigApprovals.NONE)
+                        .changes()
+                        .stream()
+                        .filter(ConfigChange::destructive)
+                        .toList())
+            .toList();
+    return changesByPeer.stream()
+        .limit(1)
+        .flatMap(List::stream)
+        // Directories normally differ between nodes.
+        .filter(change -> !Set.of("log.dirs", "metadata.log.dir").contains(change.key()))
+        .filter(
+            change ->
+                changesByPeer.stream()
+                    .allMatch(
+                        changes ->
+                            changes.stream().map(ConfigChange::key).anyMatch(change.key()::equals)))
+        .toList();
+  }
+
+  /** Marks the changes as skipped, for a node that the roll excludes. */
+  public ConfigDiff skipped() {
+    return new ConfigDiff(
+        operations,
+        readOnly,
+        unknown,
+        changes.stream().map(ConfigChange::skipped).toList(),
+        managed,
+        desiredClusterDefaults,
+        rejectedAtStartup);
+  }
+
+  /**
+   * Compares a node's configuration with the desired one.
+   *
+   * @param managed the dynamic configs that Sluice set on this node
+   */
+  public static ConfigDiff between(
+      DesiredConfig desired,
+      CurrentConfig actual,
+      ConfigKeyCatalog table,
+      Set<ManagedConfig> managed,
+      ConfigApprovals approvals) {
+    return new Comparison(desired, actual, table, managed, approvals).differences();
+  }
+}

@@ -1,0 +1,45 @@
+package dev.sluice.planner.config;
+
+import java.util.Comparator;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One config of a running node, as DescribeConfigs reports it.
+ *
+ * @param value the value in use; null if the config is unset or sensitive
+ * @param bySource the values stored under this exact name, including overridden ones; sensitive
+ *     values are empty
+ * @param sensitive whether Kafka withholds the values
+ */
+public record CurrentConfigEntry(
+    @Nullable String value, Map<Source, String> bySource, boolean sensitive) {
+
+  public CurrentConfigEntry {
+    bySource = Map.copyOf(bySource);
+  }
+
+  /** Creates an entry that has a value from a single source. */
+  public CurrentConfigEntry(String value, Source source) {
+    this(value, Map.of(source, value), false);
+  }
+
+  /** Config sources in order of precedence. */
+  public enum Source {
+    DYNAMIC_BROKER,
+    DYNAMIC_CLUSTER,
+    STATIC,
+    DEFAULT
+  }
+
+  /** Returns the source with the highest precedence. */
+  public Source source() {
+    return bySource.keySet().stream().min(Comparator.naturalOrder()).orElse(Source.DEFAULT);
+  }
+
+  /** A value may be a secret: only where it comes from is shown. */
+  @Override
+  public String toString() {
+    return "a value from " + source();
+  }
+}

@@ -1,0 +1,35 @@
+package dev.sluice.roller.cluster;
+
+import dev.sluice.planner.config.ConfigKeyCatalog;
+import dev.sluice.planner.config.ConfigKeyInfo;
+import dev.sluice.planner.config.ConfigUpdateMode;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+
+/** Kafka's own table of its keys. */
+public final class ConfigKeyCatalogLoader {
+
+  private static final String TABLE = "kafka-4.4.0.tsv";
+
+  private ConfigKeyCatalogLoader() {}
+
+  public static ConfigKeyCatalog load() {
+    try (InputStream in = ConfigKeyCatalog.class.getResourceAsStream(TABLE)) {
+      byte[] bytes = Objects.requireNonNull(in, TABLE).readAllBytes();
+      return ConfigKeyCatalog.parse(new String(bytes, StandardCharsets.UTF_8).lines().toList());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Whether a key can be compared and changed while a server runs; a secret cannot be compared. */
+  public static boolean changesWhileRunning(ConfigKeyCatalog table, String key) {
+    ConfigKeyInfo kind = table.kinds().get(key);
+    return kind != null
+        && kind.scope() != ConfigUpdateMode.READ_ONLY
+        && kind.form() != ConfigKeyInfo.Form.SECRET;
+  }
+}

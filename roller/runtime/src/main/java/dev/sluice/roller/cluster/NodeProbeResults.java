@@ -1,0 +1,13 @@
+package dev.sluice.roller.cluster;
+
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.RecoveryStatus;
+import dev.sluice.roller.NodeConfig;
+
+/** What became of {@link PendingNodeProbes}. */
+record NodeProbeResults(
+    NodeConfig server,
+    Observed<PlatformStatus> platform,
+    Observed<RecoveryStatus> recovery,
+    Observed<PortProbe.Seen> port) {}

@@ -1,0 +1,77 @@
+package dev.sluice.roller.cluster;
+
+import dev.sluice.planner.config.CurrentConfigEntry;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import org.apache.kafka.clients.admin.DescribeMetadataQuorumOptions;
+import org.apache.kafka.clients.admin.QuorumInfo;
+
+/** Reads the metadata quorum, as its leader describes it. */
+final class QuorumProbe {
+
+  private static final String FETCH_TIMEOUT = "controller.quorum.fetch.timeout.ms";
+
+  /** Kafka's default, for when the leader does not tell its own. */
+  private static final Duration FETCH_TIMEOUT_DEFAULT = Duration.ofSeconds(2);
+
+  /** Reading the fetch timeout is optional, so it must not use up the time of the observation. */
+  private static final int CONFIG_TIMEOUT_DIVISOR = 4;
+
+  private QuorumProbe() {}
+
+  static QuorumStatus of(AdminClients kafka, Duration limit)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    var options = new DescribeMetadataQuorumOptions().timeoutMs((int) limit.toMillis());
+    QuorumInfo quorum =
+        AdminClients.get(kafka.quorum().describeMetadataQuorum(options).quorumInfo(), limit);
+    if (quorum.leaderId() < 0) {
+      // One of them says so; that all of them do is more than it can know.
+      throw new ExecutionException(
+          new IllegalStateException(
+              "there is no active controller, as far as the one asked knows"));
+    }
+    return new QuorumStatus(
+        OptionalInt.of(quorum.leaderId()),
+        replicas(quorum.voters()),
+        replicas(quorum.observers()),
+        fetchTimeout(kafka, quorum.leaderId(), limit.dividedBy(CONFIG_TIMEOUT_DIVISOR)));
+  }
+
+  private static List<Replica> replicas(List<QuorumInfo.ReplicaState> states) {
+    return states.stream()
+        .map(
+            state ->
+                new Replica(
+                    state.replicaId(),
+                    new UUID(
+                        state.replicaDirectoryId().getMostSignificantBits(),
+                        state.replicaDirectoryId().getLeastSignificantBits()),
+                    state.lastCaughtUpTimestamp().orElse(QuorumStatus.NEVER)))
+        .toList();
+  }
+
+  private static Duration fetchTimeout(AdminClients kafka, int leader, Duration limit)
+      throws InterruptedException {
+    try {
+      // The broker client would wait for a dedicated controller to register as a broker.
+      if (kafka.controllers().isEmpty()
+          && AdminClients.get(kafka.brokers().describeCluster().nodes(), limit).stream()
+              .noneMatch(broker -> broker.id() == leader)) {
+        return FETCH_TIMEOUT_DEFAULT;
+      }
+      CurrentConfigEntry entry =
+          ConfigurationProbe.of(kafka.quorum(), leader, limit).get(FETCH_TIMEOUT);
+      return entry == null || entry.value() == null
+          ? FETCH_TIMEOUT_DEFAULT
+          : Duration.ofMillis(Long.parseLong(entry.value()));
+    } catch (ExecutionException | TimeoutException | NumberFormatException _) {
+      return FETCH_TIMEOUT_DEFAULT;
+    }
+  }
+}

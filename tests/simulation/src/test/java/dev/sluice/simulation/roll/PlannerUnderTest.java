@@ -1,0 +1,17 @@
+package dev.sluice.simulation.roll;
+
+import dev.sluice.planner.Planner;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+
+/** Who decides: the real planner, or a mutant of it. */
+@FunctionalInterface
+public interface PlannerUnderTest {
+
+  /** As it is. */
+  PlannerUnderTest REAL = Planner::next;
+
+  RollDecision next(ClusterSnapshot view, RollHistory memory, RollPolicy policy);
+}

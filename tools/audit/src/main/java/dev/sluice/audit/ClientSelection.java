@@ -1,0 +1,72 @@
+package dev.sluice.audit;
+
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Which clients take part. A reader brings the producer that it reads from.
+ *
+ * @param names of the clients, in the order in which they are told
+ */
+public record ClientSelection(Set<String> names) {
+
+  /** Every Java client. */
+  public static final ClientSelection JAVA = new ClientSelection(JavaClientType.names());
+
+  /** Every client in another language. */
+  public static final ClientSelection PROGRAMS = new ClientSelection(ExternalClientType.names());
+
+  public static final ClientSelection ALL =
+      new ClientSelection(
+          Stream.of(JAVA, PROGRAMS).map(ClientSelection::names).flatMap(Set::stream).toList());
+
+  private ClientSelection(Collection<String> names) {
+    this(new LinkedHashSet<>(names));
+  }
+
+  /** Reads {@code all}, {@code java}, {@code others} and names of clients, parted by commas. */
+  public static ClientSelection parse(String text) {
+    var names = new LinkedHashSet<String>();
+    for (String word : text.split(",", -1)) {
+      names.addAll(named(word.strip()));
+    }
+    return new ClientSelection(names);
+  }
+
+  private static Collection<String> named(String word) {
+    return switch (word) {
+      case "all" -> ALL.names();
+      case "java" -> JAVA.names();
+      case "others" -> PROGRAMS.names();
+      default -> {
+        if (!ALL.names().contains(word)) {
+          throw new IllegalArgumentException(
+              "Expected all, java, others or some of %s, found '%s'"
+                  .formatted(String.join(", ", ALL.names()), word));
+        }
+        yield List.of(word);
+      }
+    };
+  }
+
+  List<JavaClientType> java() {
+    return Arrays.stream(JavaClientType.values()).filter(this::takes).toList();
+  }
+
+  List<ExternalClientType> programs() {
+    return Arrays.stream(ExternalClientType.values())
+        .filter(program -> names.contains(program.clientName()))
+        .toList();
+  }
+
+  private boolean takes(JavaClientType client) {
+    return names.contains(client.clientName())
+        || Arrays.stream(JavaClientType.values())
+            .filter(reader -> names.contains(reader.clientName()))
+            .anyMatch(reader -> reader.readsFrom().filter(client::equals).isPresent());
+  }
+}

@@ -1,0 +1,75 @@
+package dev.sluice.bench.micro;
+
+import dev.sluice.planner.Planner;
+import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.RollPlan;
+import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.Observed;
+import java.util.concurrent.TimeUnit;
+import org.openjdk.jmh.annotations.Benchmark;
+import org.openjdk.jmh.annotations.BenchmarkMode;
+import org.openjdk.jmh.annotations.Fork;
+import org.openjdk.jmh.annotations.Level;
+import org.openjdk.jmh.annotations.Measurement;
+import org.openjdk.jmh.annotations.Mode;
+import org.openjdk.jmh.annotations.OutputTimeUnit;
+import org.openjdk.jmh.annotations.Scope;
+import org.openjdk.jmh.annotations.State;
+import org.openjdk.jmh.annotations.TearDown;
+import org.openjdk.jmh.annotations.Warmup;
+
+/**
+ * Plans for 1,000 servers with 1,000,000 partitions. The aims: both within a second, a view of less
+ * than 32 MiB.
+ */
+@State(Scope.Benchmark)
+@BenchmarkMode(Mode.AverageTime)
+@OutputTimeUnit(TimeUnit.MILLISECONDS)
+@Fork(1)
+@Warmup(iterations = 3, time = 2)
+@Measurement(iterations = 5, time = 2)
+public class PlannerBenchmark {
+
+  private static final LargeCluster CLUSTER = new LargeCluster(1_000, 1_000_000, 1);
+  private static final RollPolicy AS_MANY_AS_IS_SAFE =
+      RollPolicy.DEFAULT.withMaxParallel(CLUSTER.servers());
+
+  private final long usedBefore = usedBytes();
+  private final ClusterSnapshot view = CLUSTER.view();
+  private final long retained = usedBytes() - usedBefore;
+
+  /** The next batch alone: what each turn of a roll asks for. */
+  @Benchmark
+  public RollDecision next() {
+    return Planner.next(view, RollHistory.EMPTY, AS_MANY_AS_IS_SAFE);
+  }
+
+  /** All batches until the end, and what keeps each from being larger: what a person asks for. */
+  @Benchmark
+  public RollPlan forecast() {
+    return Planner.forecast(view, RollHistory.EMPTY, AS_MANY_AS_IS_SAFE);
+  }
+
+  /** Says how large the view is; after the figures, so that it is not lost between iterations. */
+  @TearDown(Level.Trial)
+  public void tellSize() {
+    System.out.println(size());
+  }
+
+  String size() {
+    long compact =
+        view.partitions() instanceof Observed.Known(var partitions, _) ? partitions.bytes() : 0;
+    return "%n# View of %,d servers and %,d partitions: %,d bytes retained, of them %,d of compact partitions"
+        .formatted(CLUSTER.servers(), CLUSTER.partitions(), retained, compact);
+  }
+
+  /** Collects first, several times: what the first collection only found, the next one frees. */
+  private static long usedBytes() {
+    for (int i = 0; i < 3; i++) {
+      System.gc();
+    }
+    return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+  }
+}
