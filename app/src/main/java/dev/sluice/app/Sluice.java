@@ -3,12 +3,12 @@ package dev.sluice.app;
 import dev.sluice.app.command.CommandLines;
 import dev.sluice.app.command.Terminal;
 
-/** Where the program begins. */
+/** Entry point of the {@code sluice} command. */
 public final class Sluice {
 
   private Sluice() {}
 
-  /** Runs one command and ends with its exit status. */
+  /** Runs one command and exits with its status. */
   public static void main(String[] arguments) {
     System.exit(CommandLines.of(Terminal.ofThisProcess()).execute(arguments));
   }

@@ -7,8 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * A page of docs/generated that the code writes. Where they differ the test fails, and says how to
- * write it anew; look at what changed before it is committed.
+ * A generated documentation page that tests compare with the code. {@code -Dgenerate=true} rewrites
+ * it.
  */
 public record GeneratedPage(Path file) {
 

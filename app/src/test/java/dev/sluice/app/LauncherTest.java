@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The real {@code ./sluice} in a tree of its own, with a Maven that only makes a distribution. */
+/** Tests the {@code ./sluice} script in a temporary source tree with a fake Maven. */
 class LauncherTest {
 
   private static final Path REPOSITORY = Path.of("..");

@@ -4,7 +4,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** The lines that are new, for a log file or another program. */
+/** Prints only the lines that changed since the last update, for output that is not a terminal. */
 final class AppendingRenderer implements WatchRenderer {
 
   private final Terminal terminal;

@@ -30,7 +30,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code sluice audit}. */
+/** Implements {@code sluice audit}. */
 @Command(
     name = "audit",
     description = {
@@ -178,7 +178,7 @@ final class AuditCommand implements Callable<Integer> {
     return verdict.passed() ? ExitStatus.DONE : ExitStatus.FAILED;
   }
 
-  /** What is wrong with an option is bad usage. */
+  /** Reports an invalid option value as a usage error. */
   private <T> T used(Supplier<T> option) {
     try {
       return option.get();
@@ -188,7 +188,7 @@ final class AuditCommand implements Callable<Integer> {
     }
   }
 
-  /** Ctrl-C ends the load, its programs and its topics before it ends the process. */
+  /** Delays exit on Ctrl-C until the audit has stopped its clients and deleted its topics. */
   private static final class Interruption implements AutoCloseable {
 
     private static final Duration LEAVE_LIMIT = Duration.ofSeconds(30);
@@ -216,12 +216,12 @@ final class AuditCommand implements Callable<Integer> {
       try {
         Runtime.getRuntime().removeShutdownHook(hook);
       } catch (IllegalStateException e) {
-        // The process ends already: by this hook.
+        // The JVM is already shutting down and running this hook.
       }
     }
   }
 
-  /** {@code 90s}, {@code 1m30s}. */
+  /** Parses durations such as {@code 90s} and {@code 1m30s}. */
   static final class Durations implements ITypeConverter<Duration> {
 
     @Override

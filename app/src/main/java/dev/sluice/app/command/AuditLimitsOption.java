@@ -6,7 +6,7 @@ import dev.sluice.audit.ledger.PauseLimit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** How much an audit may find before it has failed. Of each client. */
+/** Options for the per-client thresholds above which an audit fails. */
 final class AuditLimitsOption {
 
   private static final String ZERO = "0";
@@ -78,7 +78,11 @@ final class AuditLimitsOption {
       description = "Clients that cannot run. Default: no limit.")
   private @Nullable Integer skipped;
 
-  /** Throws {@link IllegalArgumentException} for a pause that is none. */
+  /**
+   * Builds the thresholds.
+   *
+   * @throws IllegalArgumentException if {@code --max-pause} is invalid
+   */
   AuditThresholds limits() {
     var limits =
         AuditThresholds.DEFAULT

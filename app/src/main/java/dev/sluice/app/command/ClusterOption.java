@@ -7,18 +7,21 @@ import java.util.function.Predicate;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** Which virtual cluster something is asked of; asks it, and waits for what comes of it. */
+/** Options and logic shared by the commands that run an operation on one virtual cluster. */
 final class ClusterOption {
 
   private static final Duration BETWEEN_LOOKS = Duration.ofMillis(100);
 
-  /** How long to wait where nothing tells a deadline: for a set-up. */
+  /** Timeout for operations that have no drain deadline, such as initialization. */
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-  /** How long after its deadline a drain may be under way. */
+  /** Additional time to wait after a drain's deadline. */
   private static final Duration BEYOND_DEADLINE = Duration.ofSeconds(5);
 
-  /** A report waits until everything that was cut is counted. */
+  /**
+   * Time to wait for the drain report, which appears only after force-closed connections are
+   * counted.
+   */
   private static final Duration REPORT_PATIENCE = Duration.ofSeconds(2);
 
   @Mixin private final ManagementOption management = new ManagementOption();
@@ -28,16 +31,16 @@ final class ClusterOption {
   private String name = "";
 
   /**
-   * What is asked.
+   * An operation of the management API.
    *
-   * @param call the last part of its path, with its parameters
-   * @param wanted the state that it is to end in
-   * @param underWay whether it has not ended yet
-   * @param drains whether connections leave, so that a report follows
+   * @param call the last path segment, including the query
+   * @param wanted the state that indicates success
+   * @param underWay tests whether a status shows the operation still running
+   * @param drains whether the operation produces a drain report
    */
   record Wish(String call, String wanted, Predicate<JsonNode> underWay, boolean drains) {}
 
-  /** Asks, waits, and prints what has come of it. */
+  /** Submits the operation, waits for it, prints the result and returns the exit status. */
   int ask(Wish wish, Terminal terminal) throws InterruptedException {
     JsonNode seen;
     try (var client = management.client(terminal)) {

@@ -1,13 +1,10 @@
 package dev.sluice.app.command;
 
-/** A command cannot do what was asked, for a reason that a person can mend. */
+/** Thrown when a command fails for a reason that the user can fix. The message is printed as is. */
 public final class CommandFailedException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  /**
-   * @param message what was expected, what was found, what to do
-   */
   public CommandFailedException(String message) {
     super(message);
   }

@@ -8,12 +8,12 @@ import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Puts the commands together. */
+/** Builds the picocli command tree. */
 public final class CommandLines {
 
   private CommandLines() {}
 
-  /** All commands, writing to this terminal. */
+  /** Creates the root command and its subcommands, all writing to the given terminal. */
   public static CommandLine of(Terminal terminal) {
     var root = new RootCommand();
     var line = new CommandLine(root);

@@ -4,7 +4,7 @@ import picocli.AutoComplete;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code sluice completion}. */
+/** Implements {@code sluice completion}. */
 @Command(
     name = "completion",
     description = "Print a script that completes commands and options.",
@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
     })
 final class CompletionCommand implements Runnable {
 
-  /** One script is for the first two. */
+  /** The supported shells. Bash and zsh share one script. */
   private enum Shell {
     bash,
     zsh,

@@ -9,14 +9,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 
-/** {@code -c FILE}, the same in every command that reads a configuration. */
+/** The {@code --config} option of the commands that load a proxy configuration. */
 final class ConfigurationOption {
 
   /**
-   * Reads configurations.
+   * Creates configuration loaders on demand.
    *
-   * @param schema loaded only by commands that need it
-   * @param environment the value of a variable; empty if it is not set
+   * @param schema supplies the schema, so that only commands that need it load it
+   * @param environment looks up an environment variable
    */
   record Reader(
       Supplier<ConfigurationSchema> schema, Function<String, Optional<String>> environment) {

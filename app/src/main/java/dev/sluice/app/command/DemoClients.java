@@ -5,27 +5,27 @@ import dev.sluice.audit.ledger.AuditThresholds;
 import java.util.List;
 
 /**
- * Who plays in one act for one virtual cluster, and what they may notice.
+ * The audit clients of one virtual cluster in a demo scenario, and their thresholds.
  *
- * @param clients as {@code sluice audit} takes them
- * @param says what is to be known of what they noticed
+ * @param clients the selection, in the syntax of {@code sluice audit --clients}
+ * @param says the explanation printed with their report
  */
 record DemoClients(String cluster, String clients, AuditThresholds limits, String says) {
 
-  /** What never may happen to data, and nothing else. */
+  /** Tolerates client exceptions, but no lost, duplicated, reordered or corrupted records. */
   private static final AuditThresholds DATA =
       AuditThresholds.DEFAULT.with(AuditMetric.EXCEPTIONS, Long.MAX_VALUE);
 
-  /** Before one that never stops serving, and one that is stopped for some seconds. */
+  /** Returns clients for one virtual cluster that keeps serving and one that is stopped briefly. */
   static List<DemoClients> whileTheProxyChanges() {
-    // Five requests in flight and no idempotence notice most; groups of both protocols take part.
+    // A non-idempotent producer with five requests in flight is the most sensitive client. Both
+    // group protocols are covered.
     return List.of(
         new DemoClients(
             "orders",
             "java-classic,java-idempotent",
-            // The Java client has its callback repeat a commit that falls into its back-off before
-            // it
-            // connects again, and asks again for itself when a poll was cut.
+            // Exceptions and cancellations are allowed: the Java client reports a retriable
+            // failure for a commit during its reconnect backoff, and retries a cancelled fetch.
             DATA.with(AuditMetric.REBOOTSTRAPS, 0).with(AuditMetric.REBALANCES, 0),
             "which served all the time: what a client has to repeat is told and not judged"),
         new DemoClients(
@@ -35,9 +35,9 @@ record DemoClients(String cluster, String clients, AuditThresholds limits, Strin
             "which was stopped for a while: that cannot be hidden, but nothing may be lost"));
   }
 
-  /** Before brokers that come and go. */
+  /** Returns clients for a rolling restart of the brokers. */
   static List<DemoClients> whileKafkaChanges() {
-    // Without idempotence Kafka itself may write a record twice when its leader moves.
+    // Without idempotence, Kafka itself may duplicate a record when the leader changes.
     var says =
         "whose brokers were restarted: what Kafka's clients repeat by themselves then is told and"
             + " not judged, only data is";

@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code sluice demo}. */
+/** Implements {@code sluice demo}. */
 @Command(
     name = "demo",
     description = {
@@ -74,7 +74,7 @@ final class DemoCommand implements Callable<Integer> {
     }
   }
 
-  /** Results go to programs by themselves: the story is told beside them. */
+  /** Sends progress to standard error when standard output carries JSON or YAML. */
   private Terminal narrator() {
     return output.form() == OutputOption.Form.table
         ? new Terminal(terminal.out(), terminal.out(), terminal.interactive())

@@ -11,10 +11,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Where a story is played: a running proxy, what is behind it, and somebody who listens.
+ * The proxy, Kafka cluster and terminal that demo steps use.
  *
- * @param configuration that the proxy began with
- * @param kafka behind it
+ * @param configuration the proxy's initial configuration
  */
 record DemoEnvironment(
     ProxyServer running,
@@ -26,12 +25,10 @@ record DemoEnvironment(
     terminal.out().println(line);
   }
 
-  /** Where clients of a virtual cluster begin. */
   String bootstrapServers(String cluster) {
     return bootstrap(cluster).toString();
   }
 
-  /** The bootstrap port of a virtual cluster. */
   int port(String cluster) {
     return bootstrap(cluster).port();
   }
@@ -41,7 +38,6 @@ record DemoEnvironment(
     return view.spec().gateways().getFirst().bootstrapAddress();
   }
 
-  /** Where the management API is. */
   String management() {
     return "http://127.0.0.1:" + running.managementPort();
   }
@@ -53,7 +49,10 @@ record DemoEnvironment(
     }
   }
 
-  /** Runs a command of this program as a person would; whether it ended with that status. */
+  /**
+   * Echoes and runs a {@code sluice} command, and returns whether it exited with the expected
+   * status.
+   */
   boolean runs(int expected, String... command) {
     tell("$ sluice " + String.join(" ", command));
     var arguments = new ArrayList<>(List.of(command));

@@ -10,17 +10,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 
-/** Clients of both virtual clusters, and the books of them. Of the thread of the demo. */
+/** Runs one audit per virtual cluster during a demo scenario. Not thread-safe. */
 final class DemoLoad implements AutoCloseable {
 
   private final SequencedMap<DemoClients, Audit> audits = new LinkedHashMap<>();
 
-  /** Brings clients aboard. */
+  /** Starts the clients and waits for them to warm up. */
   static DemoLoad start(List<DemoClients> all, DemoEnvironment stage) throws InterruptedException {
     var load = new DemoLoad();
     try {
       for (var cast : all) {
-        // The witness reads past the proxy.
+        // Verification reads directly from Kafka, bypassing the proxy.
         var plan =
             AuditPlan.of(stage.bootstrapServers(cast.cluster()))
                 .withWitness(stage.kafka().bootstrapServers())
@@ -36,7 +36,6 @@ final class DemoLoad implements AutoCloseable {
     }
   }
 
-  /** The baseline is over. */
   void eventsBegin() {
     audits.values().forEach(audit -> audit.enter(AuditPhase.EVENT));
   }
@@ -45,7 +44,7 @@ final class DemoLoad implements AutoCloseable {
     return audits.values().stream().mapToLong(Audit::sent).sum();
   }
 
-  /** Ends the load; what each virtual cluster's clients found. */
+  /** Stops the load and returns the report for each virtual cluster. */
   SequencedMap<DemoClients, AuditReport> finish() throws InterruptedException {
     var reports = new LinkedHashMap<DemoClients, AuditReport>();
     for (var audit : audits.entrySet()) {

@@ -9,7 +9,7 @@ import dev.sluice.proxy.VirtualClusterConfig;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Gives orders another configuration while it serves, by a call as a person would make it. */
+/** Demo step that reloads the {@code orders} virtual cluster through the management API. */
 final class DemoReload {
 
   private static final String CLUSTER = "orders";
@@ -20,7 +20,7 @@ final class DemoReload {
 
   private DemoReload() {}
 
-  /** Whether it is applied, in place, and every connection stayed. */
+  /** Returns whether the reload was applied in place without closing any connection. */
   static boolean play(DemoEnvironment stage) throws InterruptedException {
     var before = stage.configuration();
     var next = changed(before);

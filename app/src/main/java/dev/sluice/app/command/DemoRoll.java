@@ -26,17 +26,19 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 
-/** Rolls the Kafka cluster behind the proxy, and looks whether it went as it should. */
+/** Demo step that rolls the Kafka cluster and verifies the restart order. */
 final class DemoRoll {
 
-  /** Short, for somebody who watches; everything that makes a server steady is waited for. */
+  /** Shortened to keep the demo brief. All readiness checks still apply. */
   private static final Duration STEADY_HOLD = Duration.ofSeconds(3);
 
   private static final String REASON = "new certificates";
 
   private DemoRoll() {}
 
-  /** Whether every server was restarted once, alone, and the active controller last. */
+  /**
+   * Returns whether each node was restarted once, one at a time, with the active controller last.
+   */
   static boolean play(DemoEnvironment stage) throws InterruptedException {
     var file = PlaygroundRoll.write(stage.kafka(), STEADY_HOLD);
     stage.tell("$ sluice roll run -c " + file + " --reason '" + REASON + "'");
@@ -88,7 +90,7 @@ final class DemoRoll {
     };
   }
 
-  /** In which order servers were restarted, and who was the active controller each time. */
+  /** Records each batch together with the active controller at that time. */
   private static final class Order implements RollListener {
 
     private final List<Batch> batches = new ArrayList<>();

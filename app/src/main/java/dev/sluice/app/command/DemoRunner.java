@@ -14,13 +14,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Plays act after act, and keeps what came of them. Of the thread of the demo. */
+/** Runs demo scenarios and collects their results. Not thread-safe. */
 final class DemoRunner {
 
-  /** How long the load goes on before the first step, between steps and after the last. */
+  /** Time under load before the first step and after each step. */
   private static final Duration BETWEEN_STEPS = Duration.ofSeconds(4);
 
-  /** What the columns of a report are, told with the first. */
+  /** Explains the report columns. Printed after the first report. */
   private static final List<String> LEGEND =
       List.of(
           "",
@@ -41,12 +41,11 @@ final class DemoRunner {
     this.stage = stage;
   }
 
-  /** Whether every step came as expected, and clients noticed no more than they may. */
+  /** Returns whether all steps succeeded and all clients stayed within their thresholds. */
   boolean passed() {
     return asExpected && withinLimits;
   }
 
-  /** For programs. */
   ObjectNode result() {
     return result.put("stepsAsExpected", asExpected).put("passed", passed());
   }
@@ -88,7 +87,6 @@ final class DemoRunner {
     }
   }
 
-  /** All of it in a few lines, for who has read no table. */
   void sumUp() {
     stage.tell("");
     stage.tell(
@@ -118,7 +116,7 @@ final class DemoRunner {
     return told.stream().mapToLong(each -> each.sum(measure)).sum();
   }
 
-  /** What clients of one virtual cluster noticed in one act. */
+  /** The audit report of one virtual cluster in one scenario. */
   private record Told(DemoClients cast, DemoScenario act, AuditReport report) {
 
     long sum(AuditMetric measure) {

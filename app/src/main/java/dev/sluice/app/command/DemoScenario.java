@@ -3,16 +3,14 @@ package dev.sluice.app.command;
 import java.util.List;
 
 /**
- * A part of the story that {@code sluice demo} tells: it has clients and a verdict of its own.
+ * A sequence of demo steps with its own clients and audit result.
  *
- * @param name in JSON
- * @param says what it is about
- * @param cast its clients, of each virtual cluster
- * @param steps in order
+ * @param name the identifier in JSON output
+ * @param cast the clients of each virtual cluster
  */
 record DemoScenario(String name, String says, List<DemoClients> cast, List<DemoStep> steps) {
 
-  /** The story, in order. */
+  /** Returns the scenarios in execution order. */
   static List<DemoScenario> story() {
     return List.of(
         new DemoScenario(

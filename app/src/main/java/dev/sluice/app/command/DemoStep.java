@@ -8,19 +8,17 @@ import java.net.ServerSocket;
 import java.util.List;
 
 /**
- * One step of the story that {@code sluice demo} tells.
+ * One step of a demo scenario.
  *
- * @param says what happens and what to look at
- * @param deed does it
+ * @param says the text printed before the step runs
  */
 record DemoStep(String says, Deed deed) {
 
-  /** Whether it came as expected. */
+  /** Runs a step and returns whether it had the expected result. */
   interface Deed {
     boolean play(DemoEnvironment stage) throws IOException, InterruptedException;
   }
 
-  /** What happens to the proxy, in order. */
   static List<DemoStep> story() {
     return List.of(
         new DemoStep(
@@ -41,7 +39,6 @@ record DemoStep(String says, Deed deed) {
         new DemoStep("Both serve.", stage -> stage.runs(ExitStatus.DONE, "status")));
   }
 
-  /** What happens to Kafka. */
   static List<DemoStep> storyOfKafka() {
     return List.of(
         new DemoStep(

@@ -5,14 +5,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Drains and handovers, as people read them. */
+/** Formats the progress and results of drains and handovers. */
 final class DrainFormatter {
 
   private static final double MILLIS = 1000.0;
 
   private DrainFormatter() {}
 
-  /** What a virtual cluster is doing: how far its drain has come, or else its state. */
+  /** Formats the progress of the current drain, or the cluster's state if there is none. */
   static String progress(JsonNode cluster) {
     var drain = cluster.path("drain");
     return drain.has("connectionsAtFirst")
@@ -20,13 +20,12 @@ final class DrainFormatter {
         : cluster.path("state").asText();
   }
 
-  /** How many connections are still there. */
   static String left(JsonNode drain) {
     return "%d of %d connections left"
         .formatted(drain.path("connectionsLeft").asInt(), drain.path("connectionsAtFirst").asInt());
   }
 
-  /** What a drain came to; nothing if there is none. */
+  /** Formats a drain report. Returns no lines if the report is missing. */
   static List<String> report(JsonNode report) {
     var lines = new ArrayList<String>();
     if (!report.has("tookMillis")) {
@@ -53,7 +52,7 @@ final class DrainFormatter {
     return texts.isEmpty() ? "" : before + String.join(", ", texts);
   }
 
-  /** The sum, and of what. */
+  /** Formats the sum followed by its breakdown. */
   private static String total(JsonNode counts) {
     int sum = 0;
     for (var count : counts) {

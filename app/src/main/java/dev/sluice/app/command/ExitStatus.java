@@ -1,6 +1,6 @@
 package dev.sluice.app.command;
 
-/** What the process tells its parent. */
+/** Exit statuses of the {@code sluice} command. */
 public final class ExitStatus {
 
   public static final int DONE = 0;

@@ -8,10 +8,13 @@ import java.util.stream.StreamSupport;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** The script with which fish completes commands and options. */
+/** Generates the completion script for the fish shell. */
 final class FishCompletion {
 
-  /** Words that are no options tell which command it is; what an option is given comes after it. */
+  /**
+   * Functions that identify the subcommand from the non-option words. Option values follow the
+   * subcommand, so a prefix match is enough.
+   */
   private static final String FUNCTIONS =
       """
       function __sluice_words
@@ -89,7 +92,6 @@ final class FishCompletion {
                 StreamSupport.stream(values.spliterator(), false).collect(Collectors.joining(" ")));
   }
 
-  /** The first of a description. */
   private static String sentence(String[] description) {
     return description.length == 0 ? "" : description[0].replaceFirst("\\.(\\s.*)?$", "");
   }

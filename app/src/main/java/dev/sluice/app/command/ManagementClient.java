@@ -18,7 +18,7 @@ import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
-/** Talks to the management API of a running proxy, until it is closed. */
+/** HTTP client for the management API of a running proxy or roller. */
 final class ManagementClient implements AutoCloseable {
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
@@ -30,20 +30,22 @@ final class ManagementClient implements AutoCloseable {
   private final Optional<String> token;
   private final boolean trustIsTold;
 
-  /** Somebody has been there. */
+  /** Distinguishes a server that went away from one that was never reachable. */
   private boolean hasAnswered;
 
   private final ObjectMapper mapper = new ObjectMapper();
   private final HttpClient http;
 
-  /** Believes whom this machine believes. */
+  /** Creates a client that uses the JVM's default trust store. */
   ManagementClient(URI base, Optional<String> token) {
     this(base, token, Optional.empty(), false);
   }
 
   /**
-   * @param tls what is spoken with https
-   * @param trustIsTold whether that says whom to believe
+   * Creates a client.
+   *
+   * @param tls the context for HTTPS, or empty for the JVM default
+   * @param trustIsTold whether the user supplied CA certificates; affects only error messages
    */
   ManagementClient(
       URI base, Optional<String> token, Optional<SSLContext> tls, boolean trustIsTold) {
@@ -61,9 +63,8 @@ final class ManagementClient implements AutoCloseable {
   }
 
   /**
-   * In place of what the client makes even where no TLS is spoken, for which it reads all the
-   * authorities that this machine believes: a tenth of the time that a command takes. Believes
-   * nobody.
+   * Returns a context that trusts nothing. Without it, {@code HttpClient} loads the default trust
+   * store even for plain HTTP, which takes a tenth of a command's run time.
    */
   private static SSLContext unspoken() {
     try {
@@ -79,7 +80,7 @@ final class ManagementClient implements AutoCloseable {
     return answer(request(path).GET().build());
   }
 
-  /** Empty where there is none (404). */
+  /** Sends a GET request and returns empty on 404. */
   Optional<JsonNode> find(String path) throws InterruptedException {
     var response = send(request(path).GET().build());
     return response.statusCode() == NOT_FOUND ? Optional.empty() : Optional.of(read(response));
@@ -89,7 +90,10 @@ final class ManagementClient implements AutoCloseable {
     return answer(request(path).POST(BodyPublishers.noBody()).build());
   }
 
-  /** What has become of something, also where it did not come to what was asked for. */
+  /**
+   * Posts the text and returns any response that has an {@code outcome} field, even with an error
+   * status.
+   */
   JsonNode outcome(String path, String text) throws InterruptedException {
     var body = text.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(text);
     var response = send(request(path).POST(body).build());
@@ -99,12 +103,11 @@ final class ManagementClient implements AutoCloseable {
         return told;
       }
     } catch (JsonProcessingException _) {
-      // Told by its status below.
+      // Reported by parseResponse below.
     }
     return read(response);
   }
 
-  /** Whether anybody answers. */
   boolean isThere() throws InterruptedException {
     try {
       http.send(request("/livez").GET().build(), BodyHandlers.discarding());
@@ -115,8 +118,8 @@ final class ManagementClient implements AutoCloseable {
   }
 
   /**
-   * Ends its threads. One that still waits for sockets when the program ends holds it up for 300
-   * ms: that long a JVM waits for threads that are in native code.
+   * Stops the client's threads. The JVM otherwise delays its exit by 300 ms for a thread that is
+   * blocked in native code.
    */
   @Override
   public void close() {
@@ -189,7 +192,7 @@ final class ManagementClient implements AutoCloseable {
         return String.join("\n", lines);
       }
     } catch (JsonProcessingException _) {
-      // Not one of ours: told by its status below.
+      // Not a problem document; fall back to the HTTP status.
     }
     return "Expected an answer from "
         + response.uri()

@@ -20,16 +20,16 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** How the commands speak TLS with a management API, and what they say when it cannot be. */
+/** Configures TLS for the management client and explains handshake failures. */
 final class ManagementClientTls {
 
   private ManagementClientTls() {}
 
   /**
-   * What is spoken; empty: what this machine's Java speaks by itself.
+   * Creates the TLS context, or returns empty if the JVM default applies.
    *
-   * @param authorities a PEM file of those that are believed
-   * @param key a PEM file with what is shown to who asks for it
+   * @param authorities a PEM file with the trusted CA certificates
+   * @param key a PEM file with the client's private key and certificate chain
    */
   static Optional<SSLContext> of(Optional<Path> authorities, Optional<Path> key) {
     if (authorities.isEmpty() && key.isEmpty()) {
@@ -56,7 +56,6 @@ final class ManagementClientTls {
     return new StoreConfig(FileReference.now(file), StoreConfig.Type.PEM, Optional.empty());
   }
 
-  /** The keys of a configuration are options here. */
   private static String inOptions(String sentence) {
     var said =
         sentence
@@ -67,9 +66,9 @@ final class ManagementClientTls {
   }
 
   /**
-   * Why no TLS came about, and what to do; empty where that was not the matter.
+   * Returns the cause and remedy of a TLS failure, or empty for other failures.
    *
-   * @param told whether it was told whom to believe
+   * @param told whether the user supplied CA certificates
    */
   static Optional<String> inWords(Throwable failure, URI called, boolean told) {
     if (find(failure, SSLException.class) == null

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Which running proxy a command talks to. */
+/** Options for connecting to the management API of a running proxy. */
 final class ManagementOption {
 
   @Option(
@@ -41,7 +41,7 @@ final class ManagementOption {
       })
   private @Nullable Path key;
 
-  /** Warns of a token that others could read. */
+  /** Creates a client, and warns if its token would cross the network unencrypted. */
   ManagementClient client(Terminal terminal) {
     var trust = Optional.ofNullable(authorities);
     return new ManagementClient(

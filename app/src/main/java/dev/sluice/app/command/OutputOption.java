@@ -9,10 +9,10 @@ import org.yaml.snakeyaml.DumperOptions.FlowStyle;
 import org.yaml.snakeyaml.Yaml;
 import picocli.CommandLine.Option;
 
-/** {@code -o table|json|yaml}. */
+/** The {@code --output} option. */
 final class OutputOption {
 
-  /** How a result is written. */
+  /** The output formats. The constant names are the option's values. */
   enum Form {
     table,
     json,
@@ -30,7 +30,7 @@ final class OutputOption {
     return form;
   }
 
-  /** A result as JSON or YAML. */
+  /** Serializes the value as JSON or YAML. */
   String text(JsonNode value) {
     var mapper = new ObjectMapper();
     try {

@@ -3,7 +3,7 @@ package dev.sluice.app.command;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 
-/** Text as a segment of a path. */
+/** Percent-encodes URL path segments. */
 final class PathEncoder {
 
   private PathEncoder() {}

@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Where a Kafka cluster and a proxy of this machine alone stand. */
+/** Port options and local cluster startup shared by {@code sluice up} and {@code sluice demo}. */
 final class PlaygroundOption {
 
   @Option(
@@ -35,16 +35,16 @@ final class PlaygroundOption {
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command = CommandSpec.create();
 
-  /** What is done once the cluster is there. */
+  /** Runs against the started cluster and returns an exit status. */
   interface Play {
     int with(EmbeddedCluster kafka, ProxyServerConfig configuration) throws InterruptedException;
   }
 
   /**
-   * Starts a real cluster, and ends it afterwards, whatever happens.
+   * Starts a local Kafka cluster, runs the task and always stops the cluster afterwards.
    *
-   * @return what the play came to
-   * @throws CommandFailedException if a port is in use: then nothing was started
+   * @return the task's exit status
+   * @throws CommandFailedException if a required port is in use
    */
   int run(Terminal terminal, Play play) throws InterruptedException {
     var playground = playground();
@@ -61,7 +61,6 @@ final class PlaygroundOption {
     }
   }
 
-  /** What was asked for; bad usage if no machine can have that. */
   private Playground playground() {
     var playground = new Playground(basePort, managementPort);
     playground
@@ -73,7 +72,7 @@ final class PlaygroundOption {
     return playground;
   }
 
-  /** The servers' jars: of the distribution, or where it was not started from one, of this JVM. */
+  /** Returns the distribution's Kafka jars, or this JVM's class path outside a distribution. */
   private static KafkaClasspath classpath() {
     var folder = Path.of(System.getProperty("sluice.home", "."), "lib", "kafka");
     return Files.isDirectory(folder) ? KafkaClasspath.of(folder) : KafkaClasspath.ofThisJvm();

@@ -2,12 +2,12 @@ package dev.sluice.app.command;
 
 import java.time.Duration;
 
-/** What is waited for: one line that changes for a person, else a line now and then. */
+/** Shows progress as one line that is redrawn on a terminal and printed periodically otherwise. */
 final class ProgressLine {
 
   private static final String TO_START = "\r\u001b[K";
 
-  /** Between two lines for a log file or another program. */
+  /** Minimum time between lines when the output is not a terminal. */
   private static final Duration BETWEEN_LINES = Duration.ofSeconds(5);
 
   private final Terminal terminal;
@@ -33,7 +33,7 @@ final class ProgressLine {
     }
   }
 
-  /** Nothing is waited for any more. */
+  /** Erases the line from an interactive terminal. */
   void clear() {
     if (terminal.interactive() && !shown.isEmpty()) {
       terminal.err().print(TO_START);

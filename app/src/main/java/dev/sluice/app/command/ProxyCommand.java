@@ -15,7 +15,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code sluice proxy}. */
+/** Implements {@code sluice proxy}. */
 @Command(
     name = "proxy",
     description = {
@@ -39,7 +39,7 @@ final class ProxyCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     var file = option.file();
-    // Before it is read: a change in between is one that the watch tells.
+    // Take the digest before loading, so that the watcher detects a change in between.
     var seen = FileWatch.look(List.of(file));
     var outcome = reader.read(file);
     outcome.findings().forEach(finding -> terminal.err().println(finding.inFile(file.toString())));
@@ -67,7 +67,7 @@ final class ProxyCommand implements Callable<Integer> {
     }
   }
 
-  /** Waits for the end; the exit status that it means. */
+  /** Waits for the proxy to shut down and returns the matching exit status. */
   static int ended(ProxyServer running) throws InterruptedException {
     var how = running.awaitEnd();
     return how.isPresent() && !how.get().byPolicy() ? ExitStatus.DONE : ExitStatus.FAILED;

@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code sluice reload}. */
+/** Implements {@code sluice reload}. */
 @Command(
     name = "reload",
     description = {
@@ -35,7 +35,7 @@ final class ReloadCommand implements Callable<Integer> {
 
   private static final Duration BETWEEN_LOOKS = Duration.ofMillis(500);
 
-  /** A reload takes no longer than the longest drain and a little; drains may be long. */
+  /** Generous because a reload lasts as long as its longest drain. */
   private static final Duration PATIENCE = Duration.ofHours(1);
 
   private final Terminal terminal;

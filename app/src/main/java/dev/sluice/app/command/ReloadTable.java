@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a reload came to, as a table. */
+/** Formats a reload result as a table. */
 final class ReloadTable {
 
   private static final List<String> HEADINGS =
@@ -27,7 +27,7 @@ final class ReloadTable {
     return lines;
   }
 
-  /** As compilers print it, which editors can follow. */
+  /** Formats an issue as {@code file:line:column: message}. */
   static String finding(JsonNode result, JsonNode finding) {
     var warning = finding.path("severity").asText().equals("warning") ? "warning: " : "";
     var path = finding.path("path").asText();
@@ -64,7 +64,7 @@ final class ReloadTable {
             : cluster.path("message").asText());
   }
 
-  /** Of what is only planned all ways that it may come to. */
+  /** Returns the switch mode, or all possible modes for a dry run. */
   private static String way(JsonNode cluster) {
     var ways = new ArrayList<String>();
     cluster.path("ways").forEach(way -> ways.add(way.asText()));

@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code sluice restart}. */
+/** Implements {@code sluice restart}. */
 @Command(
     name = "restart",
     description = {

@@ -5,7 +5,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code sluice retry}. */
+/** Implements {@code sluice retry}. */
 @Command(
     name = "retry",
     description = {

@@ -5,7 +5,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code sluice roll}. */
+/** Parent of the {@code sluice roll} subcommands. */
 @Command(
     name = "roll",
     description = {

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.function.Function;
 import picocli.CommandLine.Option;
 
-/** The configuration of whatever rolls. */
+/** Options that select the roll configuration file and approve risky config changes. */
 final class RollConfigurationOption {
 
   private final Function<String, Optional<String>> environment;
@@ -46,7 +46,7 @@ final class RollConfigurationOption {
     this.environment = environment;
   }
 
-  /** The configuration; what is wrong with it is told first. */
+  /** Loads the configuration and prints its issues. Fails the command if any is an error. */
   RollConfiguration configuration(Terminal terminal) {
     var outcome = new RollConfigLoader(ConfigurationSchema.loadRoll(), environment).read(file);
     outcome.findings().forEach(finding -> terminal.err().println(finding.inFile(file.toString())));

@@ -16,7 +16,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.Spec.Target;
 
-/** What {@code roll plan} and {@code roll run} have in common. */
+/** Options shared by {@code roll plan} and {@code roll run}. */
 final class RollOption {
 
   @Mixin private final RollConfigurationOption configuration;
@@ -49,7 +49,6 @@ final class RollOption {
     this.configuration = new RollConfigurationOption(environment);
   }
 
-  /** The configuration; what is wrong with it is told first. */
   RollConfiguration configuration(Terminal terminal) {
     return configuration.configuration(terminal);
   }

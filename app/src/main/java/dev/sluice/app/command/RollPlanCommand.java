@@ -11,7 +11,7 @@ import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code sluice roll plan}. */
+/** Implements {@code sluice roll plan}. */
 @Command(
     name = "plan",
     description = "Tell how every server is, what it needs, and in which batches. Touches nothing.",
@@ -44,7 +44,7 @@ final class RollPlanCommand implements Callable<Integer> {
     }
   }
 
-  /** Prints what would be done. */
+  /** Prints the plan and returns the exit status. */
   static int told(RollRunner running, RollRunner.Wish wish, OutputOption output, Terminal terminal)
       throws IOException, InterruptedException {
     var forecast = running.forecast(wish);

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Tells a roll as it goes: all servers at every action, and between actions how servers change and
- * what it waits for.
+ * Prints the progress of a roll: all nodes before each batch, and state changes and wait reasons in
+ * between.
  */
 final class RollProgress implements RollListener {
 
@@ -75,7 +75,7 @@ final class RollProgress implements RollListener {
     terminal.err().println(RollTable.plainly(plan.at() + " " + bar(plan) + " " + what));
   }
 
-  /** How many of the servers that ever needed something need nothing any more. */
+  /** Formats the share of nodes that needed an action and have completed it. */
   private String bar(RollDecision plan) {
     int left =
         (int)
@@ -96,14 +96,14 @@ final class RollProgress implements RollListener {
         + most;
   }
 
-  /** Of a recovery every log that is done is news; else only another condition is. */
+  /** Includes the log count during recovery, so that each recovered log is reported. */
   private static String kind(NodeState condition) {
     return condition instanceof NodeState.Recovering recovering
         ? condition.name() + recovering.logs()
         : condition.name();
   }
 
-  /** Conditions that carry times change with every look; only another kind of them is news. */
+  /** Excludes timestamps, which change with every observation. */
   private static String kind(WaitReason why) {
     return switch (why) {
       case WaitReason.AwaitingReturn(var servers) ->

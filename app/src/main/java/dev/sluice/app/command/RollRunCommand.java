@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code sluice roll run}. */
+/** Implements {@code sluice roll run}. */
 @Command(
     name = "run",
     description = {

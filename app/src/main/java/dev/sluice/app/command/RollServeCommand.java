@@ -20,7 +20,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code sluice roll serve}. */
+/** Implements {@code sluice roll serve}. */
 @Command(
     name = "serve",
     description = {

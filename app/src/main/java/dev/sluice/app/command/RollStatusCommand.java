@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code sluice roll status}. */
+/** Implements {@code sluice roll status}. */
 @Command(
     name = "status",
     description = {
@@ -51,7 +51,7 @@ final class RollStatusCommand implements Callable<Integer> {
   @Option(names = "--watch", description = "Go on until Ctrl-C, and tell every change.")
   private boolean watch;
 
-  /** Who is asked. */
+  /** Selects either a running roll or the journal as the source of the status. */
   static final class From {
     @Option(
         names = "--management",
@@ -100,7 +100,7 @@ final class RollStatusCommand implements Callable<Integer> {
     return journal(Optional.ofNullable(from.file).orElseThrow());
   }
 
-  /** The last roll, as its journal has it. */
+  /** Returns the journal entries of the most recent roll. */
   private ObjectNode journal(Path file) throws InterruptedException {
     var outcome = new RollConfigLoader(ConfigurationSchema.loadRoll(), environment).read(file);
     outcome.findings().forEach(finding -> terminal.err().println(finding.inFile(file.toString())));

@@ -11,20 +11,18 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Rolls as lines for people. */
+/** Formats node states, roll plans and roll reports as tables. */
 final class RollTable {
 
-  /** Of a time, what is below the second. */
   private static final Pattern FRACTION = Pattern.compile("(T\\d\\d:\\d\\d:\\d\\d)\\.\\d+Z");
 
   private RollTable() {}
 
-  /** A line with its times to the second: programs get all of it, people read them. */
+  /** Removes fractional seconds from all timestamps in the line. */
   static String plainly(String line) {
     return FRACTION.matcher(line).replaceAll("$1Z");
   }
 
-  /** How every server is. */
   static List<String> of(List<NodeAssessment> servers) {
     var rows = new ArrayList<List<String>>();
     rows.add(List.of("SERVER", "ROLES", "CONDITION", "NEED"));

@@ -7,7 +7,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
-/** {@code sluice} itself. */
+/** The top-level {@code sluice} command. */
 @Command(
     name = "sluice",
     description = "Change what stands between Kafka and its clients without the clients noticing.",
@@ -32,7 +32,7 @@ final class RootCommand implements Runnable {
       description = "Tell the stack trace of a failure, too.")
   private boolean debug;
 
-  /** Without a command: where a newcomer may begin. */
+  /** Reports a missing subcommand and suggests where to start. */
   @Override
   public void run() {
     throw new ParameterException(

@@ -4,7 +4,7 @@ import dev.sluice.app.configuration.ConfigurationSchema;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code sluice schema}. */
+/** Implements {@code sluice schema}. */
 @Command(
     name = "schema",
     description = "Print the JSON Schema of configurations, for editors.",
@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
     })
 final class SchemaCommand implements Runnable {
 
-  /** Whose configuration. */
+  /** The available schemas. The constant names are the parameter's values. */
   enum Kind {
     proxy,
     roll

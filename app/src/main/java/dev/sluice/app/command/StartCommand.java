@@ -5,7 +5,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code sluice start}. */
+/** Implements {@code sluice start}. */
 @Command(
     name = "start",
     description = {

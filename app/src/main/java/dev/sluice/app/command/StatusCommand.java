@@ -13,7 +13,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code sluice status}. */
+/** Implements {@code sluice status}. */
 @Command(
     name = "status",
     description = "Tell what the virtual clusters of a running proxy do, since when and why.",
@@ -59,7 +59,7 @@ final class StatusCommand implements Callable<Integer> {
     return ExitStatus.DONE;
   }
 
-  /** Ends only by a signal, or when the proxy no longer answers. */
+  /** Polls until the process is terminated or the proxy stops responding. */
   private void watch(ManagementClient client) throws InterruptedException {
     var watch =
         terminal.interactive() ? new TerminalRenderer(terminal) : new AppendingRenderer(terminal);

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Help.Ansi;
 
-/** Virtual clusters as a table. */
+/** Formats the status of virtual clusters as a table followed by warnings. */
 final class StatusTable {
 
   private static final List<String> HEADINGS =
@@ -15,14 +15,15 @@ final class StatusTable {
           "NAME", "STATE", "FOR", "GENERATION", "CONNECTIONS", "IN FLIGHT", "BOOTSTRAP", "REASON");
   private static final int STATE = 1;
 
-  /** Of ports that are left, the most that are named. */
   private static final int MOST_PORTS = 6;
 
   private StatusTable() {}
 
   /**
-   * @param live whether the time in a state is shown, in colour; otherwise since when, so that a
-   *     line changes only when the cluster does
+   * Returns the lines to print.
+   *
+   * @param live whether to use colors and elapsed times; otherwise timestamps are shown, so that a
+   *     line changes only when its cluster does
    */
   static List<String> lines(List<JsonNode> clusters, Instant now, boolean live) {
     var rows = new ArrayList<List<String>>();
@@ -57,14 +58,14 @@ final class StatusTable {
         reason(cluster));
   }
 
-  /** Why, and how far a drain or handover has come. */
+  /** Returns the reason for the state, followed by any drain progress. */
   private static String reason(JsonNode cluster) {
     var why = cluster.path("reason").path("message").asText();
     var drain = cluster.path("drain");
     return drain.has("connectionsAtFirst") ? why + " " + DrainFormatter.left(drain) + "." : why;
   }
 
-  /** Whom a drain or handover that takes long waits for: a line each. */
+  /** Returns one line per connection that delays a slow drain or handover. */
   private static List<String> waits(JsonNode cluster) {
     var name = cluster.path("name").asText();
     var waitsFor = cluster.path("drain").path("waitsFor");
@@ -79,7 +80,7 @@ final class StatusTable {
     return lines;
   }
 
-  /** Ports that are open only for clients that still know them: a line, with the first of them. */
+  /** Lists the ports that remain open only for clients with stale metadata. */
   private static List<String> lingering(JsonNode cluster) {
     var ports = cluster.path("lingeringPorts");
     if (ports.isEmpty()) {
@@ -102,7 +103,6 @@ final class StatusTable {
             .formatted(cluster.path("name").asText(), String.join(", ", named), until));
   }
 
-  /** What somebody should mend: a line each. */
   private static List<String> warnings(JsonNode cluster) {
     var warnings = new ArrayList<String>();
     for (var node : cluster.path("nodesLeftOut")) {

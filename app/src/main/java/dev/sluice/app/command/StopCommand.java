@@ -5,7 +5,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code sluice stop}. */
+/** Implements {@code sluice stop}. */
 @Command(
     name = "stop",
     description = "Shut a running proxy down gracefully, and wait until it is gone.",

@@ -2,12 +2,12 @@ package dev.sluice.app.command;
 
 import java.util.List;
 
-/** Rows of cells as lines, each column as wide as its widest cell. */
+/** Aligns rows of cells, making each column as wide as its widest cell. */
 final class TableFormatter {
 
   private static final String GAP = "  ";
 
-  /** How a cell looks once it is as wide as its column. */
+  /** Decorates a cell after it has been padded to the column width. */
   interface Look {
     String of(int column, String cell, String padded);
   }
@@ -19,9 +19,9 @@ final class TableFormatter {
   }
 
   /**
-   * Aligned.
+   * Returns one line per row.
    *
-   * @param rows at least one, all of the same length
+   * @param rows at least one row; all rows must have the same length
    */
   static List<String> aligned(List<List<String>> rows, Look look) {
     var widths = new int[rows.getFirst().size()];

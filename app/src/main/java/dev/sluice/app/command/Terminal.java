@@ -6,16 +6,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * Where a command writes.
+ * The output streams of a command.
  *
- * @param out results
- * @param err failures and progress
- * @param interactive whether a person looks at {@code out}: colours and lines that change are
- *     welcome
+ * @param out receives results
+ * @param err receives errors and progress
+ * @param interactive whether colors and cursor movement may be used
  */
 public record Terminal(PrintWriter out, PrintWriter err, boolean interactive) {
 
-  /** Standard output and error of this process. */
+  /** Returns the standard output and standard error of this process. */
   public static Terminal ofThisProcess() {
     var onTerminal = Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
     var interactive = onTerminal && System.getenv("NO_COLOR") == null;

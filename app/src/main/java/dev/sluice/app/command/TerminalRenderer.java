@@ -2,7 +2,7 @@ package dev.sluice.app.command;
 
 import java.util.List;
 
-/** A table that changes in place, for a person at a terminal. */
+/** Redraws a table in place on an interactive terminal. */
 final class TerminalRenderer implements WatchRenderer {
 
   private final Terminal terminal;

@@ -6,15 +6,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** How clients of a virtual cluster are spoken with, for people. */
+/** Formats the TLS settings of a virtual cluster's gateways. */
 final class TlsFormatter {
 
-  /** So long before its end a certificate is warned of. */
   private static final Duration SOON = Duration.ofDays(14);
 
   private TlsFormatter() {}
 
-  /** A line for each gateway that speaks TLS. */
+  /** Returns one line per gateway that uses TLS. */
   static List<String> lines(JsonNode cluster) {
     var lines = new ArrayList<String>();
     for (var gateway : cluster.path("gateways")) {
@@ -46,7 +45,7 @@ final class TlsFormatter {
             shown.path("notAfter").asText());
   }
 
-  /** What somebody should renew: a line each. */
+  /** Returns one line per certificate that has expired or expires soon. */
   static List<String> warnings(JsonNode cluster, Instant now) {
     var warnings = new ArrayList<String>();
     for (var gateway : cluster.path("gateways")) {

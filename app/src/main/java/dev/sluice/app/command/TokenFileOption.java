@@ -39,7 +39,7 @@ final class TokenFileOption {
     return Optional.ofNullable(tokenFile).map(TokenFileOption::read);
   }
 
-  /** Whether it leaves this machine in plain text. Names are not looked up. */
+  /** Returns whether the URL uses plain HTTP to a non-loopback host. Does not resolve names. */
   private static boolean isOverheard(URI url) {
     var host = String.valueOf(url.getHost()).replace("[", "").replace("]", "");
     if (!"http".equalsIgnoreCase(url.getScheme()) || host.equalsIgnoreCase("localhost")) {

@@ -14,7 +14,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code sluice up}. */
+/** Implements {@code sluice up}. */
 @Command(
     name = "up",
     description = {

@@ -10,7 +10,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code sluice validate}. */
+/** Implements {@code sluice validate}. */
 @Command(
     name = "validate",
     description = "Tell everything that is wrong with a configuration, with line and column.",

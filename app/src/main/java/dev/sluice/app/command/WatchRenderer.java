@@ -2,7 +2,7 @@ package dev.sluice.app.command;
 
 import java.util.List;
 
-/** Shows a table again and again. */
+/** Renders successive versions of a table for {@code --watch}. */
 sealed interface WatchRenderer permits TerminalRenderer, AppendingRenderer {
 
   void show(List<String> lines);

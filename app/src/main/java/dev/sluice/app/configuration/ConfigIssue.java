@@ -1,24 +1,23 @@
 package dev.sluice.app.configuration;
 
 /**
- * Something that is wrong, or doubtful, in a configuration.
+ * An error or warning in a configuration.
  *
- * @param severity an error keeps the configuration from being used
- * @param path of the value concerned, such as {@code virtualClusters[0].name}; empty for the whole
+ * @param path the path of the value, such as {@code virtualClusters[0].name}; empty for the whole
  *     document
- * @param line from 1
- * @param column from 1
- * @param message what was expected, what was found; never a secret
+ * @param line the 1-based line
+ * @param column the 1-based column
+ * @param message the description, which must not contain secrets
  */
 public record ConfigIssue(Severity severity, String path, int line, int column, String message) {
 
-  /** Whether a configuration with such a finding can be used. */
+  /** The severity of an issue. A configuration with an error is rejected. */
   public enum Severity {
     ERROR,
     WARNING
   }
 
-  /** One line as compilers print it, which editors can follow. */
+  /** Formats the issue as {@code file:line:column: message}, which editors can link to. */
   public String inFile(String file) {
     var kind = severity == Severity.WARNING ? "warning: " : "";
     var place = path.isEmpty() ? "" : path + ": ";

@@ -7,29 +7,31 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Collects what is found in one document, and knows where its values stand. */
+/** Collects the issues of one document with their source positions. */
 final class ConfigIssues {
 
-  /** Where a value or key stands, both from 1. */
+  /** A 1-based line and column. */
   record Position(int line, int column) {
     static final Position START = new Position(1, 1);
   }
 
   /**
-   * Shorter values of the environment are shown, in characters: a port, a number or a flag that
-   * happens to stand in a sentence is no secret, and the sentence is to stay readable.
+   * Shorter environment values, such as ports and flags, are not redacted because they would match
+   * unrelated parts of a message.
    */
   private static final int SHORTEST_CONCEALED = 6;
 
   private final Map<String, Position> positions;
   private final List<ConfigIssue> found = new ArrayList<>();
 
-  /** What came from the environment, and how it is written in the document; longest first. */
+  /** Maps environment values to their placeholders, longest value first. */
   private final Map<String, String> concealed =
       new TreeMap<>(Comparator.comparingInt(String::length).reversed().thenComparing(text -> text));
 
   /**
-   * @param positions of values by path; may still grow
+   * Creates an empty collection.
+   *
+   * @param positions a live map from value path to position
    */
   ConfigIssues(Map<String, Position> positions) {
     this.positions = positions;
@@ -48,8 +50,8 @@ final class ConfigIssues {
   }
 
   /**
-   * From now on a message that would show this value of the environment, which may be a secret,
-   * shows what the document says instead.
+   * Replaces an environment value, which may be a secret, with its placeholder in all later
+   * messages.
    */
   void conceal(String value, String written) {
     if (value.length() >= SHORTEST_CONCEALED) {
@@ -57,7 +59,6 @@ final class ConfigIssues {
     }
   }
 
-  /** The line of a value, for messages that refer to another place. */
   int lineOf(String path) {
     return at(path).line();
   }
@@ -70,7 +71,7 @@ final class ConfigIssues {
     return found.stream().anyMatch(f -> f.severity() == Severity.ERROR);
   }
 
-  /** In the order of the document. */
+  /** Returns the distinct issues in document order. */
   List<ConfigIssue> inOrder() {
     return found.stream()
         .distinct()

@@ -13,8 +13,9 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * A mapping of the document and where it stands. What has the wrong shape is absent here: the
- * schema has already said so, and one mistake is told once.
+ * Provides typed access to a node of a configuration document.
+ *
+ * <p>A value of the wrong type reads as absent, because schema validation has already reported it.
  */
 final class ConfigNode {
 
@@ -44,12 +45,12 @@ final class ConfigNode {
     return value.has(key);
   }
 
-  /** The mapping under a key; one without keys if it is not there. */
+  /** Returns the node under the key, or an empty node if the key is missing. */
   ConfigNode entry(String key) {
     return new ConfigNode(document, path(key), value.path(key));
   }
 
-  /** The mappings of the list under a key. */
+  /** Returns the elements of the list under the key. */
   List<ConfigNode> entries(String key) {
     var entries = new ArrayList<ConfigNode>();
     for (var item : value.path(key)) {
@@ -58,19 +59,18 @@ final class ConfigNode {
     return entries;
   }
 
-  /** The keys of the mapping, in the order of the document. */
+  /** Returns the keys in document order. */
   List<String> keys() {
     var keys = new ArrayList<String>();
     value.fieldNames().forEachRemaining(keys::add);
     return keys;
   }
 
-  /** What stands here if it is no mapping but a text. */
+  /** Returns this node's value if it is a string. */
   Optional<String> asText() {
     return value.isTextual() ? Optional.of(value.asText()) : Optional.empty();
   }
 
-  /** The texts of the list under a key. */
   Optional<List<String>> texts(String key) {
     if (!value.path(key).isArray()) {
       return Optional.empty();
@@ -80,7 +80,6 @@ final class ConfigNode {
     return Optional.of(texts);
   }
 
-  /** The texts of the mapping under a key, by their keys. */
   Map<String, String> pairs(String key) {
     var pairs = new TreeMap<String, String>();
     value
@@ -124,9 +123,7 @@ final class ConfigNode {
     return converted(key, ConfigValues::endpoint, "HOST:PORT with a port of 1 to 65535");
   }
 
-  /**
-   * @param directory to which it is relative
-   */
+  /** Returns the path under the key, resolved against the directory. */
   Optional<Path> path(String key, Path directory) {
     return converted(key, text -> resolved(directory, text), "a path that may be on this system");
   }
@@ -135,11 +132,11 @@ final class ConfigNode {
     try {
       return Optional.of(directory.resolve(text));
     } catch (InvalidPathException _) {
-      return Optional.empty(); // With a character that no path has here, NUL for one.
+      return Optional.empty(); // Illegal character, such as NUL.
     }
   }
 
-  /** In bytes. */
+  /** Returns the size under the key, in bytes. */
   Optional<Long> size(String key) {
     return valid(key)
         .filter(JsonNode::isValueNode)
@@ -151,7 +148,7 @@ final class ConfigNode {
     document.findings().error(path(key), message);
   }
 
-  /** About all that stands here. */
+  /** Reports an error for this node as a whole. */
   void error(String message) {
     document.findings().error(path, message);
   }
@@ -160,7 +157,7 @@ final class ConfigNode {
     document.findings().warning(path(key), message);
   }
 
-  /** How the value under a key reads in a message. */
+  /** Formats the value under the key for a message, without revealing secrets. */
   String shown(String key) {
     return document.shown(path(key), value.path(key));
   }

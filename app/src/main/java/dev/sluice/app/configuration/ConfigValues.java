@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Durations, sizes and addresses as people write them. Empty where the text is none. */
+/** Parses durations, sizes and addresses. The parse methods return empty for invalid input. */
 final class ConfigValues {
 
   private static final Pattern DURATION =
@@ -17,7 +17,7 @@ final class ConfigValues {
 
   private ConfigValues() {}
 
-  /** {@code 1h}, {@code 1m30s}, {@code 500ms}. */
+  /** Parses a duration such as {@code 1h}, {@code 1m30s} or {@code 500ms}. */
   static Optional<Duration> duration(String text) {
     var matcher = DURATION.matcher(text);
     if (text.isEmpty() || !matcher.matches()) {
@@ -30,7 +30,7 @@ final class ConfigValues {
             .plusMillis(number(matcher, 4)));
   }
 
-  /** In bytes; {@code 100MiB}, {@code 1048576}. */
+  /** Parses a size such as {@code 100MiB} or {@code 1048576} into bytes. */
   static Optional<Long> size(String text) {
     var matcher = SIZE.matcher(text);
     if (!matcher.matches()) {
@@ -46,7 +46,7 @@ final class ConfigValues {
     return Optional.of(number(matcher, 1) << shift);
   }
 
-  /** {@code kafka-0:9092}, {@code [::1]:9092}. */
+  /** Parses an address such as {@code kafka-0:9092} or {@code [::1]:9092}. */
   static Optional<Endpoint> endpoint(String text) {
     var matcher = HOST_PORT.matcher(text);
     if (!matcher.matches()) {
@@ -57,7 +57,7 @@ final class ConfigValues {
     return port < 1 || port > 65_535 ? Optional.empty() : Optional.of(new Endpoint(host, port));
   }
 
-  /** The way back of {@link #duration}. */
+  /** Formats a duration in the syntax of {@link #duration}. */
   static String shown(Duration duration) {
     if (duration.isZero()) {
       return "0s";

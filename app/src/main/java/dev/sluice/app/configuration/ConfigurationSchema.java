@@ -17,8 +17,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The published JSON Schema, which is the one place that says what a configuration may contain. A
- * {@code title} in it says what is expected there.
+ * The published JSON Schema that defines what a configuration may contain.
+ *
+ * <p>Error messages use a subschema's {@code title} to describe the expected value.
  */
 public final class ConfigurationSchema {
 
@@ -35,12 +36,12 @@ public final class ConfigurationSchema {
             .getSchema(text, InputFormat.JSON);
   }
 
-  /** The schema of a proxy's configuration, of this version. */
+  /** Loads the bundled schema of the proxy configuration. */
   public static ConfigurationSchema load() {
     return load(PROXY);
   }
 
-  /** The schema of a roll's configuration, of this version. */
+  /** Loads the bundled schema of the roll configuration. */
   public static ConfigurationSchema loadRoll() {
     return load(ROLL);
   }
@@ -54,12 +55,12 @@ public final class ConfigurationSchema {
     }
   }
 
-  /** As published: JSON. */
+  /** Returns the schema's source text. */
   public String text() {
     return text;
   }
 
-  /** Adds what the schema finds wrong to the findings of the document. */
+  /** Adds all schema violations to the document's issues. */
   void judge(YamlDocument document) {
     var errors = schema.validate(document.root());
     if (errors.stream().filter(error -> takesQuotesOff(error, document)).count() > 0) {
@@ -68,7 +69,10 @@ public final class ConfigurationSchema {
     errors.forEach(error -> report(error, document));
   }
 
-  /** Where a number or a truth value is expected, and a quoted variable says one. */
+  /**
+   * Converts a quoted environment variable with a type error to a number or boolean, and returns
+   * whether the document changed.
+   */
   private static boolean takesQuotesOff(Error error, YamlDocument document) {
     var elements = elements(error.getInstanceLocation());
     if (!error.getKeyword().equals("type") || elements.isEmpty()) {

@@ -6,13 +6,10 @@ import dev.sluice.proxy.DrainStrategy;
 import dev.sluice.proxy.NetworkConfig;
 import java.time.Duration;
 
-/** From {@code drainTimeout} and {@code drain} of a virtual cluster to their record. */
+/** Parses {@code drainTimeout} and {@code drain} of a virtual cluster. */
 final class DrainConfigParser {
 
-  /**
-   * For measurements only, and no part of the configuration: what quiet drains are worth is seen
-   * beside others.
-   */
+  /** Selects another drain strategy for comparison in benchmarks. Not a supported setting. */
   private static final String MANNER = "sluice.development.drain";
 
   private final NetworkConfig network;

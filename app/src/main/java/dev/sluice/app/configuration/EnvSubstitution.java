@@ -10,13 +10,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The text of a scalar with {@code ${env:NAME}} and {@code ${env:NAME:-DEFAULT}} replaced. What
- * came from the environment may be a secret: messages show the text as written.
+ * The result of expanding {@code ${env:NAME}} and {@code ${env:NAME:-DEFAULT}} in a scalar.
  *
- * @param text with what the environment says
- * @param missing variables that are not set and have no default
- * @param replaced whether anything came from the environment
- * @param found what came from it, and how that is written
+ * @param text the expanded text, which may contain secrets
+ * @param missing the variables that are unset and have no default
+ * @param replaced whether the scalar contained a placeholder
+ * @param found maps each substituted value to its placeholder, for redaction
  */
 record EnvSubstitution(
     String text, List<String> missing, boolean replaced, Map<String, String> found) {
@@ -29,7 +28,7 @@ record EnvSubstitution(
     found = Map.copyOf(found);
   }
 
-  /** Whether a text is nothing but one variable. */
+  /** Returns whether the text consists of exactly one placeholder. */
   static boolean isVariable(String written) {
     return VARIABLE.matcher(written).matches();
   }

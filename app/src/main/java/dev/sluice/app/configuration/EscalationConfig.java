@@ -4,11 +4,11 @@ import java.net.URI;
 import java.util.List;
 
 /**
- * Whom to tell when a virtual cluster fails.
+ * Configures the webhook that is called when a virtual cluster fails.
  *
- * @param url http or https; receives a POST
- * @param messageFormat for {@link String#format}, with one {@code %s} for each argument
- * @param args what stands for the {@code %s}, in order
+ * @param url the HTTP or HTTPS URL to post to
+ * @param messageFormat a {@link String#format} pattern with one {@code %s} per argument
+ * @param args the format arguments, in order
  */
 public record EscalationConfig(URI url, String messageFormat, List<Argument> args) {
 
@@ -16,7 +16,7 @@ public record EscalationConfig(URI url, String messageFormat, List<Argument> arg
     args = List.copyOf(args);
   }
 
-  /** What a message can tell. */
+  /** The values that a message can include. */
   public enum Argument {
     VIRTUAL_CLUSTER,
     EXCEPTION_MESSAGE

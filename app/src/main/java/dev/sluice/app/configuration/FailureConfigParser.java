@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** From {@code proxy.onVirtualClusterFailure} to its records. */
+/** Parses {@code proxy.onVirtualClusterFailure}. */
 final class FailureConfigParser {
 
   private static final int DEFAULT_MAX_RETRIES = 3;
@@ -75,7 +75,8 @@ final class FailureConfigParser {
         return Optional.of(url);
       }
     } catch (URISyntaxException _) {
-      // Told below, without the text of the exception: it repeats the URL, which may hold a secret.
+      // Reported below. The exception's message is omitted because the URL in it may contain a
+      // secret.
     }
     entry.error("url", "expected an http or https URL with a host, found " + entry.shown("url"));
     return Optional.empty();

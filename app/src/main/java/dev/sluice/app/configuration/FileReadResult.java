@@ -9,13 +9,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** What became of reading a file: its text, or what is wrong with it. */
+/** The content of a configuration file, or the reason it could not be read. */
 sealed interface FileReadResult {
 
   /**
-   * It could be read.
+   * The content of a readable file.
    *
-   * @param directory to which paths in it are relative
+   * @param directory the base for relative paths in the file
    */
   record Text(String text, Path directory) implements FileReadResult {}
 

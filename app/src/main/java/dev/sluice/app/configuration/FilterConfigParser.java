@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The filters that virtual clusters name: {@code filterDefinitions} says what they are, {@code
- * defaultFilters} who has them that names none.
+ * Parses {@code filterDefinitions} and resolves the references in {@code defaultFilters} and each
+ * virtual cluster's {@code filters}.
  */
 final class FilterConfigParser {
 
@@ -41,12 +41,12 @@ final class FilterConfigParser {
     defaults = named(root.entries("defaultFilters"));
   }
 
-  /** The filters of a virtual cluster, in the order in which requests pass them. */
+  /** Returns the filters of a virtual cluster in request order. */
   List<FilterConfig> of(ConfigNode virtualCluster) {
     return virtualCluster.has("filters") ? named(virtualCluster.entries("filters")) : defaults;
   }
 
-  /** Once all references are known. */
+  /** Warns about unused definitions. Call after all virtual clusters are parsed. */
   void warnOfUnused() {
     entries.forEach(
         (name, entry) -> {
@@ -106,7 +106,7 @@ final class FilterConfigParser {
         .orElse(known.isEmpty() ? "; there are none" : "; there are " + String.join(", ", known));
   }
 
-  /** Empty if something is wrong with them, which is then said. */
+  /** Returns the settings, or empty after reporting their errors. */
   private static Optional<Settings> settings(ConfigNode entry, FilterFactory factory) {
     var config = entry.entry("config");
     var known = factory.settings();

@@ -5,14 +5,14 @@ import dev.sluice.proxy.VirtualClusterConfig;
 import java.util.Collection;
 import java.util.Collections;
 
-/** Filters of different virtual clusters that must not stand before the same Kafka cluster. */
+/** Detects conflicting filters on virtual clusters that share a target cluster. */
 final class FilterConflictDetector {
 
   private FilterConflictDetector() {}
 
   /**
-   * Reports how filters of a virtual cluster clash with those of the ones before it. Two have the
-   * same Kafka cluster if they name a common bootstrap server: more cannot be known here.
+   * Reports conflicts with previously parsed virtual clusters. Cluster IDs are not known yet, so a
+   * common bootstrap server is taken to mean the same target.
    */
   static void report(
       ConfigNode entry, VirtualClusterConfig spec, Collection<VirtualClusterConfig> before) {

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.TreeMap;
 
-/** The types of filters that are on the class path. */
+/** The filter factories on the class path, by type name. */
 final class FilterTypes {
 
   private final Map<String, FilterFactory> byName = new TreeMap<>();

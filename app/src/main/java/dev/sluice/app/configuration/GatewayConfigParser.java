@@ -8,7 +8,7 @@ import dev.sluice.proxy.SniHostPattern;
 import java.util.Locale;
 import java.util.Optional;
 
-/** From an entry of {@code gateways} to its record. */
+/** Parses one element of {@code gateways}. */
 final class GatewayConfigParser {
 
   private static final String BY_HOST_NAME = "sniHostIdentifiesNode";
@@ -19,10 +19,6 @@ final class GatewayConfigParser {
   private final PortConflictDetector ports;
   private final TlsConfigParser tls;
 
-  /**
-   * @param cluster the name of the gateway's virtual cluster
-   * @param ports claimed so far
-   */
   GatewayConfigParser(
       ConfigNode gateway, String cluster, PortConflictDetector ports, TlsConfigParser tls) {
     this.gateway = gateway;
@@ -31,7 +27,7 @@ final class GatewayConfigParser {
     this.tls = tls;
   }
 
-  /** Empty if it has no address to listen on, which has been told. */
+  /** Returns the gateway, or empty if an error was reported for its name or address. */
   Optional<GatewayConfig> bind() {
     var name = gateway.text("name");
     if (name.isEmpty()) {
@@ -53,8 +49,6 @@ final class GatewayConfigParser {
         .map(mode -> ProxyProtocol.valueOf(mode.toUpperCase(Locale.ROOT)))
         .orElse(ProxyProtocol.DISABLED);
   }
-
-  // ---- by port -------------------------------------------------------------------------------
 
   private Optional<GatewayConfig> byPort(String name, String owner) {
     var entry = gateway.entry("portIdentifiesNode");
@@ -78,8 +72,6 @@ final class GatewayConfigParser {
     ports.claimAll(entry, spec, owner);
     return Optional.of(spec);
   }
-
-  // ---- by host name --------------------------------------------------------------------------
 
   private Optional<GatewayConfig> byHostName(String name, String owner) {
     var entry = gateway.entry(BY_HOST_NAME);

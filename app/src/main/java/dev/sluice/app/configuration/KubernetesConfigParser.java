@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** From {@code platform.kubernetes} to its record. */
+/** Parses {@code platform.kubernetes}. */
 final class KubernetesConfigParser {
 
   private final ConfigNode kubernetes;
@@ -19,7 +19,7 @@ final class KubernetesConfigParser {
     this.kubernetes = kubernetes;
   }
 
-  /** Empty when something that is needed has the wrong form, of which a finding tells. */
+  /** Returns the settings, or empty if an error was reported for a required value. */
   Optional<KubernetesSettings> bind() {
     var selections = selections();
     if (selections.isEmpty()) {

@@ -7,15 +7,14 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The management API.
+ * Configures the management API.
  *
- * @param bindAddress a local address
- * @param port 0 takes a free one
- * @param tls how callers are spoken with; empty: in plain text
- * @param tokenFile its first line is the bearer token that callers must send; if empty, changes are
- *     accepted from this host only
- * @param readiness when the proxy counts as ready
- * @param prometheus whether {@code GET /metrics} answers
+ * @param port the port, or 0 for an ephemeral port
+ * @param tls the TLS settings, or empty for plain HTTP
+ * @param tokenFile a file whose first line is the required bearer token; if empty, only local
+ *     callers may make changes
+ * @param readiness determines when the proxy is ready
+ * @param prometheus whether {@code GET /metrics} is enabled
  */
 public record ManagementConfig(
     String bindAddress,
@@ -28,7 +27,6 @@ public record ManagementConfig(
   public static final String DEFAULT_BIND_ADDRESS = "127.0.0.1";
   public static final int DEFAULT_PORT = 9190;
 
-  /** What holds where the configuration says nothing. */
   public static final ManagementConfig DEFAULT =
       new ManagementConfig(
           DEFAULT_BIND_ADDRESS,
@@ -38,20 +36,18 @@ public record ManagementConfig(
           Readiness.Policy.ALL,
           true);
 
-  /** That URLs of it begin with. */
+  /** Returns the URL scheme of the API. */
   public String scheme() {
     return tls.isPresent() ? "https" : "http";
   }
 
   /**
-   * Whether others than this machine may listen to what is said. Literal addresses only: it is
-   * judged without asking a name server.
+   * Returns whether the API serves plain HTTP on a non-loopback address. Does not resolve names.
    */
   public boolean isOverheard() {
     return tls.isEmpty() && !isLoopback();
   }
 
-  /** Whether it is reached from this machine only. */
   boolean isLoopback() {
     if (bindAddress.equals("localhost")) {
       return true;

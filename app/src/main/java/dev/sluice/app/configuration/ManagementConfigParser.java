@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** From {@code management} to its record. */
+/** Parses the {@code management} section. */
 final class ManagementConfigParser {
 
   private ManagementConfigParser() {}
@@ -31,7 +31,6 @@ final class ManagementConfigParser {
     return spec;
   }
 
-  /** Of what others than this machine could do or hear. */
   private static void warn(ConfigNode entry, ManagementConfig spec) {
     if (!spec.isLoopback() && !entry.has("tokenFile")) {
       entry.warning(

@@ -2,7 +2,7 @@ package dev.sluice.app.configuration;
 
 import dev.sluice.proxy.NetworkConfig;
 
-/** From {@code network.proxy} to its record. */
+/** Parses {@code network.proxy}. */
 final class NetworkConfigParser {
 
   private NetworkConfigParser() {}

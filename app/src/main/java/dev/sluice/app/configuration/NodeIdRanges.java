@@ -4,7 +4,7 @@ import dev.sluice.proxy.GatewayConfig.NodeIdRange;
 import java.util.ArrayList;
 import java.util.List;
 
-/** From {@code nodeIdRanges} to their records. */
+/** Parses a gateway's {@code nodeIdRanges}. */
 final class NodeIdRanges {
 
   private static final List<NodeIdRange> DEFAULT = List.of(new NodeIdRange("default", 0, 2));

@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/** What holds for as long as the process runs: a reload that changes it is refused. */
+/** The settings that require a process restart. A reload that changes one is rejected. */
 public final class NonReloadableSections {
 
   private static final Map<String, Function<ProxyServerConfig, Object>> SECTIONS = sections();
 
   private NonReloadableSections() {}
 
-  /** The paths of what differs and cannot, in the order of the documentation. */
+  /** Returns the paths of the non-reloadable settings that differ. */
   public static List<String> changed(ProxyServerConfig running, ProxyServerConfig asked) {
     return SECTIONS.entrySet().stream()
         .filter(one -> !one.getValue().apply(running).equals(one.getValue().apply(asked)))

@@ -11,17 +11,19 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which port is wanted by whom, and where two want the same. Gateways that go by host names may
- * share a port, if no name is wanted twice and they listen in the same way.
+ * Detects ports that are configured more than once.
+ *
+ * <p>SNI gateways may share a port if their host names are distinct and their bind address and
+ * PROXY protocol mode match.
  */
 final class PortConflictDetector {
 
   private static final int LAST_PORT = 65_535;
 
   /**
-   * A place that somebody wants.
+   * One use of an address.
    *
-   * @param shared how it can be shared; null: it cannot
+   * @param shared the SNI binding, or null if the port is exclusive
    */
   private record Claim(BindAddress place, String owner, int line, @Nullable Sharing shared) {}
 
@@ -39,10 +41,10 @@ final class PortConflictDetector {
   }
 
   /**
-   * Tells a collision, naming both owners.
+   * Claims a port exclusively and reports any conflict with both owners.
    *
-   * @param path of the value that asks for the port
-   * @param bindAddress empty: all local addresses
+   * @param path the path of the value that sets the port
+   * @param bindAddress the address, or empty for all local addresses
    */
   void claim(String path, Optional<String> bindAddress, int port, String owner) {
     claim(
@@ -51,7 +53,7 @@ final class PortConflictDetector {
         new Claim(BindAddress.of(bindAddress, port), owner, findings.lineOf(path), null));
   }
 
-  /** Claims the port of a gateway that goes by host names. */
+  /** Claims the port of an SNI gateway. */
   void claimShared(ConfigNode entry, GatewayConfig spec, SniHostPattern names, String owner) {
     var path = entry.path("bootstrapAddress");
     var claim =
@@ -102,7 +104,7 @@ final class PortConflictDetector {
         : "expected a port of its own, found that port " + port + " is wanted by";
   }
 
-  /** Claims all ports of a gateway at which the port identifies the node. */
+  /** Claims the bootstrap and node ports of a {@code portIdentifiesNode} gateway. */
   void claimAll(ConfigNode entry, GatewayConfig spec, String owner) {
     var bind = spec.bindAddress();
     var key = entry.has("nodeStartPort") ? "nodeStartPort" : "bootstrapAddress";

@@ -6,17 +6,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Reads configurations. */
+/** Loads and validates proxy configurations. */
 public final class ProxyConfigLoader {
 
-  /** Larger files are refused. */
+  /** Maximum size of a configuration file. */
   public static final int MAX_BYTES = 4 * 1024 * 1024;
 
   private final ConfigurationSchema schema;
   private final Function<String, Optional<String>> environment;
 
   /**
-   * @param environment the value of a variable; empty if it is not set
+   * Creates a loader.
+   *
+   * @param environment looks up an environment variable
    */
   public ProxyConfigLoader(
       ConfigurationSchema schema, Function<String, Optional<String>> environment) {
@@ -24,23 +26,23 @@ public final class ProxyConfigLoader {
     this.environment = environment;
   }
 
-  /** What became of a file. */
+  /** The result of loading a configuration. */
   public sealed interface Outcome {
 
-    /** In the order of the document. */
+    /** Returns the errors and warnings in document order. */
     List<ConfigIssue> findings();
 
-    /** No error was found; warnings may have been. */
+    /** A valid configuration, possibly with warnings. */
     record Accepted(ProxyServerConfig configuration, List<ConfigIssue> findings)
         implements Outcome {}
 
-    /** At least one error was found. */
+    /** A configuration with at least one error. */
     record Rejected(List<ConfigIssue> findings) implements Outcome {}
   }
 
   /**
-   * Reads a file. Never throws: that it cannot be read is a finding, too. Paths in it are relative
-   * to its directory.
+   * Loads a file, resolving relative paths against its directory. I/O errors are returned as
+   * issues.
    */
   public Outcome read(Path file) {
     return switch (FileReadResult.of(file, MAX_BYTES)) {
@@ -50,9 +52,9 @@ public final class ProxyConfigLoader {
   }
 
   /**
-   * Reads the text of a file.
+   * Loads a configuration from a string.
    *
-   * @param directory to which paths in it are relative
+   * @param directory the base for relative paths
    */
   public Outcome read(String text, Path directory) {
     return validate(YamlDocument.read(text, environment), directory);

@@ -12,12 +12,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * A configuration in which no error was found.
+ * The validated configuration of a proxy process.
  *
- * @param management where the proxy is watched and told what to do
- * @param proxy what the proxy serves
- * @param escalation whom to tell when a virtual cluster fails
- * @param reload how the next one takes its place
+ * @param escalation the webhook to call when a virtual cluster fails
  */
 public record ProxyServerConfig(
     ManagementConfig management,
@@ -25,10 +22,7 @@ public record ProxyServerConfig(
     Optional<EscalationConfig> escalation,
     ReloadConfig reload) {
 
-  /**
-   * The files that it names and whose content is a part of it, each with the digest of what was in
-   * it when it was read.
-   */
+  /** Returns the referenced TLS files, each with the digest of its content at load time. */
   public SortedMap<Path, String> namedFiles() {
     var files = new TreeMap<Path, String>();
     management.tls().ifPresent(tls -> files.putAll(tls.digests()));

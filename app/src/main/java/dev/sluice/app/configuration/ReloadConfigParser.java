@@ -5,7 +5,7 @@ import dev.sluice.lifecycle.reload.ReloadMode;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.lifecycle.reload.ReloadStrategy;
 
-/** From {@code reload} to its record. */
+/** Parses the {@code reload} section. */
 final class ReloadConfigParser {
 
   private ReloadConfigParser() {}

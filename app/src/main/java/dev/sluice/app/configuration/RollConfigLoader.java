@@ -5,14 +5,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Reads configurations of rolls. */
+/** Loads and validates roll configurations. */
 public final class RollConfigLoader {
 
   private final ConfigurationSchema schema;
   private final Function<String, Optional<String>> environment;
 
   /**
-   * @param environment the value of a variable; empty if it is not set
+   * Creates a loader.
+   *
+   * @param environment looks up an environment variable
    */
   public RollConfigLoader(
       ConfigurationSchema schema, Function<String, Optional<String>> environment) {
@@ -20,23 +22,23 @@ public final class RollConfigLoader {
     this.environment = environment;
   }
 
-  /** What became of a file. */
+  /** The result of loading a configuration. */
   public sealed interface Outcome {
 
-    /** In the order of the document. */
+    /** Returns the errors and warnings in document order. */
     List<ConfigIssue> findings();
 
-    /** No error was found; warnings may have been. */
+    /** A valid configuration, possibly with warnings. */
     record Accepted(RollConfiguration configuration, List<ConfigIssue> findings)
         implements Outcome {}
 
-    /** At least one error was found. */
+    /** A configuration with at least one error. */
     record Rejected(List<ConfigIssue> findings) implements Outcome {}
   }
 
   /**
-   * Reads a file. Never throws: that it cannot be read is a finding, too. Paths in it are relative
-   * to its directory.
+   * Loads a file, resolving relative paths against its directory. I/O errors are returned as
+   * issues.
    */
   public Outcome read(Path file) {
     return switch (FileReadResult.of(file, ProxyConfigLoader.MAX_BYTES)) {
@@ -46,9 +48,9 @@ public final class RollConfigLoader {
   }
 
   /**
-   * Reads the text of a file.
+   * Loads a configuration from a string.
    *
-   * @param directory to which paths in it are relative
+   * @param directory the base for relative paths
    */
   public Outcome read(String text, Path directory) {
     var document = YamlDocument.read(text, environment);

@@ -29,7 +29,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** From the document of a roll to its record. */
+/** Parses the root of a roll configuration. */
 final class RollConfigParser {
 
   private static final Duration DEFAULT_SHUTDOWN_LIMIT = Duration.ofMinutes(10);
@@ -48,7 +48,7 @@ final class RollConfigParser {
     this.environment = environment;
   }
 
-  /** Empty when something that is needed has the wrong form, of which a finding tells. */
+  /** Returns the configuration, or empty if an error was reported for a required value. */
   Optional<RollConfiguration> bind() {
     var values = new TreeMap<Integer, Map<String, String>>();
     var held = new TreeSet<Integer>();

@@ -15,12 +15,12 @@ import java.util.Set;
 import java.util.SortedMap;
 
 /**
- * A roll's configuration in which no error was found.
+ * The validated configuration of a roll.
  *
- * @param servers that are written down; empty when the platform knows them
- * @param values what places in commands and addresses stand for, by server
- * @param observationLimit of one look
- * @param stateFolder of journals and locks, by cluster
+ * @param servers the configured nodes; empty if the platform discovers them
+ * @param values the values of placeholders in commands and addresses, by node ID
+ * @param observationLimit the timeout for one observation of the cluster
+ * @param stateFolder holds one directory per cluster with its journal and lock
  */
 public record RollConfiguration(
     Owner platform,
@@ -48,29 +48,28 @@ public record RollConfiguration(
         stateFolder);
   }
 
-  /** Who owns the servers' processes. */
+  /** Selects the platform that runs the Kafka processes. */
   public sealed interface Owner {
 
     /**
-     * A supervisor of local processes.
+     * Local processes under a supervisor.
      *
-     * @param folder of its cluster
-     * @param shutdownLimit of a controlled shutdown
+     * @param folder the cluster's directory
+     * @param shutdownLimit the timeout for a controlled shutdown
      */
     record Processes(Path folder, Duration shutdownLimit) implements Owner {}
 
-    /** Commands that a person wrote down. */
+    /** Nodes that are managed through user-defined commands. */
     record Commanded(CommandPlatform.Commands commands) implements Owner {}
 
-    /** Kubernetes. */
+    /** Nodes that run as Kubernetes pods. */
     record Pods(KubernetesSettings settings) implements Owner {}
   }
 
   /**
-   * How Kafka is reached.
+   * Connection settings for the admin clients.
    *
-   * @param brokers bootstrap addresses
-   * @param controllers the same of controllers; empty when they cannot be reached
+   * @param controllers the controller addresses, or empty if controllers are not reachable directly
    * @param properties client properties for brokers, including secrets
    * @param controllerProperties client properties for controllers, including secrets
    */
@@ -80,14 +79,14 @@ public record RollConfiguration(
       Map<String, String> properties,
       Map<String, String> controllerProperties) {
 
-    /** Values may be secrets: only keys are shown. */
+    /** Omits property values, which may be secrets. */
     @Override
     public String toString() {
       return "Kafka[" + brokers + ", " + properties.keySet() + "]";
     }
   }
 
-  /** Who knows about the replay of logs. Addresses may have places. */
+  /** Selects the source of log recovery progress. Addresses may contain placeholders. */
   public sealed interface Recovery {
 
     Duration limit();
@@ -96,16 +95,16 @@ public record RollConfiguration(
 
     record Jmx(String address, Duration limit) implements Recovery {}
 
-    /** The agent that every local process has, or nobody. */
+    /** Uses the built-in agent for local processes and no probe on other platforms. */
     record OfPlatform(Duration limit) implements Recovery {}
   }
 
   /**
-   * What the configuration of servers is compared with.
+   * Controls how a node's current config is compared with its desired config.
    *
-   * @param file of properties, with places; empty: that of the platform, if it has one
-   * @param ignored keys that never count, beside those that make a server what it is
-   * @param compares whether anybody compares
+   * @param file the desired properties file, whose path may contain placeholders; empty to use the
+   *     platform's
+   * @param ignored the keys to exclude, in addition to the node's identity keys
    */
   public record Compared(Optional<String> file, Set<String> ignored, boolean compares) {}
 }

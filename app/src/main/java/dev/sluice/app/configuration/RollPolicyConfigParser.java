@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** From {@code policy} to its record. */
+/** Parses the {@code policy} section of a roll configuration. */
 final class RollPolicyConfigParser {
 
   private static final Duration MOST = Duration.ofDays(1);
@@ -32,9 +32,6 @@ final class RollPolicyConfigParser {
     this.policy = policy;
   }
 
-  /**
-   * @param held servers that are never acted upon
-   */
   RollPolicy bind(Set<Integer> held) {
     var standard = RollPolicy.DEFAULT;
     return new RollPolicy(

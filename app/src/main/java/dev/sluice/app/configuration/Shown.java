@@ -2,7 +2,7 @@ package dev.sluice.app.configuration;
 
 import com.fasterxml.jackson.databind.JsonNode;
 
-/** How a value reads in a message. */
+/** Formats configuration values for error messages. */
 final class Shown {
 
   private static final int MAX_CHARACTERS = 60;

@@ -6,12 +6,14 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The known name that somebody who wrote another one probably meant. */
+/** Suggests the closest known name for a misspelled one. */
 final class SpellingSuggester {
 
   private SpellingSuggester() {}
 
-  /** Empty if none is near: more than a third of the characters would have to change. */
+  /**
+   * Returns the closest candidate within two edits or a third of the length, whichever is greater.
+   */
   static Optional<String> to(String written, Collection<String> known) {
     return known.stream()
         .flatMap(name -> near(name, distance(lower(written), lower(name)), written.length()))
@@ -30,7 +32,7 @@ final class SpellingSuggester {
     return text.toLowerCase(Locale.ROOT);
   }
 
-  /** Levenshtein: insertions, deletions and replacements. */
+  /** Returns the Levenshtein distance. */
   private static int distance(String a, String b) {
     var previous = new int[b.length() + 1];
     for (int j = 0; j <= b.length(); j++) {

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A Kafka cluster behind virtual clusters.
+ * The connection settings of a target Kafka cluster.
  *
- * @param servers to bootstrap from; empty if something is wrong with them, which has been told
- * @param tls how they are spoken with; empty: in plain text
+ * @param servers the valid bootstrap servers; may be empty if an error was reported
+ * @param tls the TLS settings, or empty for plaintext
  */
 record TargetConfig(List<Endpoint> servers, Optional<TlsConfig> tls) {
 

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The Kafka clusters behind virtual clusters: defined by name, or in place. */
+/** Parses target clusters, whether named in {@code clusterDefinitions} or given inline. */
 final class TargetConfigParser {
 
   private final Map<String, TargetConfig> defined = new LinkedHashMap<>();
@@ -32,7 +32,7 @@ final class TargetConfigParser {
     }
   }
 
-  /** The definition that {@code target} names. */
+  /** Returns the definition that {@code target} refers to. */
   TargetConfig referred(ConfigNode target) {
     return target.text("cluster").map(name -> referred(target, name)).orElse(TargetConfig.NONE);
   }
@@ -55,7 +55,7 @@ final class TargetConfigParser {
     return defined.getOrDefault(name, TargetConfig.NONE);
   }
 
-  /** What {@code targetCluster} says. */
+  /** Parses {@code targetCluster}. */
   TargetConfig inPlace(ConfigNode virtualCluster) {
     return target(virtualCluster.entry("targetCluster"));
   }
@@ -64,7 +64,7 @@ final class TargetConfigParser {
     return new TargetConfig(servers(entry), tls.bind(entry));
   }
 
-  /** Once all references are known. */
+  /** Warns about unused definitions. Call after all virtual clusters are parsed. */
   void warnOfUnused() {
     entries.forEach(
         (name, entry) -> {

@@ -7,8 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Opens all that {@code tls} names, as the proxy does when it sets a virtual cluster up. Not done
- * when a configuration is read: there, one that cannot be opened concerns one virtual cluster.
+ * Verifies that all keys and certificates in a configuration can be loaded.
+ *
+ * <p>This is separate from loading the configuration, because at run time an unusable key fails
+ * only the virtual cluster that uses it.
  */
 public final class TlsCheck {
 
@@ -16,7 +18,7 @@ public final class TlsCheck {
 
   private TlsCheck() {}
 
-  /** What cannot be used, in sentences. Blocks. */
+  /** Returns one message per unusable TLS section. Blocks on file I/O. */
   public static List<String> objections(ProxyServerConfig configuration) {
     var check = new TlsCheck();
     configuration

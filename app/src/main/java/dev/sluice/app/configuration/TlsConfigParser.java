@@ -14,9 +14,9 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * From {@code tls}, of a gateway, a Kafka cluster or the management API, to its record. A file that
- * cannot be read is a warning only: it makes the one virtual cluster fail that names it, and no
- * other.
+ * Parses the {@code tls} section of a gateway, a target cluster or the management API.
+ *
+ * <p>An unreadable file is only a warning, so that it does not affect other virtual clusters.
  */
 final class TlsConfigParser {
 
@@ -25,21 +25,23 @@ final class TlsConfigParser {
   private final Path directory;
   private final String consequence;
 
-  /** Of virtual clusters; paths are relative to the directory. */
+  /** Creates a parser for the TLS sections of virtual clusters. */
   TlsConfigParser(Path directory) {
     this(directory, "the virtual cluster cannot be set up");
   }
 
   /**
-   * @param directory to which paths are relative
-   * @param consequence of a file that cannot be read
+   * Creates a parser.
+   *
+   * @param directory the base for relative paths
+   * @param consequence describes the effect of an unreadable file in warnings
    */
   TlsConfigParser(Path directory, String consequence) {
     this.directory = directory;
     this.consequence = consequence;
   }
 
-  /** Empty where it is not there, or something is wrong with it, which has been told. */
+  /** Returns the TLS settings, or empty if the parent has no {@code tls} key. */
   Optional<TlsConfig> bind(ConfigNode owner) {
     if (!owner.has("tls")) {
       return Optional.empty();

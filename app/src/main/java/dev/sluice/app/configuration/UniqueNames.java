@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** Tells a name that is given twice within one list. */
+/** Reports names that occur more than once in a list. */
 final class UniqueNames {
 
   private final String kind;

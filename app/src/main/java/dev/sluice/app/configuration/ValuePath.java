@@ -2,12 +2,12 @@ package dev.sluice.app.configuration;
 
 import java.util.regex.Pattern;
 
-/** The path of a value as a person writes it: {@code virtualClusters[0].name}. */
+/** Builds the paths of configuration values, such as {@code virtualClusters[0].name}. */
 final class ValuePath {
 
   private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_-]+");
 
-  /** A password, also where somebody has written it in the place of the mapping around it. */
+  /** Matches a password, even one mistakenly written in place of its enclosing mapping. */
   private static final Pattern SECRET = Pattern.compile(".*[pP]assword(\\.password)?");
 
   private ValuePath() {}
@@ -23,7 +23,7 @@ final class ValuePath {
     return path + "[" + index + "]";
   }
 
-  /** Whether what stands there must not be shown. */
+  /** Returns whether the value at the path must be omitted from messages. */
   static boolean isSecret(String path) {
     return SECRET.matcher(path).matches();
   }

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** From {@code virtualClusters} to their records. */
+/** Parses the {@code virtualClusters} section. */
 final class VirtualClusterConfigParser {
 
   private static final long MAX_FRAME_SIZE = Integer.MAX_VALUE;

@@ -26,15 +26,17 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * A YAML document as JSON values that remember where they stand. Scalars mean what the core schema
- * of YAML 1.2 says, so that {@code yes} and {@code 010} are texts.
+ * A YAML document as a JSON tree, with the source position of each value.
+ *
+ * <p>Scalars are typed as in YAML 1.2, so {@code yes} is a string. So is a number with a leading
+ * zero.
  */
 final class YamlDocument {
 
-  /** Beyond this many levels a document is refused; the deepest that the schema knows is 7. */
+  /** Maximum nesting depth, far above what the schemas need. */
   static final int MAX_DEPTH = 50;
 
-  /** Beyond this many values, aliases counted each time, a document is refused. */
+  /** Maximum number of values after alias expansion. */
   static final int MAX_VALUES = 100_000;
 
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
@@ -50,7 +52,7 @@ final class YamlDocument {
   private final Map<String, Position> keys = new HashMap<>();
   private final Map<String, String> written = new HashMap<>();
 
-  /** Quoted texts that are nothing but a variable, as what they would be without quotes. */
+  /** The typed values of quoted scalars that consist of a single placeholder, by path. */
   private final Map<String, JsonNode> unquoted = new HashMap<>();
 
   private final ConfigIssues findings = new ConfigIssues(positions);
@@ -64,7 +66,7 @@ final class YamlDocument {
     this.root = read(text);
   }
 
-  /** Never fails: what is wrong is among {@link #findings()}. */
+  /** Parses a document. Errors are collected in {@link #findings()} instead of thrown. */
   static YamlDocument read(String text, Function<String, Optional<String>> environment) {
     return new YamlDocument(text, environment, true);
   }
@@ -86,7 +88,7 @@ final class YamlDocument {
     return keys.getOrDefault(path, Position.START);
   }
 
-  /** How a value reads in a message: as written, so that nothing of the environment is shown. */
+  /** Formats a value for a message, hiding passwords and leaving placeholders unexpanded. */
   String shown(String path, JsonNode value) {
     if (ValuePath.isSecret(path)) {
       return "what is not shown";
@@ -193,8 +195,8 @@ final class YamlDocument {
   }
 
   /**
-   * What a value is where no text is expected: YAML wants quotes around a variable within braces,
-   * also where it stands for a number. Empty where that makes no difference.
+   * Returns the non-string value that a quoted placeholder would have without quotes. YAML requires
+   * the quotes inside a flow mapping, even where a number is expected.
    */
   Optional<JsonNode> unquoted(String path) {
     return Optional.ofNullable(unquoted.get(path)).filter(value -> !value.isTextual());

@@ -3,7 +3,7 @@ package dev.sluice.app.management;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpStatus;
 
-/** Somebody speaks plain HTTP where TLS is expected. Nothing of the request was looked at. */
+/** Rejects a plain HTTP request on a TLS port before it reaches any route. */
 final class ClearTextException extends HttpException.RuntimeException {
 
   private static final long serialVersionUID = 1L;

@@ -8,12 +8,16 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * How a roller that serves is, for those who watch over it. Written by its thread; any thread may
- * ask.
+ * Tracks the liveness and readiness of {@code sluice roll serve}.
+ *
+ * <p>Updated only by the controller thread; readable from any thread.
  */
 public final class ControllerHealth implements RollListener {
 
-  /** Whoever has not said anything for so long hangs: no look and no wait lasts that long. */
+  /**
+   * Time without an update after which the controller is considered stuck. Exceeds the duration of
+   * an observation.
+   */
   public static final Duration SILENCE_MAX = Duration.ofMinutes(3);
 
   private final Clock clock;
@@ -25,10 +29,10 @@ public final class ControllerHealth implements RollListener {
   }
 
   /**
-   * What was said last.
+   * The most recent update.
    *
-   * @param acts whether it holds the lease
-   * @param well whether the last look or wait succeeded
+   * @param acts whether this instance holds the lease
+   * @param well whether the last operation succeeded
    */
   public record Said(Instant at, boolean acts, boolean well, String what) {}
 
@@ -36,22 +40,22 @@ public final class ControllerHealth implements RollListener {
     return said;
   }
 
-  /** Whether its thread goes on. */
+  /** Returns whether the controller thread has reported recently. */
   public boolean alive() {
     return Duration.between(said.at(), clock.instant()).compareTo(SILENCE_MAX) < 0;
   }
 
-  /** Another one acts. */
+  /** Records that another instance holds the lease. */
   public void standsBy(String what) {
     said = new Said(clock.instant(), false, true, what);
   }
 
-  /** It holds the lease. */
+  /** Records that this instance holds the lease and is healthy. */
   public void acts(String what) {
     said = new Said(clock.instant(), true, true, what);
   }
 
-  /** A look or a roll failed. */
+  /** Records that an observation or a roll failed. */
   public void failed(String what) {
     said = new Said(clock.instant(), said.acts(), false, what);
   }

@@ -8,16 +8,16 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 
-/** The page for people: a few files, kept in memory, that load nothing from elsewhere. */
+/** Serves the web dashboard's static files from memory. */
 final class Dashboard {
 
   private static final String FOLDER = "/dev/sluice/app/dashboard/";
   private static final String SCRIPT = "text/javascript; charset=utf-8";
 
-  /** Every file, and what it is. */
+  /** The content type of every file, by name. */
   private static final Map<String, String> FILES = files();
 
-  /** Only what comes from here is loaded or asked; nobody may frame the page. */
+  /** Allows only same-origin resources and requests, and forbids framing. */
   private static final String POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
           + " base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -46,7 +46,7 @@ final class Dashboard {
         });
   }
 
-  /** Whether a path belongs to the page. */
+  /** Returns whether the path is one of the dashboard's files. */
   static boolean serves(String path) {
     return FILES.keySet().stream().anyMatch(name -> path(name).equals(path));
   }

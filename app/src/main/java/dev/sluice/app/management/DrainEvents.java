@@ -8,15 +8,13 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Tells of drains and handovers as they go on: an event {@code drain} whenever one has come
- * further, and {@code drained} with what it came to. Looks a few times a second, on a thread of its
- * own.
+ * Publishes a {@code drain} event when a drain or handover progresses and a {@code drained} event
+ * when it completes. Polls the proxy on its own thread.
  */
 final class DrainEvents implements AutoCloseable {
 
   private static final Duration BETWEEN_LOOKS = Duration.ofMillis(250);
 
-  /** Where events go. */
   interface Audience {
     void tell(String kind, ObjectNode event);
   }
@@ -45,7 +43,7 @@ final class DrainEvents implements AutoCloseable {
         Thread.sleep(BETWEEN_LOOKS);
       }
     } catch (InterruptedException _) {
-      // It ends.
+      // Interrupted by close().
     }
   }
 

@@ -8,12 +8,12 @@ import dev.sluice.proxy.DrainReport;
 import dev.sluice.proxy.RemainingConnection;
 import java.util.Locale;
 
-/** How far a drain or handover has come, and what one came to. */
+/** Converts drain progress and drain reports to JSON. */
 final class DrainJson {
 
   private DrainJson() {}
 
-  /** Adds how far it has come. */
+  /** Adds the progress fields to the node and returns it. */
   static ObjectNode put(ObjectNode node, DrainProgress progress) {
     node.put("way", label(progress.way()))
         .put("since", VirtualClusterJson.time(progress.since()))

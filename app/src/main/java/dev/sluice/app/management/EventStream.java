@@ -9,33 +9,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client of events: a bounded queue, and the thread of its call, which writes what is in it.
+ * A bounded queue of server-sent events for one client, written by that client's request thread.
  */
 final class EventStream {
 
-  /** A client that is so many events behind is dropped. */
+  /** A client that falls further behind is disconnected. */
   static final int MAX_WAITING = 256;
 
-  /** A comment goes out when nothing else did for so long, so that a dead client is noticed. */
+  /** Idle time after which a comment is sent to detect a dead client. */
   private static final Duration HEARTBEAT = Duration.ofSeconds(10);
 
   private static final Logger LOG = LoggerFactory.getLogger(EventStream.class);
 
   /**
-   * What is sent.
+   * A server-sent event.
    *
-   * @param id grows with each event of this proxy
+   * @param id increases with each event of this server
    */
   record Event(long id, String kind, String data) {}
 
-  /** Where events go. Writing may wait as long as the client makes it. */
+  /** The receiver of the events. Writes may block for as long as the peer does not read. */
   interface Client {
 
     boolean isGone();
 
     void send(Event event);
 
-    /** Says that it is still there. */
     void remark();
   }
 
@@ -50,7 +49,7 @@ final class EventStream {
     this.client = client;
   }
 
-  /** Never waits; a client whose queue is full is dropped. */
+  /** Queues an event without blocking. Closes the stream if the queue is full. */
   void offer(Event event) {
     if (!over && !waiting.offer(event)) {
       LOG.atWarn()
@@ -60,7 +59,7 @@ final class EventStream {
     }
   }
 
-  /** Ends the stream, also if its client takes nothing any more. */
+  /** Closes the stream, interrupting a blocked write. */
   void end() {
     over = true;
     var writing = writer;
@@ -69,12 +68,12 @@ final class EventStream {
     }
   }
 
-  /** Ends the stream when all that was offered has been written. */
+  /** Closes the stream after all queued events are written. */
   void endWhenWritten() {
     offer(LAST);
   }
 
-  /** Writes on the calling thread until the client goes or {@link #end} is called. */
+  /** Writes events on the calling thread until the client disconnects or the stream is closed. */
   void write() {
     writer = Thread.currentThread();
     try {

@@ -17,16 +17,16 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
- * Server-sent events: first a {@code snapshot}, then a {@code transition} or {@code note} for each
- * step, a {@code reload} for each reload that has ended, and what else is told. Safe for use from
- * every thread; {@link #stepped} never waits.
+ * Broadcasts server-sent events. Each client receives a {@code snapshot} followed by events such as
+ * {@code transition}, {@code note} and {@code reload}.
+ *
+ * <p>Thread-safe. Publishing never blocks.
  */
 final class EventStreams implements LifecycleListener, ReloadListener, AutoCloseable {
 
-  /** Further clients are refused. */
+  /** Further clients are rejected with 503. */
   static final int MAX_CLIENTS = 100;
 
-  /** For clients that have not been written everything at the end. */
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
   private static final Duration PAUSE = Duration.ofMillis(10);
@@ -52,10 +52,7 @@ final class EventStreams implements LifecycleListener, ReloadListener, AutoClose
   private final Set<EventStream> streams = ConcurrentHashMap.newKeySet();
   private final AtomicLong ids = new AtomicLong();
 
-  /**
-   * A client has come: stays until it goes. The answer of {@code snapshot} is the first that it
-   * gets.
-   */
+  /** Sends the snapshot and then streams events, blocking until the client disconnects. */
   void serve(Context call, Supplier<JsonNode> snapshot) {
     if (streams.size() >= MAX_CLIENTS) {
       throw new ProblemException(
@@ -70,7 +67,8 @@ final class EventStreams implements LifecycleListener, ReloadListener, AutoClose
     var stream = new EventStream(new BrowserClient(new SseClient(call)));
     streams.add(stream);
     try {
-      // Listed first, asked then: a step between the two is in both rather than in neither.
+      // Register before taking the snapshot, so that a concurrent transition is duplicated rather
+      // than lost.
       stream.offer(
           new EventStream.Event(
               ids.incrementAndGet(), "snapshot", VirtualClusterJson.text(snapshot.get())));
@@ -89,7 +87,7 @@ final class EventStreams implements LifecycleListener, ReloadListener, AutoClose
     }
   }
 
-  /** Something else has happened. */
+  /** Queues an event for all connected clients. */
   void tell(String kind, ObjectNode node) {
     if (!streams.isEmpty()) {
       var event = new EventStream.Event(ids.incrementAndGet(), kind, VirtualClusterJson.text(node));
@@ -117,7 +115,7 @@ final class EventStreams implements LifecycleListener, ReloadListener, AutoClose
     tell("reload", ReloadJson.of(result));
   }
 
-  /** Closes when all that was told has been written, and does not wait for who takes it slowly. */
+  /** Waits a bounded time for queued events to be written, then closes all streams. */
   void finish() {
     streams.forEach(EventStream::endWhenWritten);
     var deadline = System.nanoTime() + PATIENCE.toNanos();

@@ -23,13 +23,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells somebody that a virtual cluster has failed: a POST when it enters {@code failed}, and
- * another when its retries are exhausted. Never holds a step up; what cannot be delivered after a
- * few tries is logged and counted.
+ * Posts to a webhook when a virtual cluster fails, and again when its retries are exhausted.
+ *
+ * <p>Delivery is asynchronous and never delays a transition. Undeliverable messages are logged and
+ * counted.
  */
 public final class FailureWebhook implements LifecycleListener, AutoCloseable {
 
-  /** Messages that wait for a slow end point; further ones are dropped. */
+  /** Further messages are dropped while the endpoint is slow. */
   static final int MAX_WAITING = 100;
 
   static final int MAX_TRIES = 3;
@@ -39,7 +40,7 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
   private static final Duration LOOK_EVERY = Duration.ofMillis(200);
   private static final Duration FIRST_PAUSE = Duration.ofMillis(500);
 
-  /** A proxy that ends gives what waits so long to get out. */
+  /** Time allowed for delivering queued messages at shutdown. */
   private static final Duration LAST_CHANCE = Duration.ofSeconds(5);
 
   private static final Logger LOG = LoggerFactory.getLogger(FailureWebhook.class);
@@ -53,7 +54,7 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
           "Nobody was told of a failure: `failed` and `dropped` ones never arrived.",
           Label.of("outcome", "what became of it", OUTCOMES.stream()));
 
-  /** All that are built here. */
+  /** The metrics that this class registers. */
   public static final List<MetricDefinition> METRICS = List.of(DELIVERIES);
 
   private record Message(String virtualCluster, String body) {}
@@ -67,25 +68,27 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
   private volatile boolean closing;
 
   /**
-   * @param retries whether failed clusters are retried by themselves, so that they can be exhausted
+   * Creates the webhook.
+   *
+   * @param retries whether failed virtual clusters are retried automatically
    */
   public FailureWebhook(EscalationConfig spec, boolean retries, MeterRegistry registry) {
     this.spec = spec;
     this.retries = retries;
     this.registry = registry;
-    // A series that appears with its first message is no increase to who watches it.
+    // Register at zero, because Prometheus does not count a series' first sample as an increase.
     OUTCOMES.forEach(outcome -> DELIVERIES.newCounter(outcome).register(registry));
     this.sender = Thread.ofVirtual().name("sluice-escalation").unstarted(this::sendAll);
   }
 
-  /** Begins to send. */
+  /** Starts the sender thread. */
   public void start() {
     sender.start();
   }
 
   @Override
   public void stepped(LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult step) {
-    // Not every step into failed is somebody's business: see failed.
+    // Not every transition to the failed state is escalated; only the failure callback sends.
   }
 
   @Override
@@ -131,7 +134,7 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
         }
       }
     } catch (InterruptedException _) {
-      // Closed, and its last chance is over.
+      // Interrupted by close() after its timeout.
     }
   }
 
@@ -148,7 +151,7 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
       pause = pause.multipliedBy(2);
     }
     count("failed");
-    // The host only: a path or query may hold a secret.
+    // Log only the host, because the path or query may contain a secret.
     LOG.atWarn()
         .addKeyValue("virtualCluster", message.virtualCluster())
         .addKeyValue("host", spec.url().getHost())
@@ -157,7 +160,7 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
         .log("An escalation could not be delivered");
   }
 
-  /** Empty if it was delivered. */
+  /** Returns the error, or an empty string on success. */
   private String trouble(Message message) throws InterruptedException {
     var request =
         HttpRequest.newBuilder(spec.url())
@@ -177,7 +180,7 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
     DELIVERIES.newCounter(outcome).register(registry).increment();
   }
 
-  /** Waits a little for what is under way; at most 5 seconds. */
+  /** Waits up to five seconds for queued messages, then stops the sender. */
   @Override
   public void close() {
     closing = true;

@@ -7,12 +7,12 @@ import dev.sluice.proxy.tls.ServerTlsContext;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Where clients reach a virtual cluster, and how they are spoken with there. Tells no secrets. */
+/** Converts gateway addresses and TLS settings to JSON, omitting secrets. */
 final class GatewayJson {
 
   private GatewayJson() {}
 
-  /** All gateways of one, in the order of the configuration. */
+  /** Adds the gateways of a virtual cluster in configuration order. */
   static void put(ObjectNode cluster, VirtualClusterStatus view) {
     var gateways = cluster.putArray("gateways");
     for (var gateway : view.spec().gateways()) {

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
 
-/** What the lives of virtual clusters look like to Prometheus. */
+/** Exposes the lifecycle states of the proxy and its virtual clusters as metrics. */
 public final class LifecycleMetrics implements LifecycleListener {
 
   private static final double MILLIS = 1000.0;
@@ -65,20 +65,20 @@ public final class LifecycleMetrics implements LifecycleListener {
   private static final List<MetricDefinition> OF_CLUSTERS =
       List.of(STATE, STATE_DURATION, GENERATION, TRANSITIONS);
 
-  /** All that are built here. */
+  /** The metrics that this class registers. */
   public static final List<MetricDefinition> METRICS =
       List.of(PROXY_STATE, STATE, STATE_DURATION, GENERATION, TRANSITIONS);
 
   private final MeterRegistry registry;
 
-  /** Shows one virtual cluster more; nothing before there is a proxy. */
+  /** Registers the gauges of an added virtual cluster. Does nothing until a proxy is bound. */
   private volatile Consumer<String> oneMore = _ -> {};
 
   public LifecycleMetrics(MeterRegistry registry) {
     this.registry = registry;
   }
 
-  /** Every state of every virtual cluster has a series from the first moment. */
+  /** Registers a series for every state of the proxy and of each virtual cluster. */
   public void show(Proxy proxy, Clock clock) {
     oneMore = name -> show(proxy, name, clock);
     for (var state : ProxyState.values()) {
@@ -100,7 +100,7 @@ public final class LifecycleMetrics implements LifecycleListener {
     gauge(GENERATION, proxy, view -> view.life().generation(), name);
   }
 
-  /** The first of the labels' values is the name of the virtual cluster. */
+  /** Registers a per-cluster gauge. The first label value must be the virtual cluster's name. */
   private void gauge(
       MetricDefinition metric,
       Proxy proxy,
@@ -142,7 +142,7 @@ public final class LifecycleMetrics implements LifecycleListener {
     oneMore.accept(name);
   }
 
-  /** Its series disappear, and what was counted of it. */
+  /** Removes the virtual cluster's series, including its counters. */
   @Override
   public void removed(String name) {
     registry.getMeters().stream()

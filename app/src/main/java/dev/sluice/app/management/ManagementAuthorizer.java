@@ -108,13 +108,12 @@ final class ManagementAuthorizer {
     return expected().filter(expected -> same(expected, token)).isPresent();
   }
 
-  /** In a time that says nothing about where they differ. */
   private static boolean same(String right, String shown) {
     return MessageDigest.isEqual(
         right.getBytes(StandardCharsets.UTF_8), shown.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Read at every call, so that a token can be replaced while the proxy runs. */
+  /** Reads the file on every request, so that the token can be rotated without a restart. */
   private Optional<String> expected() {
     return tokenFile.flatMap(ManagementAuthorizer::firstLine).filter(token -> !token.isEmpty());
   }
@@ -127,7 +126,6 @@ final class ManagementAuthorizer {
     }
   }
 
-  /** Without the port. */
   private static String host(@Nullable String hostAndPort) {
     return hostAndPort == null ? "" : hostAndPort.replaceFirst(":[0-9]+$", "");
   }

@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where the management API listens, and how callers are spoken with: in plain text, or in TLS,
- * whose keys can be replaced while it listens. Connections go on with the keys that they began
- * with.
+ * Configures the management API's Jetty connector for HTTP or HTTPS.
+ *
+ * <p>TLS keys can be replaced at run time. Existing connections keep their sessions.
  */
 public final class ManagementConnector implements ManagementTlsReloader {
 
@@ -37,7 +37,7 @@ public final class ManagementConnector implements ManagementTlsReloader {
 
   private final SslContextFactory.Server factory = new SslContextFactory.Server();
 
-  /** What Jetty holds to be weak; where no suites are asked for, those of Java but these are. */
+  /** Jetty's default exclusions, applied unless cipher suites are configured. */
   private final String[] weakSuites = factory.getExcludeCipherSuites();
 
   private Optional<TlsConfig> inForce;
@@ -51,9 +51,9 @@ public final class ManagementConnector implements ManagementTlsReloader {
   }
 
   /**
-   * Reads the keys, and listens nowhere yet. Blocks.
+   * Loads the TLS keys without binding the port. Blocks on file I/O.
    *
-   * @throws ManagementTlsException if they cannot be used
+   * @throws ManagementTlsException if the keys are unusable
    */
   public static ManagementConnector of(ManagementConfig spec) {
     try {
@@ -71,12 +71,12 @@ public final class ManagementConnector implements ManagementTlsReloader {
     return spec;
   }
 
-  /** Until when the certificate is good that callers are shown; empty: they are shown none. */
+  /** Returns the expiry time of the server certificate, or empty without TLS. */
   public Optional<Instant> notAfter() {
     return notAfter;
   }
 
-  /** Has the API listen here. */
+  /** Adds the TLS connector, if configured. Plain HTTP uses Javalin's default connector. */
   void addTo(JavalinConfig config) {
     if (spec.tls().isPresent()) {
       config.jetty.addConnector(this::connector);
@@ -85,19 +85,19 @@ public final class ManagementConnector implements ManagementTlsReloader {
 
   private ServerConnector connector(Server server, HttpConfiguration plain) {
     var secure = new HttpConfiguration(plain);
-    // Callers check names; a probe that does not may call by an address.
+    // Disable the SNI host check: clients verify the name, and probes connect by IP address.
     secure.addCustomizer(new SecureRequestCustomizer(false));
     secure.addCustomizer(ManagementConnector::refuseClearText);
     var http = new HttpConnectionFactory(secure);
     var tls = new SslConnectionFactory(factory, http.getProtocol());
-    // What is not recognised as TLS falls to the next, and is refused in words.
+    // Non-TLS connections fall through to HTTP, so that they receive a readable error.
     var connector = new ServerConnector(server, new DetectorConnectionFactory(tls), http);
     connector.setHost(spec.bindAddress());
     connector.setPort(spec.port());
     return connector;
   }
 
-  /** By the connection: what the request says of itself is up to who sends it. */
+  /** Checks the connection rather than the request's scheme, which the client controls. */
   private static Request refuseClearText(Request request, HttpFields.Mutable response) {
     if (!request.getConnectionMetaData().isSecure()) {
       throw new ClearTextException();
@@ -126,8 +126,6 @@ public final class ManagementConnector implements ManagementTlsReloader {
     }
   }
 
-  // ---- other keys ----------------------------------------------------------------------------
-
   @Override
   public Optional<String> objection(ManagementConfig next) {
     try {
@@ -155,7 +153,7 @@ public final class ManagementConnector implements ManagementTlsReloader {
           .addKeyValue("notAfter", tls.shown().notAfter())
           .log("The management API shows another certificate from now on");
     } catch (TlsMaterialException e) {
-      // Written anew since it was found good: that change is told, too.
+      // The files changed after validation. The file watcher will detect that change too.
       LOG.atWarn().log("management: {}; the management API goes on as it is", e.sentence());
     } catch (Exception e) {
       LOG.atError().setCause(e).log("The management API goes on with its former certificate");

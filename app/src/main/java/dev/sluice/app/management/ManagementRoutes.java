@@ -15,13 +15,13 @@ import java.util.ArrayList;
 import java.util.Objects;
 import java.util.function.Supplier;
 
-/** What is answered where. */
+/** Defines the routes of the proxy's management API. */
 final class ManagementRoutes {
 
   private static final String CLUSTERS = "/api/v1/virtual-clusters";
   private static final String CLUSTER = CLUSTERS + "/{name}";
 
-  /** How much of a body that is too large is taken in before it is refused. */
+  /** Maximum number of bytes to read from a rejected body before responding. */
   private static final int MAX_DISCARDED_BYTES = 256 * 1024;
 
   private static final int MAX_BODY_BYTES = 16 * 1024;
@@ -70,13 +70,15 @@ final class ManagementRoutes {
   }
 
   /**
-   * @param scrape the metrics in Prometheus' text format
+   * Adds {@code GET /metrics}.
+   *
+   * @param scrape supplies the metrics in Prometheus text format
    */
   static void addMetrics(RoutesConfig routes, Supplier<String> scrape) {
     routes.get("/metrics", call -> call.contentType(METRICS).result(scrape.get()));
   }
 
-  /** No call but a reload has anything to say in its body: it is never read. */
+  /** Rejects chunked and oversized bodies. Only the reload route reads its body. */
   private static void checkBody(Context call) {
     int most =
         call.path().equals(ReloadRoutes.RELOAD) ? ReloadRoutes.MAX_BODY_BYTES : MAX_BODY_BYTES;
@@ -98,14 +100,14 @@ final class ManagementRoutes {
   }
 
   /**
-   * Takes in, within a bound, what the client is still sending: a connection that is closed with
-   * bytes unread is reset, and the answer would be lost with it.
+   * Discards a bounded part of the body. Closing a socket with unread data resets the connection,
+   * which would lose the response.
    */
   private static void discardBody(Context call) {
     try {
       var _ = call.bodyInputStream().readNBytes(MAX_DISCARDED_BYTES);
     } catch (IOException | RuntimeException _) {
-      // It has ended early: as good as read.
+      // The body ended early, so nothing is left to discard.
     }
   }
 

@@ -15,13 +15,13 @@ import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The management API of a running proxy. */
+/** The HTTP server for the proxy's management API and dashboard. */
 public final class ManagementServer implements AutoCloseable {
 
   private static final int MAX_HEADER_BYTES = 8 * 1024;
   private static final int MAX_CONNECTIONS = 512;
 
-  /** A connection on which no byte moves for so long is closed; longer than events are silent. */
+  /** Must exceed the heartbeat interval of event streams. */
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
 
   private static final String PROBLEM = "application/problem+json";
@@ -38,12 +38,10 @@ public final class ManagementServer implements AutoCloseable {
   }
 
   /**
-   * Listens.
+   * Starts the server.
    *
-   * @param door where, and how it is spoken with
-   * @param shutdownTimeout the longest that a graceful shutdown of the proxy takes
-   * @param reloader takes another configuration, if it is asked to
-   * @param scrape the metrics in Prometheus' text format
+   * @param shutdownTimeout the maximum duration of the proxy's graceful shutdown
+   * @param scrape supplies the metrics in Prometheus text format
    * @throws io.javalin.util.JavalinBindException if the address is in use
    */
   public static ManagementServer start(
@@ -68,7 +66,7 @@ public final class ManagementServer implements AutoCloseable {
               problems(config.routes);
             });
     javalin.start(spec.bindAddress(), spec.port());
-    // Under serve: none the end may have been logged already.
+    // With "serve: none", a failed virtual cluster may already have triggered shutdown.
     (proxy.isStopping() ? LOG.atDebug() : LOG.atInfo())
         .addKeyValue("bindAddress", spec.bindAddress())
         .addKeyValue("port", javalin.port())
@@ -89,12 +87,12 @@ public final class ManagementServer implements AutoCloseable {
     return new ManagementServer(javalin, events, drains);
   }
 
-  /** The port that it listens on. */
+  /** Returns the bound port. */
   public int port() {
     return javalin.port();
   }
 
-  /** What is answered beside the page for people, such as {@code GET /livez}. */
+  /** Returns the API routes, such as {@code GET /livez}, excluding the dashboard's files. */
   List<String> routes() {
     return javalin.unsafe.internalRouter.allHttpHandlers().stream()
         .filter(handler -> handler.endpoint.method.isHttpMethod())
@@ -150,7 +148,7 @@ public final class ManagementServer implements AutoCloseable {
     call.status(status).contentType(PROBLEM).result(ProblemException.body(status, title, detail));
   }
 
-  /** Ends the streams of events and stops to listen. For the end of the proxy that it shows. */
+  /** Closes the event streams and stops the server. Call when the proxy shuts down. */
   @Override
   public void close() {
     drains.close();

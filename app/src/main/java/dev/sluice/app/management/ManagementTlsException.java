@@ -2,7 +2,7 @@ package dev.sluice.app.management;
 
 import dev.sluice.proxy.tls.TlsMaterialException;
 
-/** The keys of {@code management.tls} cannot be used. Its message says what to correct. */
+/** Thrown when the keys or certificates in {@code management.tls} are unusable. */
 public final class ManagementTlsException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Leaves the metrics of a roll in a file, for a collector that reads files: a roll that has halted
- * is a process that is no more, and nobody could ask it. A file that cannot be written is logged
- * and never disturbs the roll.
+ * Writes roll metrics to a file for a textfile collector, so that they outlive the process.
+ *
+ * <p>Write failures are logged and do not affect the roll.
  */
 public final class MetricsFile implements RollListener {
 
@@ -27,8 +27,10 @@ public final class MetricsFile implements RollListener {
   private final Supplier<String> scrape;
 
   /**
-   * @param file replaced as a whole, so that nobody reads half of it
-   * @param scrape the metrics in Prometheus' text format
+   * Creates a writer.
+   *
+   * @param file the target, which is replaced atomically
+   * @param scrape supplies the metrics in Prometheus text format
    */
   public MetricsFile(Path file, Supplier<String> scrape) {
     this.file = file.toAbsolutePath();

@@ -3,7 +3,7 @@ package dev.sluice.app.management;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.function.Consumer;
 
-/** A call that is answered with {@code application/problem+json} (RFC 9457). */
+/** Fails a request with an {@code application/problem+json} response (RFC 9457). */
 final class ProblemException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
@@ -12,15 +12,14 @@ final class ProblemException extends RuntimeException {
   private final String title;
   private final transient Consumer<ObjectNode> further;
 
-  /**
-   * @param detail what was expected, what was found, what to do
-   */
   ProblemException(int status, String title, String detail) {
     this(status, title, detail, _ -> {});
   }
 
   /**
-   * @param further adds members of its own
+   * Creates a problem with extension members.
+   *
+   * @param further adds the members to the response body
    */
   ProblemException(int status, String title, String detail, Consumer<ObjectNode> further) {
     super(detail);

@@ -10,7 +10,7 @@ import org.eclipse.jetty.server.handler.ErrorHandler;
 import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
-/** What is refused before any route is looked for is told as every other problem, not as HTML. */
+/** Renders errors that Jetty raises before routing as problem documents instead of HTML. */
 final class ProblemPages extends ErrorHandler {
 
   private static final String PROBLEM = "application/problem+json";

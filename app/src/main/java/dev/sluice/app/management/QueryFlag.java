@@ -3,12 +3,14 @@ package dev.sluice.app.management;
 import io.javalin.http.Context;
 
 /**
- * The only parameter that a call takes: true or false, false where it is missing. A name that is
- * misspelt would do what was not asked for: nothing else may stand there.
+ * A boolean query parameter that defaults to false.
+ *
+ * <p>All other parameters are rejected, so that a misspelled flag cannot cause an unintended
+ * change.
  */
 record QueryFlag(String name) {
 
-  /** Whether it is set; a problem where something else is. */
+  /** Returns the flag's value, or fails with 400 for an invalid value or an unknown parameter. */
   boolean isSet(Context call) {
     for (var given : call.queryParamMap().keySet()) {
       if (!given.equals(name)) {

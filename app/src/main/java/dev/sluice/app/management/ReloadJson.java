@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Reloads as JSON. The shape is public: see openapi.json. */
+/** Converts reload results to the JSON documented in {@code openapi.json}. */
 final class ReloadJson {
 
   private ReloadJson() {}
@@ -55,7 +55,7 @@ final class ReloadJson {
     return node;
   }
 
-  /** What did not come to what was asked for, as a problem (RFC 9457), with all that is known. */
+  /** Converts an unsuccessful reload to an RFC 9457 problem that includes the full result. */
   static ProblemException problem(ReloadResult result) {
     var status =
         switch (result.ending()) {
@@ -169,7 +169,7 @@ final class ReloadJson {
     return way.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  /** What became of the connections of the former generation: how many ended how. */
+  /** Counts the previous generation's connections by outcome. */
   private static ObjectNode of(DrainReport departure) {
     var node = VirtualClusterJson.object();
     node.put("before", departure.connections());

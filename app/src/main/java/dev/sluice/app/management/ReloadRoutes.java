@@ -20,16 +20,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Reloads by call. */
+/** Routes that trigger reloads and return their results. */
 final class ReloadRoutes {
 
   static final String RELOAD = "/api/v1/reload";
   private static final String RELOADS = "/api/v1/reloads/";
 
-  /** A larger body is refused. */
   static final int MAX_BODY_BYTES = ProxyConfigLoader.MAX_BYTES;
 
-  /** A reload that takes longer is answered with 202, and its number to ask for later. */
+  /** A slower reload gets a 202 response with a location to poll. */
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
   private static final QueryFlag DRY_RUN = new QueryFlag("dryRun");
@@ -37,7 +36,6 @@ final class ReloadRoutes {
   private static final String JSON = "application/json";
   private static final String YAML = "application/yaml";
 
-  /** As what a configuration may come. */
   private static final Set<String> TYPES =
       Set.of(
           YAML,
@@ -91,7 +89,9 @@ final class ReloadRoutes {
     return onlyPlan ? reloader.planText(ASKED_BY, text) : reloader.reloadText(ASKED_BY, text);
   }
 
-  /** JSON is YAML, too; {@code curl -d} says that a form comes, whatever it sends. */
+  /**
+   * Also accepts JSON, a subset of YAML, and the form type that {@code curl -d} sends by default.
+   */
   private static void checkType(Context call) {
     var coding = call.header("Content-Encoding");
     var type = mediaType(call.contentType());
@@ -105,7 +105,7 @@ final class ReloadRoutes {
     }
   }
 
-  /** Without its parameters; what is not told is taken for YAML. */
+  /** Returns the media type without parameters, defaulting to YAML. */
   private static String mediaType(@Nullable String contentType) {
     return contentType == null
         ? YAML
@@ -156,7 +156,7 @@ final class ReloadRoutes {
     answer(call, ReloadJson.of(result));
   }
 
-  /** 0, which no reload has, of what is no number. */
+  /** Returns 0, which matches no reload, for invalid input. */
   private static long number(String given) {
     try {
       return Long.parseLong(given);

@@ -15,14 +15,17 @@ import dev.sluice.roller.RollStatusTracker;
 import java.util.List;
 import java.util.Locale;
 
-/** Rolls as JSON: what the API answers and what {@code -o json} prints. */
+/** Converts roll status and plans to JSON for the API and {@code -o json}. */
 public final class RollJson {
 
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
   private RollJson() {}
 
-  /** A roll that is under way, or over: then nothing is ahead, and nothing is worked out. */
+  /**
+   * Converts the status of a roll. The remaining plan is computed only while the roll is in
+   * progress.
+   */
   public static ObjectNode of(RollStatusTracker.Current current) {
     var node = NODES.objectNode();
     var plan = current.plan();
@@ -39,7 +42,7 @@ public final class RollJson {
     return node;
   }
 
-  /** Everything that would be done. */
+  /** Converts a plan. */
   public static ObjectNode of(RollPlan forecast) {
     var node = NODES.objectNode();
     node.put("state", state(forecast.next()));
@@ -50,7 +53,6 @@ public final class RollJson {
     return node;
   }
 
-  /** What is still to be done, and who is in none of it. */
   private static ObjectNode ahead(RollPlan forecast) {
     var node = NODES.objectNode();
     node.put("estimateSeconds", forecast.estimate().toSeconds());
@@ -144,7 +146,7 @@ public final class RollJson {
     return array;
   }
 
-  /** Who is blocked, as far as a plan says so. */
+  /** Returns the blocked nodes that the decision lists, if any. */
   static List<BlockedNode> blockedBy(RollDecision plan) {
     return switch (plan) {
       case RollDecision.Act act -> act.blocked();

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
-/** Rolls as metrics. */
+/** Exposes the state and progress of a roll as metrics. */
 public final class RollMetrics implements RollListener {
 
   private static final List<String> CONDITIONS =
@@ -68,7 +68,7 @@ public final class RollMetrics implements RollListener {
           "Servers of the last batch.",
           "How much the partitions allow at once, against `policy.maxParallel`.");
 
-  /** All that are built here. */
+  /** The metrics that this class registers. */
   public static final List<MetricDefinition> METRICS =
       List.of(STATE, ENDED, SERVER_STATE, ACTIONS, BLOCKED, BATCH);
 
@@ -123,7 +123,10 @@ public final class RollMetrics implements RollListener {
     }
   }
 
-  /** One that was stopped waits for nothing any more. */
+  /**
+   * Records the outcome. Clears the state of a stopped roll so that it does not appear to be
+   * waiting.
+   */
   @Override
   public void ended(RollOutcome outcome) {
     ended.set(outcome.label());

@@ -18,8 +18,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Answers what a roll does, on loopback, as long as it lasts. Changes nothing. Whoever follows it
- * is told of every step that it hears of itself, after the scribe.
+ * Read-only HTTP server for a roll's status, events, metrics and dashboard.
+ *
+ * <p>Register it as a listener after the status tracker, so that events never precede the status.
  */
 public final class RollStatusServer implements RollListener, AutoCloseable {
 
@@ -40,11 +41,11 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
   }
 
   /**
-   * Listens.
+   * Starts a server on the loopback address.
    *
-   * @param port 0 takes a free one
+   * @param port the port, or 0 for an ephemeral port
    * @param tokenFile holds the bearer token that callers must send
-   * @param scrape the metrics in Prometheus' text format
+   * @param scrape supplies the metrics in Prometheus text format
    * @throws io.javalin.util.JavalinBindException if the port is in use
    */
   public static RollStatusServer start(
@@ -59,10 +60,9 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
   }
 
   /**
-   * Listens, and answers how a roller is that serves: {@code /livez} fails when its thread hangs,
-   * {@code /readyz} when its last look or wait failed.
+   * Starts a server with health probes. {@code /livez} fails when the controller thread is stuck;
+   * {@code /readyz} also fails when its last operation failed.
    *
-   * @param host the address to bind
    * @param tokenFile holds the bearer token that callers must send
    */
   public static RollStatusServer start(
@@ -129,7 +129,7 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
     return new RollStatusServer(javalin, events, scribe);
   }
 
-  /** The port that it listens on. */
+  /** Returns the bound port. */
   public int port() {
     return javalin.port();
   }
@@ -143,7 +143,7 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
     call.contentType(JSON).result(VirtualClusterJson.text(RollJson.of(current.get())));
   }
 
-  /** Whoever comes asks for the rest. */
+  /** Identifies this server as a roller. Clients fetch the status separately. */
   private static ObjectNode greeting() {
     return JsonNodeFactory.instance.objectNode().put("rolls", true);
   }
@@ -163,7 +163,7 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
     tell(act);
   }
 
-  /** The whole of it: with the process there may soon be nobody to ask. */
+  /** Publishes the full status, because the process may exit before clients can fetch it. */
   @Override
   public void ended(RollOutcome outcome) {
     scribe.current().ifPresent(current -> events.tell("roll", RollJson.of(current)));

@@ -23,10 +23,10 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collection;
 
-/** What the management API says, as JSON. The shape is public: see openapi.json. */
+/** Converts proxy and virtual cluster status to the JSON documented in {@code openapi.json}. */
 final class VirtualClusterJson {
 
-  /** How many transitions of each cluster a list of all shows. */
+  /** Number of recent transitions per cluster in the list response. */
   private static final int LISTED_TRANSITIONS = 10;
 
   private static final ObjectMapper MAPPER = new ObjectMapper();
@@ -41,7 +41,7 @@ final class VirtualClusterJson {
     }
   }
 
-  /** Milliseconds are enough for people. */
+  /** Formats an instant as ISO 8601 with millisecond precision. */
   static String time(Instant at) {
     return at.truncatedTo(ChronoUnit.MILLIS).toString();
   }
@@ -56,7 +56,7 @@ final class VirtualClusterJson {
     return array;
   }
 
-  /** The proxy and all its virtual clusters, each with its last few transitions. */
+  /** Converts the proxy and all virtual clusters, each with its recent transitions. */
   static ObjectNode of(Proxy proxy, Readiness readiness) {
     var node = object();
     node.put("state", proxy.state().label());
@@ -67,7 +67,7 @@ final class VirtualClusterJson {
     return node;
   }
 
-  /** One virtual cluster, without its history. */
+  /** Converts one virtual cluster without its history. */
   static ObjectNode of(VirtualClusterStatus view) {
     var life = view.life();
     var node = object();
@@ -107,7 +107,7 @@ final class VirtualClusterJson {
     return node;
   }
 
-  /** One virtual cluster with all of its history that is kept, oldest first. */
+  /** Converts one virtual cluster with all retained transitions, oldest first. */
   static ObjectNode withHistory(VirtualClusterStatus view) {
     return withHistory(view, TransitionHistory.LENGTH);
   }

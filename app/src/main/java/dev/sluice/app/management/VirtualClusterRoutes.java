@@ -13,10 +13,13 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** What a person may ask of one virtual cluster. The answer says what it has begun. */
+/**
+ * Routes that retry, drain, start and restart a virtual cluster. They respond once the operation
+ * has started.
+ */
 final class VirtualClusterRoutes {
 
-  /** The longest that a call waits for the first step: a restart prepares a generation before. */
+  /** Maximum wait for the first transition. A restart prepares a new generation before it. */
   private static final Duration STEP_LIMIT = Duration.ofSeconds(10);
 
   private static final QueryFlag CLOSE_CONNECTIONS = new QueryFlag("closeConnections");
@@ -27,13 +30,15 @@ final class VirtualClusterRoutes {
     this.proxy = proxy;
   }
 
-  /** Something that can be asked; empty where there is no cluster of that name. */
+  /** Submits an operation, returning empty if the virtual cluster does not exist. */
   private interface Wish {
     Optional<CompletionStage<TransitionResult>> of(String name);
   }
 
   /**
-   * @param cluster the path of one virtual cluster, with {@code {name}} in it
+   * Adds the routes.
+   *
+   * @param cluster the path template of a virtual cluster, containing {@code {name}}
    */
   void addTo(RoutesConfig routes, String cluster) {
     routes.post(cluster + "/retry", call -> ask(call, proxy::retry, "has failed"));
@@ -72,7 +77,7 @@ final class VirtualClusterRoutes {
             + why);
   }
 
-  /** One virtual cluster; a problem where there is none of that name. */
+  /** Returns the status of a virtual cluster, or fails with 404. */
   VirtualClusterStatus cluster(String name) {
     return proxy.virtualCluster(name).orElseThrow(() -> unknown(name));
   }

@@ -3,10 +3,10 @@ package dev.sluice.app.reload;
 import java.time.Instant;
 
 /**
- * Where the running configuration came from.
+ * The origin of the active configuration.
  *
- * @param source a path, {@code request body}, or what made it
- * @param reload the number of the reload that brought it; 0: the process began with it
- * @param complete whether every virtual cluster came to what it asks for
+ * @param source a file path, {@code request body} or {@code built in}
+ * @param reload the reload that applied it, or 0 for the startup configuration
+ * @param complete whether it was applied to every virtual cluster
  */
 public record ConfigSource(String source, Instant since, long reload, boolean complete) {}

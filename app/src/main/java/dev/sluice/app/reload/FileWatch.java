@@ -11,13 +11,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at files again and again, and tells when the content of one has changed: by an atomic
- * rename, in place, or since a symbolic link on its way leads elsewhere. A content is told once it
- * has been seen twice, so that a file that is still being written is not read.
+ * Polls files for content changes, including atomic renames and symbolic link swaps.
+ *
+ * <p>A change is reported only after two consecutive polls agree, to avoid reading a partially
+ * written file.
  */
 public final class FileWatch implements AutoCloseable {
 
-  /** Between two looks; a change is told after the second of them. */
   static final Duration BETWEEN_LOOKS = Duration.ofMillis(500);
 
   private static final Logger LOG = LoggerFactory.getLogger(FileWatch.class);
@@ -30,11 +30,11 @@ public final class FileWatch implements AutoCloseable {
   private SortedMap<Path, String> seen;
 
   /**
-   * Looks for the first time at once, on the calling thread: what is there now is no change.
+   * Creates a watcher and takes the baseline digests on the calling thread.
    *
-   * @param files asked before every look
-   * @param known what files were when they were read: what has become of them since is a change
-   * @param changed told on a thread of this watch, which looks again only after it has come back
+   * @param files supplies the files before each poll
+   * @param known the digests at load time, which override the baseline
+   * @param changed runs on the watcher's thread; polling pauses until it returns
    */
   public FileWatch(
       Supplier<? extends Collection<Path>> files, SortedMap<Path, String> known, Runnable changed) {
@@ -46,14 +46,14 @@ public final class FileWatch implements AutoCloseable {
     this.looker = Thread.ofVirtual().name("sluice-file-watch").unstarted(this::lookOnAndOn);
   }
 
-  /** What files are now: a digest of the content of each. */
+  /** Returns the current content digest of each file. */
   public static SortedMap<Path, String> look(Collection<Path> files) {
     var found = new TreeMap<Path, String>();
     files.forEach(file -> found.put(file, FileReference.digestOf(file)));
     return found;
   }
 
-  /** Begins to look. */
+  /** Starts the polling thread. */
   public void start() {
     looker.start();
   }
@@ -65,11 +65,10 @@ public final class FileWatch implements AutoCloseable {
         look();
       }
     } catch (InterruptedException _) {
-      // Closed.
+      // Interrupted by close().
     }
   }
 
-  /** One look. */
   void look() {
     var now = look(files.get());
     boolean settled = now.equals(seen);

@@ -3,10 +3,12 @@ package dev.sluice.app.reload;
 import dev.sluice.app.configuration.ManagementConfig;
 import java.util.Optional;
 
-/** The keys of the process itself, which no virtual cluster has. Safe for use from every thread. */
+/**
+ * Replaces the management API's TLS settings during a reload. Implementations must be thread-safe.
+ */
 public interface ManagementTlsReloader {
 
-  /** There are none. */
+  /** Accepts every configuration and does nothing. */
   ManagementTlsReloader NONE =
       new ManagementTlsReloader() {
         @Override
@@ -18,9 +20,9 @@ public interface ManagementTlsReloader {
         public void take(ManagementConfig next) {}
       };
 
-  /** Why what is named there cannot be used, in a sentence. Changes nothing. Blocks. */
+  /** Returns an error message if the new TLS settings are unusable. Blocks on file I/O. */
   Optional<String> objection(ManagementConfig next);
 
-  /** Goes on with what is named there. Blocks. */
+  /** Applies the new TLS settings. Blocks on file I/O. */
   void take(ManagementConfig next);
 }

@@ -5,11 +5,10 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * A reload that somebody has asked for.
+ * A reload that has been requested but has not completed.
  *
- * @param number 0 is the number of what is only planned
- * @param at when, for people
- * @param nanos the same, of {@link System#nanoTime}
+ * @param number the sequence number, or 0 for a dry run
+ * @param nanos the request time according to {@link System#nanoTime}
  */
 record PendingReload(long number, String askedBy, String source, Instant at, long nanos) {
 
@@ -17,7 +16,6 @@ record PendingReload(long number, String askedBy, String source, Instant at, lon
     return number == 0;
   }
 
-  /** What has become of it, by now. */
   ReloadResult result(Ending ending) {
     var took = Duration.ofNanos(System.nanoTime() - nanos);
     return new ReloadResult(number, askedBy, source, at, took, ending);

@@ -12,10 +12,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The file that the process began with, and how such files are read.
+ * The configuration file that the proxy started with, and the loader for reloading it.
  *
- * @param path empty: it began without one
- * @param seen what it was before it was read, as {@link FileWatch#look} tells
+ * @param path the file, or empty if the proxy started without one
+ * @param seen the file's digest, taken before it was first loaded
  */
 public record ReloadFiles(
     ProxyConfigLoader reader, Optional<Path> path, SortedMap<Path, String> seen) {
@@ -33,22 +33,22 @@ public record ReloadFiles(
     seen = Collections.unmodifiableSortedMap(new TreeMap<>(seen));
   }
 
-  /** Without a file, or with one that nobody watches. */
+  /** Creates an instance without an initial digest, for a file that is absent or not watched. */
   public ReloadFiles(ProxyConfigLoader reader, Optional<Path> path) {
     this(reader, path, Collections.emptySortedMap());
   }
 
-  /** How people are told where a configuration came from. */
+  /** Returns the name of the source for logs and API responses. */
   String source() {
     return path.map(Path::toString).orElse(BUILT_IN);
   }
 
-  /** Reads the file. Blocks. */
+  /** Loads the file. Blocks on file I/O. */
   ProxyConfigLoader.Outcome read() {
     return path.map(reader::read).orElseGet(() -> new Rejected(List.of(NO_FILE)));
   }
 
-  /** Reads a text without a file of its own: paths in it are relative to where the file lies. */
+  /** Loads a posted configuration, resolving relative paths against the file's directory. */
   ProxyConfigLoader.Outcome read(String text) {
     return reader.readPosted(
         text,

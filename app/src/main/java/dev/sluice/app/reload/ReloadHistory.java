@@ -7,10 +7,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What has become of the latest reloads. Safe for use from every thread. */
+/** Tracks running reloads and retains the most recent results. Thread-safe. */
 final class ReloadHistory {
 
-  /** Of how many reloads the results are kept. */
   private static final int MOST_KEPT = 100;
 
   private final NavigableMap<Long, ReloadResult> kept = new TreeMap<>();
@@ -30,17 +29,16 @@ final class ReloadHistory {
     last = result;
   }
 
-  /** The last one that has ended. */
+  /** Returns the most recently completed reload. */
   synchronized Optional<ReloadResult> last() {
     return Optional.ofNullable(last);
   }
 
-  /** Empty: it has not ended, was never asked for, or is not kept any more. */
+  /** Returns the result, or empty if the reload is running, unknown or no longer retained. */
   synchronized Optional<ReloadResult> of(long number) {
     return Optional.ofNullable(kept.get(number));
   }
 
-  /** Whether it was asked for and has not ended. */
   synchronized boolean isUnderWay(long number) {
     return underWay.contains(number);
   }

@@ -1,6 +1,9 @@
 package dev.sluice.app.reload;
 
-/** Hears of every reload that has ended, planned ones excluded. On any thread; must not wait. */
+/**
+ * Receives the result of every reload except dry runs. May be called on any thread and must not
+ * block.
+ */
 @FunctionalInterface
 public interface ReloadListener {
 

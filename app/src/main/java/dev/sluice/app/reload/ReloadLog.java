@@ -6,7 +6,7 @@ import dev.sluice.proxy.ReloadReport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells of reloads in the log, for who reads nothing else. */
+/** Logs the results of reloads. */
 final class ReloadLog {
 
   private static final Logger LOG = LoggerFactory.getLogger(Reloader.class);

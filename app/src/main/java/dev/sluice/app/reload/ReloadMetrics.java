@@ -10,7 +10,7 @@ import io.micrometer.core.instrument.Timer;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What reloads look like to Prometheus. Every outcome has a series from the first moment. */
+/** Exposes reload results as metrics. The reload counter starts at zero for every outcome. */
 public final class ReloadMetrics implements ReloadListener {
 
   private static final MetricDefinition RELOADS =
@@ -50,7 +50,7 @@ public final class ReloadMetrics implements ReloadListener {
                   "cancelled",
                   "cut-short")));
 
-  /** All that are built here. */
+  /** The metrics that this class registers. */
   public static final List<MetricDefinition> METRICS = List.of(RELOADS, DURATION, CLUSTERS);
 
   private final MeterRegistry registry;

@@ -7,23 +7,23 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Who asked for a reload, and what came of it.
+ * The result of a reload request.
  *
- * @param number counts the reloads that were asked for since the process began, from 1
- * @param askedBy such as {@code SIGHUP} or {@code management API}
- * @param source where the configuration came from: a path, or {@code request body}
- * @param took from the asking on
+ * @param number the sequence number, starting at 1; 0 for a dry run
+ * @param askedBy the trigger, such as {@code SIGHUP} or {@code management API}
+ * @param source a file path or {@code request body}
+ * @param took the time from request to completion
  */
 public record ReloadResult(
     long number, String askedBy, String source, Instant at, Duration took, Ending ending) {
 
-  /** What came of it. */
+  /** Indicates whether the configuration was passed to the proxy or rejected. */
   public sealed interface Ending {
 
     /**
-     * It was done, or only planned.
+     * The proxy ran or planned the reload; the report says whether it succeeded.
      *
-     * @param warnings of the configuration
+     * @param warnings the warnings from loading the configuration
      */
     record Done(ReloadReport report, List<ConfigIssue> warnings) implements Ending {
       public Done {
@@ -31,14 +31,14 @@ public record ReloadResult(
       }
     }
 
-    /** Errors were found: nothing was touched. */
+    /** The configuration has errors. Nothing was changed. */
     record Invalid(List<ConfigIssue> findings) implements Ending {
       public Invalid {
         findings = List.copyOf(findings);
       }
     }
 
-    /** It would change what holds for as long as the process runs: nothing was touched. */
+    /** The configuration changes non-reloadable settings. Nothing was changed. */
     record Unchangeable(List<String> sections) implements Ending {
       public Unchangeable {
         sections = List.copyOf(sections);
@@ -46,7 +46,7 @@ public record ReloadResult(
     }
   }
 
-  /** The name in the API and metrics: {@code applied}, {@code invalid}, and so on. */
+  /** Returns the label used in the API and metrics, such as {@code applied}. */
   public String outcome() {
     return switch (ending) {
       case Ending.Done(var report, _) ->
@@ -64,7 +64,7 @@ public record ReloadResult(
     };
   }
 
-  /** Whether what was asked for is what runs now, or was only planned. */
+  /** Returns whether the requested configuration is fully active or was planned successfully. */
   public boolean isAsAsked() {
     return ending instanceof Ending.Done(var report, _)
         && switch (report.verdict()) {
@@ -73,7 +73,7 @@ public record ReloadResult(
         };
   }
 
-  /** All names that {@link #outcome} can give for what was not only planned. */
+  /** Returns all values of {@link #outcome} except the one for dry runs. */
   static List<String> outcomes() {
     return List.of(
         "unchanged",

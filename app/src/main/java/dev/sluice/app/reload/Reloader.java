@@ -26,12 +26,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reloads the configuration of a running proxy, whoever asks. Safe for use from every thread; reads
- * files on the calling one, and does not wait for clusters.
+ * Loads and validates a new configuration and submits it to the running proxy.
+ *
+ * <p>Thread-safe. Files are read on the calling thread; virtual clusters are reloaded
+ * asynchronously.
  */
 public final class Reloader {
 
-  /** How a text that came with a call is called. */
+  /** The source name of a posted configuration. */
   public static final String REQUEST_BODY = "request body";
 
   private static final Logger LOG = LoggerFactory.getLogger(Reloader.class);
@@ -45,24 +47,27 @@ public final class Reloader {
   private final Object order = new Object();
   private final ReloadHistory results = new ReloadHistory();
 
-  /** What the latest reload that was not refused asked for, or the process began with. */
+  /** The most recently accepted configuration, or the initial one. */
   private volatile ProxyServerConfig asked;
 
-  /** Whose files are looked at: what the file says, or a call that was taken after it. */
+  /**
+   * The configuration whose referenced files are watched: the file's, or a posted one applied
+   * later.
+   */
   private volatile WatchedConfig followed;
 
   private volatile ConfigSource origin;
 
-  /**
-   * @param began what the proxy runs
-   */
+  /** Creates a reloader that does not reload management TLS settings. */
   public Reloader(Proxy proxy, ReloadFiles files, ProxyServerConfig began, Clock clock) {
     this(proxy, files, began, clock, ManagementTlsReloader.NONE);
   }
 
   /**
-   * @param began what the proxy runs
-   * @param ownKeys opened with every configuration before anything is touched
+   * Creates a reloader.
+   *
+   * @param began the configuration that the proxy is running
+   * @param ownKeys validates the management TLS settings before any change, then applies them
    */
   public Reloader(
       Proxy proxy,
@@ -79,45 +84,45 @@ public final class Reloader {
     this.origin = new ConfigSource(files.source(), clock.instant(), 0, true);
   }
 
-  /** The file that {@link #reloadFile} reads. */
+  /** Returns the file that {@link #reloadFile} reads. */
   public Optional<Path> path() {
     return files.path();
   }
 
-  /** Whether changes of files reload by themselves. */
+  /** Returns whether file changes trigger a reload. */
   public boolean watches() {
     return asked.reload().watch();
   }
 
-  /** Where what runs came from. */
+  /** Returns the origin of the active configuration. */
   public ConfigSource origin() {
     return origin;
   }
 
-  /** The last reload that has ended. */
+  /** Returns the most recently completed reload. */
   public Optional<ReloadResult> last() {
     return results.last();
   }
 
-  /** What has become of a reload; empty: it has not ended, or is not known (any more). */
+  /** Returns the result, or empty if the reload is running, unknown or no longer retained. */
   public Optional<ReloadResult> result(long number) {
     return results.of(number);
   }
 
-  /** Whether a reload was asked for and has not ended. */
+  /** Returns whether the reload has been requested and has not completed. */
   public boolean isUnderWay(long number) {
     return results.isUnderWay(number);
   }
 
-  /** Adds somebody who hears of every reload. */
+  /** Adds a listener for completed reloads. */
   public void listen(ReloadListener listener) {
     listeners.add(listener);
   }
 
-  /** What has been asked for: 0 is the number of what is only planned. */
+  /** A submitted reload and its future result. The number is 0 for a dry run. */
   public record Asked(long number, CompletionStage<ReloadResult> result) {}
 
-  /** Reads the file again. */
+  /** Reloads the configuration file. */
   public Asked reloadFile(String askedBy) {
     synchronized (order) {
       var asking = begin(askedBy, files.source());
@@ -125,7 +130,7 @@ public final class Reloader {
     }
   }
 
-  /** Takes a text in the place of the file, until that is read again. */
+  /** Applies a posted configuration, which stays active until the next reload. */
   public Asked reloadText(String askedBy, String text) {
     synchronized (order) {
       var asking = begin(askedBy, REQUEST_BODY);
@@ -133,34 +138,32 @@ public final class Reloader {
     }
   }
 
-  /** The files that the configuration names whose content is a part of it. */
+  /** Returns the TLS files that the watched configuration refers to. */
   public Set<Path> namedFiles() {
     return followed.files();
   }
 
-  /** Whether one of these has changed since the configuration was read. Blocks. */
+  /** Returns whether a referenced file has changed since it was loaded. Blocks on file I/O. */
   public boolean isOutdated() {
     return followed.isOutdated();
   }
 
-  /** Reads again what the configuration came from, be it the file or a call. */
+  /** Reloads the watched configuration from its source, either the file or the posted text. */
   public CompletionStage<ReloadResult> reloadAgain(String askedBy) {
     synchronized (order) {
       return reload(begin(askedBy, followed.source()), followed.reading());
     }
   }
 
-  /** What {@link #reloadFile} would do. */
+  /** Performs a dry run of {@link #reloadFile}. */
   public Asked planFile(String askedBy) {
     return new Asked(0, plan(asking(0, askedBy, files.source()), files.read()));
   }
 
-  /** What {@link #reloadText} would do. */
+  /** Performs a dry run of {@link #reloadText}. */
   public Asked planText(String askedBy, String text) {
     return new Asked(0, plan(asking(0, askedBy, REQUEST_BODY), files.read(text)));
   }
-
-  // ---- one reload ----------------------------------------------------------------------------
 
   private PendingReload begin(String askedBy, String source) {
     var asking = asking(numbers.incrementAndGet(), askedBy, source);
@@ -197,7 +200,8 @@ public final class Reloader {
         }
         var now = new WatchedConfig(next, asking.source(), reading);
         if (!asking.source().equals(REQUEST_BODY)) {
-          followed = now; // Also if it fails: it is tried again when its files are mended.
+          // Watch even if this reload fails, so that fixing a referenced file triggers a retry.
+          followed = now;
         }
         if (refusal.isPresent()) {
           yield ended(asking, refusal.get());
@@ -222,7 +226,7 @@ public final class Reloader {
     };
   }
 
-  /** Why nothing of it can be done. */
+  /** Returns the reason to reject the whole configuration, if any. */
   private Optional<Ending> refusal(ProxyServerConfig next) {
     var fixed = NonReloadableSections.changed(asked, next);
     if (!fixed.isEmpty()) {
@@ -260,7 +264,6 @@ public final class Reloader {
     return result;
   }
 
-  /** Whether at least a part of it runs. */
   private static boolean isTaken(Verdict verdict) {
     return verdict == Verdict.APPLIED || verdict == Verdict.UNCHANGED || verdict == Verdict.PARTLY;
   }
@@ -272,7 +275,7 @@ public final class Reloader {
     }
   }
 
-  /** The errors among findings, for those who show no warnings. */
+  /** Returns the errors among the issues. */
   public static List<ConfigIssue> errors(List<ConfigIssue> findings) {
     return findings.stream().filter(one -> one.severity() == Severity.ERROR).toList();
   }

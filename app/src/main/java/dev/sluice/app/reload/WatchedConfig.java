@@ -8,20 +8,19 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * A configuration whose named files are looked at.
+ * A configuration whose referenced files are watched for changes.
  *
- * @param source what it came from, for people
- * @param reading reads that again
+ * @param source the name of its source
+ * @param reading loads it again from that source
  */
 record WatchedConfig(
     ProxyServerConfig configuration, String source, Supplier<ProxyConfigLoader.Outcome> reading) {
 
-  /** The files that it names whose content is a part of it. */
   Set<Path> files() {
     return configuration.namedFiles().keySet();
   }
 
-  /** Whether one of them has changed since it was read. Blocks. */
+  /** Returns whether a referenced file has changed since it was loaded. Blocks on file I/O. */
   boolean isOutdated() {
     return configuration.namedFiles().entrySet().stream()
         .anyMatch(file -> !FileReference.digestOf(file.getKey()).equals(file.getValue()));

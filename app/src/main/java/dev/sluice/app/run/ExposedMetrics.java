@@ -9,12 +9,12 @@ import dev.sluice.proxy.ProxyMetricDefinitions;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Everything that Prometheus can be told, beside what the JVM tells of itself. */
+/** Lists all metrics that Sluice exposes, excluding JVM metrics. */
 public final class ExposedMetrics {
 
   private ExposedMetrics() {}
 
-  /** By a running proxy, in the order in which a person asks. */
+  /** Returns the proxy's metrics in documentation order. */
   public static List<MetricDefinition> ofProxy() {
     return Stream.of(
             LifecycleMetrics.METRICS,
@@ -27,7 +27,7 @@ public final class ExposedMetrics {
         .toList();
   }
 
-  /** By {@code sluice roll run --serve}. */
+  /** Returns the roller's metrics. */
   public static List<MetricDefinition> ofRoll() {
     return RollMetrics.METRICS;
   }

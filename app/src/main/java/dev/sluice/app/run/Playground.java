@@ -21,17 +21,17 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * What {@code sluice up} runs: two virtual clusters before one Kafka cluster of three servers.
+ * The topology of {@code sluice up}: two virtual clusters in front of one three-node Kafka cluster.
  *
- * @param basePort of the bootstrap address of the first virtual cluster; its nodes follow
- * @param managementPort 0 takes a free one
+ * @param basePort the first virtual cluster's bootstrap port; its node ports follow
+ * @param managementPort the management port, or 0 for an ephemeral port
  */
 public record Playground(int basePort, int managementPort) {
 
-  /** Servers of the Kafka cluster, with ids from 1. */
+  /** Number of Kafka nodes. Their IDs start at 1. */
   public static final int SERVERS = 3;
 
-  /** From the bootstrap port of one virtual cluster to that of the next. */
+  /** Distance between the bootstrap ports of consecutive virtual clusters. */
   public static final int STEP = 100;
 
   private static final int LAST_PORT = 65_535;
@@ -39,7 +39,7 @@ public record Playground(int basePort, int managementPort) {
   private static final String LOOPBACK = "127.0.0.1";
   private static final List<String> NAMES = List.of("orders", "payments");
 
-  /** Why it cannot have these ports on any machine, as a sentence; empty if it can. */
+  /** Returns an error message if the ports are out of range or overlap. */
   public Optional<String> contradiction() {
     var lastBase = LAST_PORT - (NAMES.size() - 1) * STEP - SERVERS;
     if (basePort < 1 || basePort > lastBase) {
@@ -62,7 +62,7 @@ public record Playground(int basePort, int managementPort) {
                     + ".");
   }
 
-  /** All ports that are needed, and by whom. */
+  /** Returns the ports that the proxy binds, starting with the management port. */
   public List<PortInUseException.Wanted> ports() {
     var management = new PortInUseException.Wanted(LOOPBACK, managementPort, "the management API");
     return Stream.concat(
@@ -81,7 +81,7 @@ public record Playground(int basePort, int managementPort) {
                     name + (node == 0 ? ", bootstrap" : ", node " + node)));
   }
 
-  /** The configuration of its proxy. */
+  /** Builds the proxy configuration for the given Kafka cluster. */
   public ProxyServerConfig configuration(String bootstrapServers) {
     var servers = endpoints(bootstrapServers);
     var clusters =

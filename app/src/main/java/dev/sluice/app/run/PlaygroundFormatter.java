@@ -4,14 +4,14 @@ import dev.sluice.app.configuration.ProxyServerConfig;
 import dev.sluice.proxy.VirtualClusterConfig;
 import java.util.stream.Collectors;
 
-/** The configuration of a {@link Playground} as a person would write it into a file. */
+/** Formats the proxy configuration of a {@link Playground} as YAML. */
 public final class PlaygroundFormatter {
 
   private PlaygroundFormatter() {}
 
   /**
-   * Writes what a playground sets, and of each virtual cluster how long it drains and how many
-   * connections it takes; all else is what holds where a configuration says nothing.
+   * Formats the playground's settings and each virtual cluster's drain timeout and connection
+   * limit. All other settings are omitted.
    */
   public static String of(ProxyServerConfig configuration) {
     return """

@@ -7,21 +7,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** The configuration with which the Kafka cluster of {@code sluice up} is rolled. */
+/** Writes the roll configuration for the playground's Kafka cluster. */
 public final class PlaygroundRoll {
 
   private PlaygroundRoll() {}
 
-  /** Writes it into the cluster's folder, and answers where. */
+  /** Writes the file to the cluster's directory and returns its path. */
   public static Path write(EmbeddedCluster kafka) {
     return write(kafka, "");
   }
 
   /**
-   * The same for somebody who watches: all that is waited for is waited for, and a server counts as
-   * steady sooner once it is well.
+   * Writes the file with a custom minimum ready time and returns its path.
    *
-   * @param steadyHold in whole seconds
+   * @param steadyHold truncated to whole seconds
    */
   public static Path write(EmbeddedCluster kafka, Duration steadyHold) {
     return write(kafka, "policy: { steadyHold: %ds }\n".formatted(steadyHold.toSeconds()));

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Ports that are needed are in use, or refused for another reason, which is told. */
+/** Thrown when required ports are in use or cannot be bound for another reason. */
 public final class PortInUseException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
@@ -19,11 +19,11 @@ public final class PortInUseException extends RuntimeException {
   }
 
   /**
-   * A port that is needed.
+   * A port that must be available.
    *
-   * @param address empty: all local addresses
-   * @param port 0: any, which is always free
-   * @param owner who needs it
+   * @param address the bind address, or an empty string for all local addresses
+   * @param port the port, or 0 for an ephemeral port
+   * @param owner the component to name in error messages
    */
   public record Wanted(String address, int port, String owner) {
 
@@ -58,9 +58,9 @@ public final class PortInUseException extends RuntimeException {
   }
 
   /**
-   * Tells all that cannot be listened on, before anything is started.
+   * Checks that all ports can be bound.
    *
-   * @throws PortInUseException naming them and who needs them
+   * @throws PortInUseException listing each unavailable port and its owner
    */
   public static void check(List<Wanted> wanted) {
     var refusals = wanted.stream().map(Wanted::refusal).flatMap(Optional::stream).toList();

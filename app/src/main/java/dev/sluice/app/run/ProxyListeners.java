@@ -6,7 +6,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.proxy.LifecycleListener;
 import java.util.List;
 
-/** Several that hear what happens from the first moment on. */
+/** Forwards lifecycle events to several listeners in order. */
 record ProxyListeners(List<LifecycleListener> all) implements LifecycleListener {
 
   ProxyListeners {

@@ -35,10 +35,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** A proxy with its management API, metrics and escalations. */
+/** Runs a proxy together with its management API, metrics, file watchers and failure webhook. */
 public final class ProxyServer implements AutoCloseable {
 
-  /** Beyond the shutdown time-out, for event loops and sockets to end. */
+  /** Time added to the shutdown timeout for closing event loops and sockets. */
   private static final Duration SHUTDOWN_MARGIN = Duration.ofSeconds(10);
 
   private static final MetricDefinition BUILD =
@@ -56,7 +56,7 @@ public final class ProxyServer implements AutoCloseable {
               "Before it passes: `SluiceManagementCertificateExpires` fires a week earlier.")
           .in("seconds");
 
-  /** All that are built here. */
+  /** The metrics that this class registers. */
   public static final List<MetricDefinition> METRICS = List.of(BUILD, CERTIFICATE_END);
 
   private final ProxyServerConfig configuration;
@@ -104,7 +104,10 @@ public final class ProxyServer implements AutoCloseable {
     watches.forEach(FileWatch::start);
   }
 
-  /** Which files are named changes with the configuration: that alone is no change of a file. */
+  /**
+   * Reloads only if content changed, because the watcher also fires when a reload changes the set
+   * of files.
+   */
   private static FileWatch watchNamed(Reloader reloader) {
     return new FileWatch(
         reloader::namedFiles,
@@ -128,12 +131,13 @@ public final class ProxyServer implements AutoCloseable {
   }
 
   /**
-   * Starts everything and comes back; what becomes of the virtual clusters is seen in their lives.
+   * Starts the server without waiting for its virtual clusters to initialize. Nothing is started if
+   * one of the exceptions below is thrown.
    *
-   * @param files what is read when the configuration is reloaded
-   * @throws PortInUseException if the port of the management API is; nothing was started then
-   * @throws dev.sluice.app.management.ManagementTlsException if the management API cannot speak TLS
-   *     with what it is to; nothing was started then
+   * @param files the source for reloads
+   * @throws PortInUseException if the management port is unavailable
+   * @throws dev.sluice.app.management.ManagementTlsException if the management TLS keys are
+   *     unusable
    */
   public static ProxyServer start(ProxyServerConfig configuration, ReloadFiles files) {
     var management = configuration.management();
@@ -159,14 +163,14 @@ public final class ProxyServer implements AutoCloseable {
     return proxy;
   }
 
-  /** The port that the management API listens on. */
+  /** Returns the bound port of the management API. */
   public int managementPort() {
     return management.port();
   }
 
   /**
-   * From now on the first signal shuts the proxy down gracefully, and the second ends at once.
-   * SIGHUP reloads the configuration, if it came from a file.
+   * Makes the first signal shut down gracefully and the second exit immediately. SIGHUP reloads
+   * instead if there is a configuration file.
    */
   public void obeySignals() {
     Signals.onFirst(name -> proxy.stop("the process received " + name));
@@ -176,9 +180,9 @@ public final class ProxyServer implements AutoCloseable {
   }
 
   /**
-   * Waits until the proxy has ended, asked to or by policy.
+   * Waits for the proxy to shut down, whether on request or because of its failure policy.
    *
-   * @return how; empty if it was asked to shut down and has not within its time-out
+   * @return the result, or empty if the shutdown timed out
    */
   public Optional<ShutdownResult> awaitEnd() throws InterruptedException {
     var ended = proxy.ended().toCompletableFuture();
@@ -197,7 +201,7 @@ public final class ProxyServer implements AutoCloseable {
     }
   }
 
-  /** Ends the rest, once the proxy has ended. The management API answers until here. */
+  /** Stops the management API and the other services. Call after the proxy has shut down. */
   @Override
   public void close() {
     watches.forEach(FileWatch::close);

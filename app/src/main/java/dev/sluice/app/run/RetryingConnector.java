@@ -10,13 +10,14 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * Reaches a cluster as soon as it answers, however long that takes: whoever serves is started along
- * with the cluster, or while it is down, and a process that ends for that reason is started over
- * and over. Until then it is alive and not ready. Used by one thread.
+ * Connects to a Kafka cluster, retrying indefinitely.
+ *
+ * <p>The roll controller may start before the cluster does, and exiting would cause a crash loop.
+ * It reports itself alive but not ready while it waits. Not thread-safe.
  */
 public final class RetryingConnector {
 
-  /** Between two attempts. An attempt itself takes half a minute at most where nobody answers. */
+  /** Delay between attempts, each of which can take up to 30 seconds. */
   static final Duration BETWEEN_ATTEMPTS = Duration.ofSeconds(2);
 
   private final RollConfiguration configuration;
@@ -25,7 +26,9 @@ public final class RetryingConnector {
   private String last = "";
 
   /**
-   * @param said is told what is waited for, whenever that changes
+   * Creates a connector.
+   *
+   * @param said receives a message whenever the reason for waiting changes
    */
   public RetryingConnector(
       RollConfiguration configuration, ControllerHealth health, Consumer<String> said) {
@@ -35,9 +38,9 @@ public final class RetryingConnector {
   }
 
   /**
-   * Waits for it.
+   * Blocks until the cluster is reachable.
    *
-   * @throws IOException if waiting cannot help: the platform is not one to serve
+   * @throws IOException if the platform is not Kubernetes
    */
   public RollRunner await() throws IOException, InterruptedException {
     if (!(configuration.platform() instanceof Owner.Pods)) {

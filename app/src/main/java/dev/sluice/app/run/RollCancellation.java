@@ -4,21 +4,21 @@ import dev.sluice.roller.RollLoop;
 import java.util.Optional;
 
 /**
- * The loop that has to be stopped when the right to act is lost. The right may be lost before there
- * is a loop: then the loop begins with its stop. Thread-safe.
+ * Stops a roll loop when the lease is lost, even if that happens before the loop exists.
+ * Thread-safe.
  */
 final class RollCancellation {
 
   private Optional<RollLoop> loop = Optional.empty();
   private Optional<String> why = Optional.empty();
 
-  /** This one runs now. */
+  /** Registers the current loop and stops it if the roll is already cancelled. */
   synchronized void begins(RollLoop now) {
     loop = Optional.of(now);
     why.ifPresent(now::stopAfterBatch);
   }
 
-  /** It stops after the batch under way, and so does whoever begins later. */
+  /** Stops the current loop after its batch, as well as any loop registered later. */
   synchronized void stop(String because) {
     why = Optional.of(because);
     loop.ifPresent(each -> each.stopAfterBatch(because));

@@ -24,9 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rolls whenever there is need, for as long as it holds the lease; otherwise it waits for the
- * lease. A roll that halted is begun again when what halted it is over, or something else is
- * wanted. One thread runs it; any thread may stop it.
+ * Reconciles a Kafka cluster on Kubernetes while holding its lease, and stands by otherwise.
+ *
+ * <p>After a halt, a new roll starts only when the cause is resolved or the desired state changes.
+ * Runs on one thread and can be stopped from any thread.
  */
 public final class RollController {
 
@@ -43,7 +44,10 @@ public final class RollController {
   private volatile boolean stopped;
 
   /**
-   * @param between looks when nothing is to be done and nothing changes
+   * Creates a controller.
+   *
+   * @param between the time between reconciliations when no pod changes
+   * @throws IOException if the platform is not Kubernetes
    */
   public RollController(
       RollRunner running, RollListener listener, ControllerHealth health, Duration between)
@@ -62,7 +66,7 @@ public final class RollController {
             + "; use 'roll run'.");
   }
 
-  /** Comes to an end after the batch under way. */
+  /** Stops the controller after the current batch. */
   public void stop(String why) {
     whyStopped = why;
     stopped = true;
@@ -70,12 +74,12 @@ public final class RollController {
     woken.release();
   }
 
-  /** The first signal stops it, the second ends the process at once. */
+  /** Makes the first signal stop the controller and the second exit immediately. */
   public void obeySignals() {
     Signals.onFirst(name -> stop("the process received " + name));
   }
 
-  /** Until it is stopped. */
+  /** Runs until the controller is stopped. */
   public void run() throws InterruptedException {
     try (var _ = pods.watch(woken::release)) {
       while (!stopped) {
@@ -94,7 +98,7 @@ public final class RollController {
     }
   }
 
-  /** Waits for it; whoever holds it is not disturbed. */
+  /** Blocks until the lease is acquired, without preempting a live holder. */
   private RollLease lease() throws IOException, InterruptedException {
     var watch = pods.lease(running.clusterId(), RollRunner.identity());
     while (!stopped) {
@@ -106,7 +110,7 @@ public final class RollController {
           return lease.get();
         }
       } catch (LeaseAcquirer.HeldException _) {
-        // as long as it is renewed
+        // The holder is still renewing the lease; keep waiting.
       }
       health.standsBy("waits for the lease that " + watch.holder() + " holds");
       pause(LeaseAcquirer.BETWEEN_ATTEMPTS);
@@ -114,7 +118,9 @@ public final class RollController {
     throw new IOException("stopped");
   }
 
-  /** What is lost with an earlier lease stops nothing under this one. */
+  /**
+   * Uses a new cancellation per lease, so that losing an earlier lease cannot stop a later roll.
+   */
   private void under(RollCancellation mine) {
     loop = mine;
     if (stopped) {
@@ -172,7 +178,10 @@ public final class RollController {
     }
   }
 
-  /** Who marked it ended before that; what is wanted now is what was wanted then, at best. */
+  /**
+   * Approximates the snapshot from the current state when the previous process exited before
+   * recording one.
+   */
   private static HaltSnapshot markedNow(ConfigMapJournal journal, RollDecision now) {
     SortedMap<Integer, String> needs = new TreeMap<>(HaltSnapshot.needs(now));
     var mark = new HaltSnapshot(Optional.empty(), false, needs);

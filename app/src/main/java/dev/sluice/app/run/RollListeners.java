@@ -11,11 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 
-/**
- * Several listeners as one.
- *
- * @param each told in this order
- */
+/** Forwards roll events to several listeners in order. */
 public record RollListeners(List<RollListener> each) implements RollListener {
 
   public RollListeners {

@@ -38,13 +38,17 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** A cluster that is about to be rolled. One thread uses it; it closes what it opened. */
+/**
+ * Plans and runs rolls of one Kafka cluster, including locking and resuming from the journal.
+ *
+ * <p>Owns its Kafka and Kubernetes clients. Not thread-safe.
+ */
 public final class RollRunner implements AutoCloseable {
 
   private static final Duration CLUSTER_ID_LIMIT = Duration.ofSeconds(15);
   private static final Duration CHANGE_LIMIT = Duration.ofSeconds(10);
 
-  /** As long as a lease lasts, and time to see that. */
+  /** Long enough to observe an abandoned lease expire. */
   private static final Duration LEASE_LIMIT = LeaseAcquirer.DURATION.plusSeconds(10);
 
   private static final String JOURNAL = "journal.jsonl";
@@ -71,10 +75,11 @@ public final class RollRunner implements AutoCloseable {
   }
 
   /**
-   * What a person wants.
+   * The operator's options for one roll.
    *
-   * @param maxParallel instead of the configured one
-   * @param anew whether an unfinished roll is forgotten
+   * @param maxParallel overrides the configured value
+   * @param until the time after which no batch starts
+   * @param anew whether to discard an unfinished roll
    */
   public record Wish(
       Optional<String> reason,
@@ -84,9 +89,9 @@ public final class RollRunner implements AutoCloseable {
       boolean anew) {}
 
   /**
-   * Reaches the cluster.
+   * Connects to the cluster.
    *
-   * @throws IOException if nobody there answers, with a message for a person
+   * @throws IOException with a user-facing message if the cluster is unreachable
    */
   public static RollRunner open(RollConfiguration configuration)
       throws IOException, InterruptedException {
@@ -118,7 +123,7 @@ public final class RollRunner implements AutoCloseable {
     }
   }
 
-  /** Names that nobody resolves yet are no fault of the program. */
+  /** Converts client creation failures, such as unresolvable host names, to {@code IOException}. */
   private static AdminClients access(RollConfiguration.Kafka to) throws IOException {
     try {
       return AdminClients.open(
@@ -142,12 +147,12 @@ public final class RollRunner implements AutoCloseable {
     return clusterId;
   }
 
-  /** Who owns the servers, in words. */
+  /** Returns the platform's display name. */
   public String platform() {
     return parts.platform().name();
   }
 
-  /** Every line of the journal, the oldest first. */
+  /** Passes all journal entries to the consumer, oldest first. */
   public void readJournal(Consumer<JsonNode> reader) throws IOException {
     if (pods.isPresent()) {
       pods.get().journal(clusterId).lines().forEach(reader);
@@ -160,7 +165,7 @@ public final class RollRunner implements AutoCloseable {
     return configuration.stateFolder().resolve(clusterId).resolve(JOURNAL);
   }
 
-  /** Everything that would be done now, and touches nothing. */
+  /** Computes the plan without changing the cluster. */
   public RollPlan forecast(Wish wish) throws IOException, InterruptedException {
     checkServers(wish);
     var request = new RollRequest(clock.instant(), wish.reason(), wish.servers());
@@ -175,22 +180,22 @@ public final class RollRunner implements AutoCloseable {
     }
   }
 
-  /** Hears how a roll begins, and how to stop it. */
+  /** Gives the caller access to the roll loop, so that it can stop the roll. */
   @FunctionalInterface
   public interface Beginning {
     /**
-     * It begins now.
+     * Called before the loop runs.
      *
-     * @param resumed whether it goes on with what was asked for earlier
+     * @param resumed whether an unfinished roll is being resumed
      */
     void began(RollRequest request, boolean resumed, RollLoop loop);
   }
 
   /**
-   * Rolls, or goes on with a roll that asked for the same and did not come to its end.
+   * Runs a roll, resuming an unfinished one if it has the same request.
    *
-   * @throws IOException if somebody else rolls the cluster, there is no such server, or the journal
-   *     cannot be used
+   * @throws IOException if another roll holds the lock, a node ID is unknown or the journal is
+   *     unusable
    */
   public RollOutcome run(Wish wish, RollListener listener, Beginning beginning)
       throws IOException, InterruptedException {
@@ -218,7 +223,7 @@ public final class RollRunner implements AutoCloseable {
     }
   }
 
-  /** Waits for it as long as its holder may be gone. */
+  /** Acquires the lease, waiting for it to expire if its holder has stopped renewing it. */
   private RollLease lease(KubernetesCluster cluster, Consumer<String> lost)
       throws IOException, InterruptedException {
     var watch = cluster.lease(clusterId, identity());
@@ -236,17 +241,12 @@ public final class RollRunner implements AutoCloseable {
             + "; wait for it, or stop it.");
   }
 
-  /** Who we are, among all rollers. */
   static String identity() {
     var host = System.getenv().getOrDefault("HOSTNAME", "host");
     return "%s/%d/%s".formatted(host, ProcessHandle.current().pid(), UUID.randomUUID());
   }
 
-  /**
-   * Rolls under a right that somebody holds.
-   *
-   * @param under is told the loop, for whoever has to stop it
-   */
+  /** Runs a roll. The caller must hold the lease or lock. */
   RollOutcome roll(
       Wish wish,
       RollListener listener,
@@ -277,18 +277,16 @@ public final class RollRunner implements AutoCloseable {
     }
   }
 
-  // --- for whoever rolls whenever there is need
-
   Optional<KubernetesCluster> pods() {
     return pods;
   }
 
-  /** Servers may have come and gone. */
+  /** Rediscovers the nodes, which may have been added or removed. */
   void refresh() throws IOException, InterruptedException {
     parts = new RollWiring(configuration, clusterId, pods).parts(kafka);
   }
 
-  /** What would be done next by somebody who remembers nothing. */
+  /** Observes the cluster and returns the decision that a new roll would start with. */
   RollDecision next(RollListener listener, ManagedConfigs managed) throws InterruptedException {
     var request = new RollRequest(clock.instant(), Optional.empty(), Set.of());
     try (var observer = new ClusterObserver(parts.with(request), clock)) {
@@ -325,7 +323,9 @@ public final class RollRunner implements AutoCloseable {
     return policy.withFrozen(frozen);
   }
 
-  /** The first signal stops after the batch under way, the second ends at once. */
+  /**
+   * Makes the first signal stop the loop after the current batch and the second exit immediately.
+   */
   public static void obeySignals(RollLoop loop) {
     Signals.onFirst(name -> loop.stopAfterBatch("the process received " + name));
   }

@@ -29,16 +29,15 @@ import java.util.Properties;
 import java.util.TreeMap;
 import javax.management.remote.JMXServiceURL;
 
-/** Puts what looks and acts together, as a configuration says. */
+/**
+ * Creates the platform, recovery probe and desired config source that a roll configuration selects.
+ */
 final class RollWiring {
 
   private final RollConfiguration configuration;
   private final String clusterId;
   private final Optional<KubernetesCluster> pods;
 
-  /**
-   * @param pods where servers are pods
-   */
   RollWiring(RollConfiguration configuration, String clusterId, Optional<KubernetesCluster> pods) {
     this.configuration = configuration;
     this.clusterId = clusterId;
@@ -77,8 +76,7 @@ final class RollWiring {
   }
 
   /**
-   * @param agent that the platform brings, for when none is configured
-   * @param file that the platform starts servers from, for the same case
+   * Uses the platform's default probe and config source unless the configuration overrides them.
    */
   private ClusterObserver.Parts parts(
       AdminClients kafka,
@@ -107,7 +105,7 @@ final class RollWiring {
     };
   }
 
-  /** Local servers write the port of their agent beside their properties. */
+  /** Reads the agent's port from the file that each local node writes next to its properties. */
   private RecoveryProbe agentOf(Path folder) {
     return new HttpAgentProbe(
         server -> {

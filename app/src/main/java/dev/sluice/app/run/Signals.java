@@ -10,10 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * SIGINT, SIGTERM and SIGHUP: the first asks, the second ends at once; SIGHUP may be taken for
- * something else. By {@code sun.misc.Signal}, which every JDK has in {@code jdk.unsupported} and
- * which cannot be compiled against without a warning; a shutdown hook would neither see a second
- * signal nor leave the exit status alone.
+ * Installs handlers for SIGINT, SIGTERM and SIGHUP.
+ *
+ * <p>Uses {@code sun.misc.Signal} reflectively to avoid a compiler warning. A shutdown hook would
+ * neither see a second signal nor preserve the exit status.
  */
 final class Signals {
 
@@ -25,14 +25,16 @@ final class Signals {
   private Signals() {}
 
   /**
-   * @param first called once, with the name of the signal, on a thread of its own
+   * Runs the callback on the first signal and halts the JVM on the second.
+   *
+   * @param first receives the signal's name, on a separate thread
    */
   static void onFirst(Consumer<String> first) {
     var asked = new AtomicBoolean();
     NUMBERS.forEach((name, number) -> obey(name, () -> received(name, number, asked, first)));
   }
 
-  /** From now on SIGHUP does this, every time, and ends nothing. */
+  /** Runs the callback on every SIGHUP instead of terminating. */
   static void onHangUp(Runnable asked) {
     obey(HANG_UP, asked);
   }

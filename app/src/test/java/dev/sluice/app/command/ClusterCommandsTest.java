@@ -24,15 +24,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * What is asked of one virtual cluster, before a management API that answers what a test tells it
- * to.
- */
+/** Tests the virtual cluster commands against a management API with scripted responses. */
 class ClusterCommandsTest {
 
   private static final String BEGUN = cluster("initializing", "It is tried again, as asked.");
 
-  /** In milliseconds; less than the 30 s for which the JDK's client keeps a connection. */
+  /** Shorter than the JDK client's 30-second keep-alive timeout. */
   private static final int PATIENCE = 20_000;
 
   private static final String FAILED = cluster("failed", "port 9192 is taken");
@@ -143,14 +140,14 @@ class ClusterCommandsTest {
     assertThat(out.toString()).startsWith("{").contains("\"tookMillis\" : 310");
   }
 
-  /** A caller whose first request has had its answer, and who may go on asking. */
+  /** Responds to one request and returns the connection, still open. */
   private static Socket answered(ServerSocket listener) {
     try {
       var caller = listener.accept();
       caller.setSoTimeout(PATIENCE);
       var lines = new BufferedReader(new InputStreamReader(caller.getInputStream(), US_ASCII));
       while (!lines.readLine().isEmpty()) {
-        // Of no interest.
+        // Skip the request headers.
       }
       var body = cluster("serving", "It is set up.");
       var head = "HTTP/1.1 200 OK\r\nContent-Length: " + body.length() + "\r\n\r\n";

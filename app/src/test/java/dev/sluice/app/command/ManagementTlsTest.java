@@ -45,7 +45,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A proxy whose management API speaks TLS, and the commands that talk to it. */
+/** Tests TLS between the command line and the management API. */
 class ManagementTlsTest {
 
   private static final String TOKEN = "open sesame";
@@ -81,8 +81,6 @@ class ManagementTlsTest {
       running.close();
     }
   }
-
-  // ---- who is believed -----------------------------------------------------------------------
 
   @Test
   void commands_believe_an_authority_that_they_are_told() throws IOException {
@@ -136,8 +134,6 @@ class ManagementTlsTest {
     assertThat(err.toString()).contains("Expected --ca to be a PEM file", "nothing.pem");
   }
 
-  // ---- who is asked for a certificate --------------------------------------------------------
-
   @Test
   void callers_show_a_certificate_where_they_are_asked_for_one() throws IOException {
     start(first, "trust: { storeFile: ca.pem }");
@@ -153,8 +149,6 @@ class ManagementTlsTest {
     assertThat(sluice("status", "--ca", ca(root))).isEqualTo(ExitStatus.FAILED);
     assertThat(err.toString()).contains("asks for a certificate", "--client-key FILE");
   }
-
-  // ---- clear text ----------------------------------------------------------------------------
 
   @Test
   void clear_text_is_refused_in_words_and_its_token_counts_for_nothing() throws Exception {
@@ -205,8 +199,6 @@ class ManagementTlsTest {
     assertThat(err.toString()).contains("warning: expected https://").doesNotContain(TOKEN);
   }
 
-  // ---- what is agreed upon -------------------------------------------------------------------
-
   @Test
   void only_the_protocols_that_are_allowed_are_spoken() throws Exception {
     start(first, "protocols: { allow: [ TLSv1.3 ] }");
@@ -223,8 +215,6 @@ class ManagementTlsTest {
     assertThat(running().proxy().isStopping()).isFalse();
     assertThat(stopping("Bearer " + TOKEN).statusCode()).isEqualTo(202);
   }
-
-  // ---- what can be seen ----------------------------------------------------------------------
 
   @Test
   void what_is_spoken_and_until_when_it_is_good_can_be_seen_and_no_secret_can() throws Exception {
@@ -280,8 +270,6 @@ class ManagementTlsTest {
                 line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1))));
   }
 
-  // ---- other keys ----------------------------------------------------------------------------
-
   @Test
   void rotated_keys_are_shown_to_who_comes_and_connections_go_on() throws Exception {
     start(first, "");
@@ -334,8 +322,6 @@ class ManagementTlsTest {
     assertThat(execute("validate", "-c", file().toString())).isEqualTo(ExitStatus.FAILED);
     assertThat(out.toString()).contains("management: expected tls.key");
   }
-
-  // ---- in the words of the tests -------------------------------------------------------------
 
   private void start(IssuedCertificate shown, String more) throws IOException {
     show(shown);
@@ -406,7 +392,7 @@ class ManagementTlsTest {
     return authority.certificates(folder.resolve("believed.pem")).toString();
   }
 
-  /** Against the proxy that runs, over https. */
+  /** Runs a command against the test proxy over HTTPS. */
   private int sluice(String... arguments) {
     var all = new ArrayList<>(Arrays.asList(arguments));
     all.addAll(List.of("--management", "https://127.0.0.1:" + running().managementPort()));
@@ -454,7 +440,7 @@ class ManagementTlsTest {
     }
   }
 
-  /** The protocol that was agreed upon. */
+  /** Returns the negotiated protocol. */
   private String handshake(String protocol) throws IOException {
     var tls =
         ManagementClientTls.of(Optional.of(Path.of(ca(root))), Optional.empty()).orElseThrow();

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** What a person reads of a reload. */
+/** Tests the table output of {@code sluice reload}. */
 class ReloadTableTest {
 
   @Test

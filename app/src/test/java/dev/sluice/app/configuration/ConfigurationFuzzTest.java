@@ -20,25 +20,26 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Configurations that somebody has got wrong, in ways that know of YAML: each is accepted, or
- * refused with a place in the text and a sentence, and no sentence shows a secret. A case is made
- * from a number of its own. The seeds are in {@code src/test/fuzz}; one that fails joins them.
+ * Fuzzes the configuration loaders. Each input must be accepted, or rejected with a position and a
+ * message that contains no secret.
+ *
+ * <p>A case is reproducible from its number. Add failing inputs to the corpus in {@code
+ * src/test/fuzz}.
  */
 class ConfigurationFuzzTest {
 
-  /** In the ordinary run little, and always the same; {@code -Dfuzz.seconds} says otherwise. */
+  /** Short by default; override with {@code -Dfuzz.seconds}. */
   private static final Duration DURATION = Duration.ofSeconds(Long.getLong("fuzz.seconds", 10));
 
-  /** Side by side; each takes the next case. */
   private static final int WORKERS = Integer.getInteger("fuzz.workers", 2);
 
   private static final long FIRST_CASE = Long.getLong("seed", 1);
   private static final Path CORPUS = Path.of("src", "test", "fuzz");
 
-  /** Far more than a document takes, also on a machine that does other things. */
+  /** Generous enough for a heavily loaded machine. */
   private static final Duration LONGEST_CASE = Duration.ofSeconds(20);
 
-  /** Short enough to be shown whole, if it were. */
+  /** Short enough that a message would not abbreviate it. */
   private static final String SECRET = "s3cr3t-0f-th3-d4y";
 
   @TempDir private Path directory;
@@ -94,7 +95,7 @@ class ConfigurationFuzzTest {
     return accepted;
   }
 
-  /** What a mutation begins with. */
+  /** A corpus document to mutate. */
   private record Seed(String text, boolean isRoll) {}
 
   private static List<Seed> seeds() throws IOException {
@@ -111,7 +112,7 @@ class ConfigurationFuzzTest {
     }
   }
 
-  /** Returns whether it is accepted. */
+  /** Returns whether the configuration was accepted. */
   private boolean judge(String text, boolean isRoll) {
     long before = System.nanoTime();
     List<ConfigIssue> findings;

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.util.Map;
 
-/** Writes docs/generated/configuration.md from the JSON Schemas that configurations are held to. */
+/** Generates the configuration reference from the JSON Schemas. */
 final class ConfigurationPage {
 
   private static final ObjectMapper MAPPER = new ObjectMapper();
@@ -51,7 +51,7 @@ final class ConfigurationPage {
     return page.text.toString().stripTrailing() + "\n";
   }
 
-  /** One for every key of the document. */
+  /** Appends one section per top-level key. */
   private void sections() {
     for (var property : schema.get("properties").properties()) {
       var resolved = resolved(property.getValue());
@@ -127,7 +127,7 @@ final class ConfigurationPage {
     return false;
   }
 
-  /** What it refers to, with what it says itself on top. */
+  /** Resolves {@code $ref}, letting the node's own keywords override those of the target. */
   private JsonNode resolved(JsonNode node) {
     var reference = node.path("$ref").asText();
     if (reference.isEmpty()) {

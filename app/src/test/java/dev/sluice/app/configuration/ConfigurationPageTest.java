@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Keeps docs/generated/configuration.md true; {@code -Dgenerate=true} writes it. */
+/** Checks that the configuration reference is current. {@code -Dgenerate=true} rewrites it. */
 class ConfigurationPageTest {
 
   @Test

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What people copy must work: files of the distribution, and YAML in the docs. */
+/** Validates the example configurations in the distribution and the documentation. */
 class ExamplesTest {
 
   private static final Pattern YAML_BLOCK =
@@ -74,7 +74,7 @@ class ExamplesTest {
     }
   }
 
-  /** Blocks that are configurations as a whole, told by a key that they need. */
+  /** Returns the YAML blocks that contain the key, which marks a complete configuration. */
   private static Stream<Example> docs(Path folder, String key) throws IOException {
     try (var files = Files.walk(folder)) {
       return files

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Filters are judged when a configuration is loaded, by line and column. */
+/** Tests the parsing and validation of filter definitions. */
 class FilterConfigParserTest {
 
   private static final String TWO_CLUSTERS =

@@ -6,13 +6,12 @@ import java.util.random.RandomGenerator;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** Documents that went wrong where they do in people's hands, and where parsers have limits. */
+/** Mutates YAML documents with typical editing mistakes and inputs that stress parser limits. */
 final class MangledYaml {
 
   private static final int MOST_CHANGES = 4;
   private static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9_.$(){}:%/-]+");
 
-  /** What stands in place of a key, a value or a part of one. */
   private static final List<String> ODD =
       List.of(
           "",
@@ -70,7 +69,7 @@ final class MangledYaml {
     this.random = random;
   }
 
-  /** The document with one or a few changes. */
+  /** Returns the document with at least one random mutation. */
   String of(String document) {
     var mangled = document;
     for (int left = 1 + random.nextInt(MOST_CHANGES); left > 0; left--) {
@@ -94,7 +93,10 @@ final class MangledYaml {
     return replaced(document, ODD.get(random.nextInt(ODD.size())));
   }
 
-  /** What stands elsewhere in it: names that exist twice, keys where others belong. */
+  /**
+   * Overwrites a token with another from the document, producing duplicate names and misplaced
+   * keys.
+   */
   private String withTokenOf(String document) {
     var tokens = TOKEN.matcher(document).results().toList();
     return tokens.isEmpty()
@@ -111,7 +113,6 @@ final class MangledYaml {
     return document.substring(0, token.start()) + by + document.substring(token.end());
   }
 
-  /** A line is missing, or is there again somewhere. */
   private String withLines(String document) {
     var lines = new ArrayList<>(document.lines().toList());
     if (lines.isEmpty()) {
@@ -146,7 +147,7 @@ final class MangledYaml {
     return document.substring(0, at) + other + document.substring(at + 1);
   }
 
-  /** Deeper than anybody needs, or repeated without being written out. */
+  /** Adds deep nesting or an alias bomb. */
   private String nested(String document) {
     int depth = 1 + random.nextInt(200);
     return switch (random.nextInt(3)) {
@@ -156,7 +157,7 @@ final class MangledYaml {
     };
   }
 
-  /** Lists of lists of aliases: few bytes that stand for very many values. */
+  /** Returns nested alias lists that expand exponentially. */
   private String repeated() {
     var text = new StringBuilder("\na0: &a0 [x, x, x, x, x, x, x, x]\n");
     int levels = 1 + random.nextInt(9);

@@ -24,7 +24,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code tls}, {@code sniHostIdentifiesNode} and {@code proxyProtocol} become. */
+/** Tests the parsing of {@code tls}, {@code sniHostIdentifiesNode} and {@code proxyProtocol}. */
 class TlsConfigParserTest {
 
   private static final String SECRET = "a-secret-of-ours";
@@ -210,8 +210,6 @@ class TlsConfigParserTest {
         .anyMatch(line -> line.contains("did you mean 'storeFile'?"));
   }
 
-  // ---- host names ----------------------------------------------------------------------------
-
   @Test
   void host_names_take_the_name_of_their_cluster_and_another_port_for_clients() {
     var gateway =
@@ -277,8 +275,6 @@ class TlsConfigParserTest {
         .asString()
         .contains("to have the same bindAddress and proxyProtocol", "payments", "orders");
   }
-
-  // ---- in the words of the tests -------------------------------------------------------------
 
   private static String sni(String name, String pattern, String further) {
     return "virtualClusters:\n" + more(name, pattern, further);

@@ -10,9 +10,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A fenced block of a page for people.
+ * A fenced code block in the documentation.
  *
- * @param language what follows the fence: {@code yaml}, {@code console} and so on
+ * @param language the info string, such as {@code yaml} or {@code console}
  */
 public record Block(Path page, int line, String language, String text) {
 
@@ -20,7 +20,7 @@ public record Block(Path page, int line, String language, String text) {
   private static final Pattern FENCED =
       Pattern.compile("^```([^\\n]*)\\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
 
-  /** Of the README, the guide, and what else tells people what to type. */
+  /** Returns the blocks of all user-facing pages. */
   static List<Block> all() {
     return pages().stream().flatMap(page -> of(page).stream()).toList();
   }
@@ -47,7 +47,7 @@ public record Block(Path page, int line, String language, String text) {
     }
   }
 
-  /** Of one page, in its order. */
+  /** Returns the blocks of one page in order. */
   public static List<Block> of(Path page) {
     var text = read(page);
     return FENCED
@@ -63,12 +63,12 @@ public record Block(Path page, int line, String language, String text) {
         .toList();
   }
 
-  /** Without the ends of lines behind which a command goes on. */
+  /** Returns the text with backslash-continued lines joined. */
   public String whole() {
     return text.replaceAll("\\\\\n\\s*", " ");
   }
 
-  /** What it would have a person type. */
+  /** Returns the shell commands in the block. */
   List<String> commands() {
     return switch (language) {
       case "console" ->

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Where a page has people run long tests again, these are there. */
+/** Checks that the integration tests named in documented commands exist. */
 class GuideRunsTest {
 
   private static final Path TESTS =

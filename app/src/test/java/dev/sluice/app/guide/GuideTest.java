@@ -36,16 +36,15 @@ import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine.MissingParameterException;
 
 /**
- * What people copy works. The language of a fenced block says what is done with it:
+ * Checks the examples in the documentation according to the language of each code block.
  *
  * <ul>
- *   <li>{@code yaml}: accepted as the configuration of a proxy or of a roll; what is only a part of
- *       one is completed.
- *   <li>{@code console}: what follows {@code $} is typed, the rest is answered; {@code sh}: all of
- *       it is typed. Commands of Sluice parse, and paths of the management API are there.
- *   <li>{@code java}: compiles.
- *   <li>{@code text}: neither.
- *   <li>{@code … illustration}: of something else. There are few.
+ *   <li>{@code yaml} must be a valid proxy or roll configuration; fragments are completed first.
+ *   <li>{@code sh}, and {@code console} lines that start with {@code $}, must use valid commands
+ *       and API paths.
+ *   <li>{@code java} must compile.
+ *   <li>{@code text} is not checked.
+ *   <li>A language followed by {@code illustration} is not checked; only a few are allowed.
  * </ul>
  */
 class GuideTest {
@@ -66,7 +65,7 @@ class GuideTest {
           gateways: [ { name: local, portIdentifiesNode: { bootstrapAddress: "localhost:9192" } } ]
       """;
 
-  /** What {@code sluice roll run --serve} answers, beside what a proxy does. */
+  /** Served by the roller, so it is not in the proxy's OpenAPI document. */
   private static final String OF_A_ROLL = "/api/v1/rolls/current";
 
   private static final Pattern CODE = Pattern.compile("`([^`\\n]+)`");
@@ -164,14 +163,13 @@ class GuideTest {
         .parseArgs(arguments.toArray(String[]::new));
   }
 
-  /** In a sentence, what a command cannot do without may be left out. */
   private static void assertParsesSoFar(List<String> arguments, String where) {
     assertThatCode(
             () -> {
               try {
                 parse(arguments);
               } catch (MissingParameterException _) {
-                // The rest is as it should be.
+                // Inline commands may omit required parameters.
               }
             })
         .as(where)
@@ -256,7 +254,6 @@ class GuideTest {
         .collect(Collectors.toSet());
   }
 
-  /** Of the management API, as patterns. */
   private static List<String> paths() {
     try (var in =
         CommandLines.class.getResourceAsStream("/dev/sluice/app/management/openapi.json")) {

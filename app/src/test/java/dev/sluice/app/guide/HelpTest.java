@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 
-/** The help of every command shows how it is used, and what it shows can be typed. */
+/** Checks that every command's help contains valid examples. */
 class HelpTest {
 
   record Shown(String command, List<String> examples) {
@@ -55,7 +55,7 @@ class HelpTest {
     return line.getCommandSpec().qualifiedName();
   }
 
-  /** Lines of the footer that are indented; what follows after several blanks explains them. */
+  /** Returns the indented footer lines without their trailing explanations. */
   private static List<String> examples(CommandLine line) {
     return Stream.of(line.getCommandSpec().usageMessage().footer())
         .filter(text -> text.startsWith("  "))

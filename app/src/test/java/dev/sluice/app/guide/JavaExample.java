@@ -13,7 +13,7 @@ import javax.tools.DiagnosticCollector;
 import javax.tools.JavaFileObject;
 import javax.tools.ToolProvider;
 
-/** A source on a page, without the imports that every reader's editor adds. */
+/** Compiles Java examples from the documentation, adding the imports that they omit. */
 final class JavaExample {
 
   private static final Pattern NAME = Pattern.compile("class (\\w+)");
@@ -30,7 +30,7 @@ final class JavaExample {
 
   private JavaExample() {}
 
-  /** What the compiler has against it. */
+  /** Returns the compiler's diagnostics. */
   static List<String> errors(String source, Path directory) throws IOException {
     var name = NAME.matcher(source).results().findFirst().orElseThrow().group(1);
     var file = Files.writeString(directory.resolve(name + ".java"), IMPORTS + source);
@@ -50,7 +50,7 @@ final class JavaExample {
     return found.getDiagnostics().stream().map(Object::toString).toList();
   }
 
-  /** Where these classes are, however this test was started. */
+  /** Derives the class path from loaded classes, so that it works with any test launcher. */
   private static String classPath() {
     return Stream.of(
             "dev.sluice.filter.FilterFactory",

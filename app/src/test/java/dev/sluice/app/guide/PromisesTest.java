@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Every test that docs/filter-promises.md names is there. */
+/** Checks that the tests cited for the documented filter guarantees exist. */
 class PromisesTest {
 
   private static final Path ROOT = Path.of("..");

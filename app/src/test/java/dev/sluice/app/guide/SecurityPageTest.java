@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** The threat model names tests that exist, so that it cannot claim more than is looked at. */
+/** Checks that the tests cited in the threat model exist. */
 class SecurityPageTest {
 
   private static final Path ROOT = Path.of("..");
@@ -56,7 +56,7 @@ class SecurityPageTest {
         .toList();
   }
 
-  /** The sources of the test classes of all modules, by their simple names. */
+  /** Returns the test sources of all modules by simple class name. */
   private static Map<String, List<String>> tests() throws IOException {
     var found = new TreeMap<String, List<String>>();
     try (var modules = Files.walk(ROOT, 2)) {

@@ -3,12 +3,12 @@ package dev.sluice.app.guide;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A line for a shell, as far as pages have such lines: quotes, comments, pipes. */
+/** Tokenizes the shell syntax used in the documentation: quotes, comments and pipes. */
 final class ShellWords {
 
   private ShellWords() {}
 
-  /** The commands of a line, each as its words. */
+  /** Returns the words of each command in the line. */
   static List<List<String>> of(String line) {
     var commands = new ArrayList<List<String>>();
     var words = new ArrayList<String>();

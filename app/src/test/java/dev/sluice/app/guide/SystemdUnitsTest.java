@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The units of the distribution start what there is, and let it end. */
+/** Checks the commands and timeouts in the distribution's systemd units. */
 class SystemdUnitsTest {
 
   private static final String SLUICE = "/opt/sluice/bin/sluice ";

@@ -29,12 +29,11 @@ import org.assertj.core.api.Assertions;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
-/** A headless Chromium with one page, driven through its DevTools protocol. */
+/** Drives one page of a headless Chromium through the DevTools protocol. */
 public final class Browser implements AutoCloseable {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  /** How long it may take to end by itself. */
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
   private static final ObjectMapper MAPPER = new ObjectMapper();
@@ -62,9 +61,9 @@ public final class Browser implements AutoCloseable {
   }
 
   /**
-   * Starts it; where it is not installed the test is skipped, and a line says so.
+   * Starts the browser, or skips the test if Chromium is not installed.
    *
-   * @param folder where it may write
+   * @param folder the directory for the profile and log
    */
   public static Browser startFor(Class<?> test, Path folder) throws Exception {
     var program = program();
@@ -76,7 +75,6 @@ public final class Browser implements AutoCloseable {
     return start(program.orElseThrow(), folder);
   }
 
-  /** Where Chromium is installed, if it is. */
   private static Optional<Path> program() {
     return Stream.of(System.getenv("PATH").split(":"))
         .flatMap(folder -> Stream.of("chromium", "google-chrome").map(Path.of(folder)::resolve))
@@ -120,19 +118,18 @@ public final class Browser implements AutoCloseable {
         .body();
   }
 
-  /** Opens an address. */
   public void open(String uri) throws Exception {
     call("Emulation.setFocusEmulationEnabled", Map.of("enabled", true));
     call("Page.navigate", Map.of("url", uri));
   }
 
-  /** Opens an address as soon as somebody answers there. */
+  /** Waits for the server to respond, then opens the page. */
   public void awaitPage(String uri) throws Exception {
     Awaitility.await(uri).atMost(LIMIT).ignoreExceptions().until(() -> !body(uri).isEmpty());
     open(uri);
   }
 
-  /** What an expression comes to; a promise is waited for. */
+  /** Evaluates a JavaScript expression, awaiting the result if it is a promise. */
   public JsonNode evaluate(String expression) throws Exception {
     var answer =
         call(
@@ -145,7 +142,7 @@ public final class Browser implements AutoCloseable {
     return answer.at("/result/value");
   }
 
-  /** The text of the first element that matches; empty where there is none. */
+  /** Returns the text of the first matching element, or an empty string. */
   public String text(String selector) throws Exception {
     return evaluate(
             "(each => each?.innerText ?? each?.textContent ?? '')(document.querySelector("
@@ -158,7 +155,7 @@ public final class Browser implements AutoCloseable {
     evaluate("document.querySelector(" + quoted(selector) + ").click()");
   }
 
-  /** A key that a person has who does without a mouse. */
+  /** The keys used for keyboard navigation. */
   public enum Key {
     TAB("Tab", 9, ""),
     ENTER("Enter", 13, "\r"),
@@ -193,40 +190,40 @@ public final class Browser implements AutoCloseable {
     }
   }
 
-  /** Types a text into what has the focus. */
+  /** Types into the focused element. */
   public void type(String text) throws Exception {
     call("Input.insertText", Map.of("text", text));
   }
 
-  /** What a screen reader is told: every node of the page with its role, name and properties. */
+  /** Returns the accessibility nodes with their roles, names and properties. */
   public JsonNode toldAloud() throws Exception {
     return call("Accessibility.getFullAXTree", Map.of()).get("nodes");
   }
 
-  /** Waits until the first element that matches says this. */
+  /** Waits until the first matching element contains the text. */
   public void awaitText(String selector, String text) {
     Awaitility.await(selector + " says " + text)
         .atMost(LIMIT)
-        // Nobody answers for a page that just gives way to another.
+        // Evaluation fails while the page is navigating.
         .ignoreExceptionsInstanceOf(ExecutionException.class)
         .untilAsserted(() -> Assertions.assertThat(text(selector)).contains(text));
   }
 
-  /** How large the window is, in pixels. */
+  /** Sets the viewport size in pixels. */
   public void resize(int width, int height) throws Exception {
     call(
         "Emulation.setDeviceMetricsOverride",
         Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
   }
 
-  /** Keeps a picture of the page. */
+  /** Saves a PNG screenshot. */
   public void screenshot(Path file) throws Exception {
     var data = call("Page.captureScreenshot", Map.of("format", "png")).get("data").asText();
     Files.createDirectories(file.getParent());
     Files.write(file, Base64.getDecoder().decode(data.getBytes(StandardCharsets.US_ASCII)));
   }
 
-  /** Dark or light. */
+  /** Sets the preferred color scheme to {@code dark} or {@code light}. */
   public void prefer(String scheme) throws Exception {
     call(
         "Emulation.setEmulatedMedia",
@@ -248,7 +245,7 @@ public final class Browser implements AutoCloseable {
 
   @Override
   public void close() {
-    // Asked first, so that it tidies up after itself.
+    // Try a graceful exit first, so that Chromium removes its temporary files.
     var _ = socket.sendText("{\"id\":0,\"method\":\"Browser.close\"}", true);
     process.onExit().completeOnTimeout(process, PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
     socket.abort();

@@ -15,17 +15,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** All that the page offers is done without a mouse, and heard by those who do not see it. */
+/** Tests the dashboard's keyboard and screen reader support. */
 class DashboardKeysTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int MOST_TABS = 40;
 
-  /** What the element that has the focus is read aloud as. */
+  /** Evaluates to the accessible name of the focused element. */
   private static final String FOCUSED =
       "(at => at.getAttribute('aria-label') ?? at.innerText)(document.activeElement)";
 
-  /** Gives the answer to GET of a virtual cluster another status. */
+  /** Makes GET requests for {@code orders} fail with a given status. */
   private static final String ANSWERED =
       """
       window.asked ??= window.fetch;
@@ -35,7 +35,7 @@ class DashboardKeysTest {
           : window.asked.call(window, path, how);
       """;
 
-  /** Wants a token for what changes something, and takes any. */
+  /** Rejects POST requests that carry no token. */
   private static final String GUARDED =
       """
       const plain = window.fetch;
@@ -186,9 +186,7 @@ class DashboardKeysTest {
     return node.path(of).path("value").asText();
   }
 
-  /**
-   * @return all that has had the focus on the way
-   */
+  /** Presses Tab until the element has focus, and returns the names visited. */
   private List<String> tabTo(String name) throws Exception {
     var passed = new ArrayList<String>();
     while (!focused().equals(name)) {

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Reloads from the page, and what it shows of them. Pictures are kept in target/screenshots. */
+/** Tests reloads from the dashboard. Saves screenshots in {@code target/screenshots}. */
 class DashboardReloadTest {
 
   private static final Path PICTURES = Path.of("target", "screenshots");

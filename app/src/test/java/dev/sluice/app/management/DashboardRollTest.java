@@ -37,8 +37,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What the page shows of a roll, which the planner decides and nobody carries out. Pictures are
- * kept in target/screenshots.
+ * Tests the dashboard's roll view with the real planner and simulated nodes. Saves screenshots in
+ * {@code target/screenshots}.
  */
 class DashboardRollTest {
 
@@ -88,7 +88,7 @@ class DashboardRollTest {
     }
   }
 
-  /** Looks until there is something to do, and has it done. */
+  /** Advances to the next batch, simulates its restart and returns its node IDs. */
   private List<Integer> act(RollStatusServer server) {
     var act = awaitAct(server);
     var done = new ArrayList<Performed>();
@@ -131,9 +131,6 @@ class DashboardRollTest {
     List.<RollListener>of(scribe, server).forEach(listener -> listener.ended(outcome));
   }
 
-  /**
-   * @param away servers that do not answer yet
-   */
   private Observation look(Set<Integer> away) {
     var servers = new TreeMap<Integer, NodeStatus>();
     for (int id = 1; id <= BROKERS; id++) {
@@ -150,7 +147,7 @@ class DashboardRollTest {
             Optional.empty()));
   }
 
-  /** Those that were started run what is desired. */
+  /** Returns a node that runs the desired revision once it has been restarted. */
   private NodeStatus server(int id, boolean answers) {
     boolean anew = started.containsKey(id);
     var since = started.getOrDefault(id, now.minus(Duration.ofDays(3)));

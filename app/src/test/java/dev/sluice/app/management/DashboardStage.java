@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A proxy with the virtual clusters orders and payments that runs from a file, and a browser that
- * shows both.
+ * A proxy with the virtual clusters {@code orders} and {@code payments}, and a browser showing its
+ * dashboard.
  */
 final class DashboardStage {
 
@@ -65,12 +65,12 @@ final class DashboardStage {
     return browser;
   }
 
-  /** The first of those that orders and payments have, with room for payments to move. */
+  /** Returns the first of six ports: two per virtual cluster and two spare. */
   int ports() {
     return ports;
   }
 
-  /** Writes another configuration; what runs is told by nobody but the page. */
+  /** Rewrites the configuration file without triggering a reload. */
   void write(String drainTimeout, int port) throws IOException {
     Files.writeString(
         file,

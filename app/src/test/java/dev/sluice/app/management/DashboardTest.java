@@ -30,10 +30,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The page as a person sees it, in a real browser. Pictures are kept in target/screenshots. */
+/** Tests the dashboard in a real browser. Saves screenshots in {@code target/screenshots}. */
 class DashboardTest {
 
-  /** An address that no machine has (RFC 5737): nothing can be bound to it. */
+  /** Reserved for documentation by RFC 5737. */
   private static final String ELSEWHERE = "192.0.2.1";
 
   private static final int NARROW = 390;
@@ -102,7 +102,7 @@ class DashboardTest {
             "performance.getEntriesByType('resource').every("
                 + "each => new URL(each.name).origin === location.origin)");
     assertThat(loaded.asBoolean()).isTrue();
-    // Every control has a name that can be read aloud.
+    // Every control must have an accessible name.
     var nameless =
         browser.evaluate(
             "[...document.querySelectorAll('button, input')].filter(each => !("
@@ -138,7 +138,6 @@ class DashboardTest {
     browser.screenshot(PICTURES.resolve("many-narrow.png"));
   }
 
-  /** From one state to another, as the page draws them. */
   private List<String> drawn() throws Exception {
     var drawn = new ArrayList<String>();
     browser
@@ -148,7 +147,6 @@ class DashboardTest {
     return drawn;
   }
 
-  /** The same, as the lifecycle's own page has them. */
   private static List<String> ways() throws IOException {
     var page = Files.readString(Path.of("..", "docs", "generated", "lifecycle.md"));
     return Pattern.compile("^    (\\w+) --> (\\w+):", Pattern.MULTILINE)

@@ -14,7 +14,7 @@ class EventStreamTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  /** Takes one event and then nothing any more, until its writer is interrupted. */
+  /** Blocks on the first event until the writer is interrupted. */
   private static final class Stuck implements EventStream.Client {
     private final List<Event> taken = new CopyOnWriteArrayList<>();
     private final CountDownLatch first = new CountDownLatch(1);

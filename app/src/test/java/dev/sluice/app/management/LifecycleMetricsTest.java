@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Series come and go with the virtual clusters. */
+/** Tests that metric series follow the addition and removal of virtual clusters. */
 class LifecycleMetricsTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);

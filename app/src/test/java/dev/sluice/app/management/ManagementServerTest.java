@@ -44,7 +44,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** One cluster that serves, and one whose bootstrap port is busy. */
+/** Tests the management API with one serving virtual cluster and one whose port is in use. */
 class ManagementServerTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -352,7 +352,7 @@ class ManagementServerTest {
             answer.body());
   }
 
-  /** As RFC 9457 describes it, and HTML to nobody. */
+  /** Asserts that the response is an RFC 9457 problem with the given status. */
   private void assertProblem(int status, String answer) throws IOException {
     assertThat(answer).startsWith("HTTP/1.1 " + status + " ").contains("application/problem+json");
     var problem = mapper.readTree(answer.substring(answer.indexOf("\r\n\r\n")));
@@ -421,7 +421,7 @@ class ManagementServerTest {
     return http.send(request.build(), BodyHandlers.ofString());
   }
 
-  /** Java's client sets Host itself. */
+  /** Uses a plain socket, because {@code HttpClient} does not allow setting the Host header. */
   private String raw(String... lines) throws IOException {
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       var request =

@@ -5,17 +5,17 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 
-/** Ports that were free a moment ago. */
+/** Finds and occupies loopback ports for tests. */
 public final class Ports {
 
   private Ports() {}
 
-  /** The first of so many consecutive ones. */
+  /** Returns the first of {@code count} consecutive free ports. */
   public static int consecutive(int count) {
     return FreePorts.inARow(count);
   }
 
-  /** Listens on a port. */
+  /** Binds the port until the returned socket is closed. */
   public static ServerSocket occupy(int port) throws IOException {
     return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
   }

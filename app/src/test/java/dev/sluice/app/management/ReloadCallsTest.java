@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Reloads by call. The Kafka clusters behind are not there: that is nobody's failure here. */
+/** Tests reloads through the management API. No Kafka cluster is needed. */
 class ReloadCallsTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);

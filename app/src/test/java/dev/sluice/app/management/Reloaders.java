@@ -15,12 +15,11 @@ import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 
-/** For servers that nobody asks for a reload. */
+/** Creates reloaders for tests that need a management server but never reload. */
 final class Reloaders {
 
   private Reloaders() {}
 
-  /** Of a proxy that began without a file. */
   static Reloader withoutFile(Proxy proxy) {
     var reader = new ProxyConfigLoader(ConfigurationSchema.load(), _ -> Optional.empty());
     var began =

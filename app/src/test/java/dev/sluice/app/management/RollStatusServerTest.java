@@ -59,7 +59,7 @@ class RollStatusServerTest {
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   private final RollMetrics meters = new RollMetrics(registry);
 
-  /** One broker that runs another revision than the desired one. */
+  /** Returns a cluster with one broker on an outdated revision. */
   private static ClusterSnapshot view() {
     var reading =
         new NodeStatus(

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The ways in which people and machines change files. Each look is made by the test. */
+/** Tests change detection by polling the watcher manually. */
 class FileWatchTest {
 
   private final AtomicInteger told = new AtomicInteger();
@@ -93,7 +93,7 @@ class FileWatchTest {
     assertThat(told).hasValue(0);
   }
 
-  /** As Kubernetes mounts a ConfigMap: file -> ..data/file, ..data -> a folder per version. */
+  /** Mimics a ConfigMap mount, where files link through {@code ..data} to a versioned directory. */
   @Test
   void a_swapped_link_of_a_config_map_is_told() throws IOException {
     var data = directory.resolve("..data");

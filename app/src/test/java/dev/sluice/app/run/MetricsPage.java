@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Writes docs/generated/metrics.md from the definitions that meters are built from. */
+/** Generates the metrics reference from the metric definitions. */
 final class MetricsPage {
 
   private static final String COLUMNS =

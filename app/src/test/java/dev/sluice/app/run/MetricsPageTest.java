@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Keeps docs/generated/metrics.md true; {@code -Dgenerate=true} writes it. */
+/** Checks that the metrics reference is current. {@code -Dgenerate=true} rewrites it. */
 class MetricsPageTest {
 
   @Test

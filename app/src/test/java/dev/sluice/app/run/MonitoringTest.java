@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
-/** The dashboard and the alerts ask for what Sluice exposes, and runbooks are where alerts say. */
+/** Checks the Grafana dashboard and alert rules against the metric definitions and runbooks. */
 class MonitoringTest {
 
   private static final Path FOLDER = Path.of("..", "deploy", "monitoring");
@@ -33,7 +33,7 @@ class MonitoringTest {
   private static final Pattern LABEL_VALUES =
       Pattern.compile("label_values\\((sluice_\\w+), (\\w+)\\)");
 
-  /** Those that Prometheus adds itself, and the one of a histogram. */
+  /** The target labels that Prometheus adds, and the histogram bucket label. */
   private static final Set<String> ADDED = Set.of("instance", "job", "le");
 
   record Question(String where, String expression, String shown) {}
@@ -87,7 +87,7 @@ class MonitoringTest {
     }
   }
 
-  /** {@code PackagingIT} has it carried out, where the tool for that is installed. */
+  /** The rule tests themselves run in {@code PackagingIT} if promtool is installed. */
   @Test
   void when_each_alert_fires_is_in_the_tests_of_the_rules() throws IOException {
     var tests = Files.readString(FOLDER.resolve("test").resolve("prometheus-alerts-test.yaml"));

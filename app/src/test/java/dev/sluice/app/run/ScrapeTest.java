@@ -37,7 +37,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a running proxy tells Prometheus is what is defined, after it has lived through a lot. */
+/**
+ * Compares the scraped metrics with their definitions after traffic, a failure, a reload and a
+ * drain.
+ */
 class ScrapeTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -47,12 +50,12 @@ class ScrapeTest {
 
   private static final short HEARTBEAT = 12;
 
-  /** The correlation id of a request that the broker keeps to itself. */
+  /** The stub broker never responds to a request with this correlation ID. */
   private static final int UNANSWERED = 99;
 
   /**
-   * Seen only when a client goes on in the middle of a drain, and where TLS is spoken; MetersTest
-   * of the proxy and ManagementTlsTest see them.
+   * Metrics that need TLS or requests during a drain. The proxy module's tests and
+   * ManagementTlsTest cover them.
    */
   private static final Set<String> SEEN_ELSEWHERE =
       Set.of(
@@ -129,7 +132,7 @@ class ScrapeTest {
     try (var client = new Socket(InetAddress.getLoopbackAddress(), first)) {
       client.getOutputStream().write(heartbeat(1));
       assertThat(new DataInputStream(client.getInputStream()).readInt()).isEqualTo(6);
-      // The port of payments is taken, so that not all of it comes to what is asked for.
+      // The reload is applied only partially because the port of payments is in use.
       post("/api/v1/reload", configuration("100ms"), 409);
       client.getOutputStream().write(heartbeat(UNANSWERED));
       await("a request in flight")
@@ -234,7 +237,7 @@ class ScrapeTest {
     return URI.create("http://127.0.0.1:" + proxy.managementPort() + path);
   }
 
-  /** Version 0, of client "c", for group "g" and member "m". */
+  /** Encodes a Heartbeat v0 request for client "c", group "g" and member "m". */
   private static byte[] heartbeat(int correlationId) {
     var frame = ByteBuffer.allocate(64);
     frame.putInt(0).putShort(HEARTBEAT).putShort((short) 0).putInt(correlationId);
@@ -258,7 +261,7 @@ class ScrapeTest {
         Thread.ofVirtual().start(() -> answerHeartbeats(connection));
       }
     } catch (IOException _) {
-      // The test is over.
+      // The server socket was closed by tearDown.
     }
   }
 
@@ -275,7 +278,7 @@ class ScrapeTest {
         }
       }
     } catch (IOException _) {
-      // The proxy has closed.
+      // The proxy closed the connection.
     }
   }
 

@@ -18,12 +18,14 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Refuses to create topics when there would be too many. Asks the Kafka cluster each time, so it
- * has no state, and any thread may call it. Two clients that ask at once may both be let through.
+ * Rejects CreateTopics requests that would exceed a maximum number of topics.
+ *
+ * <p>The filter queries the Kafka cluster for every request, so it is stateless and thread-safe.
+ * Concurrent requests can together exceed the limit.
  */
 final class TopicLimit implements Filter {
 
-  /** Every broker since Kafka 2.8 has it. */
+  /** Supported by every broker since Kafka 2.8. */
   private static final short METADATA_VERSION = 11;
 
   private final long maxTopics;
@@ -34,15 +36,15 @@ final class TopicLimit implements Filter {
     this.inquirer = inquirer;
   }
 
-  /** Nothing else is decoded: it passes this filter as bytes, and costs nothing. */
+  /** Selects only CreateTopics requests, so the proxy decodes nothing else for this filter. */
   @Override
   public ApiSelector wanted() {
     return ApiSelector.NOTHING.andRequests(ApiKeys.CREATE_TOPICS);
   }
 
   /**
-   * Must not block: the verdict follows when the cluster has answered. If it does not, the stage
-   * fails, and with it the client's connection: its request was not judged.
+   * Returns without blocking and completes when the metadata arrives. If the lookup fails, the
+   * stage fails and the proxy closes the client's connection.
    */
   @Override
   public CompletionStage<RequestFilterResult> onRequest(

@@ -7,14 +7,14 @@ import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
 import java.util.List;
 
-/** The type {@code TopicLimit}: how many topics the Kafka cluster may have. */
+/** Creates {@code TopicLimit} filters, which limit the number of topics in the Kafka cluster. */
 public final class TopicLimitFactory implements FilterFactory {
 
   static final Setting<Long> MAX_TOPICS =
       Setting.number("maxTopics", "How many topics there may be; internal ones do not count.")
           .checked(most -> most >= 0, "a number of topics, from 0 on");
 
-  /** For the service loader. */
+  /** Called by the service loader. */
   public TopicLimitFactory() {}
 
   @Override

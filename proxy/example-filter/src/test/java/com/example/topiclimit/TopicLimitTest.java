@@ -58,7 +58,7 @@ class TopicLimitTest {
         .hasMessageContaining("a number of topics, from 0 on");
   }
 
-  /** What becomes of a request for one topic, at most 2 allowed, when so many are there. */
+  /** Passes a request for one new topic to a filter that allows two topics. */
   private static RequestFilterResult verdictAt(int there) {
     var settings = Settings.of(FACTORY.settings(), Map.of("maxTopics", 2L));
     FilterKafkaClient cluster = (_, _) -> CompletableFuture.completedStage(metadata(there));

@@ -4,16 +4,15 @@ import java.util.Arrays;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * Which requests and responses a filter sees: a bit for each API, version and direction. A value;
- * asking costs an array read.
+ * Selects the requests and responses that a filter receives, by API and version. Immutable.
  *
- * <p>Wanting costs: what is wanted by some filter is collected whole, up to {@code
- * limits.maxFrameSize}, decoded and encoded again, where all else passes as it came. Produce and
- * Fetch are most of the bytes.
+ * <p>The proxy buffers each selected message completely, up to {@code limits.maxFrameSize}, then
+ * decodes and re-encodes it. Other messages are streamed. Selecting Produce or Fetch is the most
+ * expensive, because they carry most of the traffic.
  */
 public final class ApiSelector {
 
-  /** Nothing: to start from. */
+  /** The empty selector, from which others are built. */
   public static final ApiSelector NOTHING = new ApiSelector(new long[0], new long[0]);
 
   private static final int VERSIONS = Long.SIZE;
@@ -26,42 +25,42 @@ public final class ApiSelector {
     this.responses = responses;
   }
 
-  /** These, and the requests of an API in all versions. */
+  /** Returns a copy that also selects an API's requests in all versions. */
   public ApiSelector andRequests(ApiKeys key) {
     return andRequests(key, key.oldestVersion(), key.latestVersion());
   }
 
-  /** These, and the requests of an API in some versions, both included. */
+  /** Returns a copy that also selects an API's requests in an inclusive range of versions. */
   public ApiSelector andRequests(ApiKeys key, int oldest, int newest) {
     return new ApiSelector(with(requests, key.id, oldest, newest), responses);
   }
 
-  /** These, and the responses of an API in all versions. */
+  /** Returns a copy that also selects an API's responses in all versions. */
   public ApiSelector andResponses(ApiKeys key) {
     return andResponses(key, key.oldestVersion(), key.latestVersion());
   }
 
-  /** These, and the responses of an API in some versions, both included. */
+  /** Returns a copy that also selects an API's responses in an inclusive range of versions. */
   public ApiSelector andResponses(ApiKeys key, int oldest, int newest) {
     return new ApiSelector(requests, with(responses, key.id, oldest, newest));
   }
 
-  /** What either wants. */
+  /** Returns the union of both selectors. */
   public ApiSelector or(ApiSelector other) {
     return new ApiSelector(union(requests, other.requests), union(responses, other.responses));
   }
 
-  /** Whether all requests of this API and version are wanted. */
+  /** Returns whether requests of this API and version are selected. */
   public boolean request(short apiKey, short apiVersion) {
     return has(requests, apiKey, apiVersion);
   }
 
-  /** Whether responses of this API and version are wanted. */
+  /** Returns whether responses of this API and version are selected. */
   public boolean response(short apiKey, short apiVersion) {
     return has(responses, apiKey, apiVersion);
   }
 
-  /** Whether nothing is wanted. */
+  /** Returns whether no message is selected. */
   public boolean isNothing() {
     return requests.length == 0 && responses.length == 0;
   }

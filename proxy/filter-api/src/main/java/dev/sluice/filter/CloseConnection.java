@@ -1,8 +1,8 @@
 package dev.sluice.filter;
 
 /**
- * The connection ends.
+ * A filter result that closes the client connection.
  *
- * @param why a sentence for the log
+ * @param why the reason to log
  */
 public record CloseConnection(String why) implements RequestFilterResult, ResponseFilterResult {}

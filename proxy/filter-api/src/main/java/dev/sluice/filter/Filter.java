@@ -4,32 +4,31 @@ import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * Sees what it wants of the requests and responses of one virtual cluster; see the package for its
- * life and threads.
+ * Intercepts selected requests and responses of one virtual cluster. The package documentation
+ * describes the lifecycle and the threading model.
  *
- * <p>A request or response may be changed in place or replaced. It belongs to the filter until the
- * stage that was returned is complete; nothing of it, records in particular, may be kept longer
- * without a copy.
+ * <p>A filter may modify a message in place or replace it. It owns the message until the returned
+ * stage completes, and must copy anything that it retains longer, in particular records.
  */
 public interface Filter extends AutoCloseable {
 
-  /** What it sees. Asked once, after {@link #initialize()}; the answer holds for its life. */
+  /** Returns the messages to intercept. Called once, after {@link #initialize()}. */
   ApiSelector wanted();
 
   /**
-   * Acquires what it needs. May block; runs on a thread of its own and within a time limit. The old
-   * configuration, if there is one, serves meanwhile.
+   * Acquires the filter's resources. Runs on a separate thread with a timeout and may block. The
+   * previous configuration, if any, keeps serving meanwhile.
    *
-   * @throws Exception with a message for people: what was expected, what was found, what to do. The
-   *     virtual cluster is not set up, or keeps its old configuration.
+   * @throws Exception if the filter cannot start. The message is shown to the operator, and the
+   *     virtual cluster fails or keeps its previous configuration.
    */
   default void initialize() throws Exception {}
 
   /**
-   * A request that is wanted, on its way to the broker. Must not block.
+   * Handles a selected request before it is sent to the broker. Must not block.
    *
-   * <p>An exception, thrown or in the stage, or a stage that takes longer than the time limit, ends
-   * the connection: a request that a filter could not judge is not forwarded.
+   * <p>If this method throws, or the stage fails or times out, the proxy closes the connection
+   * without forwarding the request.
    */
   default CompletionStage<RequestFilterResult> onRequest(
       FilterContext exchange, ApiMessage request) {
@@ -37,21 +36,22 @@ public interface Filter extends AutoCloseable {
   }
 
   /**
-   * A response that is wanted, on its way to the client: the broker's, one of a filter nearer to
-   * the broker, or the proxy's own. Must not block. Of a response that the proxy drops, since it
-   * has answered before, nothing is seen.
+   * Handles a selected response before it is sent to the client. Must not block.
    *
-   * <p>An exception, thrown or in the stage, or a stage that takes longer than the time limit, ends
-   * the connection.
+   * <p>The response may come from the broker, a later filter or the proxy. A broker response that
+   * is dropped because the proxy has already responded is not passed to filters.
    *
-   * @param exchange the one that {@link #onRequest} got if the request was wanted too
+   * <p>If this method throws, or the stage fails or times out, the proxy closes the connection.
+   *
+   * @param exchange the context that was passed to {@link #onRequest}, if the request was also
+   *     selected
    */
   default CompletionStage<ResponseFilterResult> onResponse(
       FilterContext exchange, ApiMessage response) {
     return ResponseFilterResult.forward(response);
   }
 
-  /** Lets go of everything. Called exactly once. */
+  /** Releases the filter's resources. Called exactly once. */
   @Override
   default void close() {}
 }

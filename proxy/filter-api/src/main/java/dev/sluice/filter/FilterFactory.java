@@ -4,48 +4,49 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Makes the filters of one type. Found by {@link java.util.ServiceLoader}; has a public constructor
- * without parameters and no state.
+ * Creates filters of one type. Implementations are loaded by {@link java.util.ServiceLoader} and
+ * must be stateless and have a public no-argument constructor.
  */
 public interface FilterFactory {
 
-  /** The type's name in a configuration, in upper camel case: {@code TopicPrefix}. */
+  /**
+   * Returns the type name used in the configuration, in upper camel case, such as {@code
+   * TopicPrefix}.
+   */
   String type();
 
   /**
-   * What can be set. A configuration that sets anything else, leaves out what is required, or sets
-   * what a setting objects to, is refused when it is loaded.
+   * Returns the supported settings. A configuration with an unknown, missing or invalid setting is
+   * rejected when it is loaded.
    */
   List<Setting<?>> settings();
 
   /**
-   * Whether what clients call topics, groups or transactional ids is called otherwise behind it.
-   * Where such a filter comes, goes or changes, a reload drains: positions and names that a client
-   * keeps in its connection, or in its memory, would mean something else from one request to the
-   * next.
+   * Returns whether the filter rewrites topic names, group IDs or transactional IDs. A reload that
+   * adds, removes or changes such a filter drains the virtual cluster, because the names and
+   * offsets that clients have cached would change their meaning.
    */
   default boolean changesNames() {
     return false;
   }
 
   /**
-   * Whether two filters of this type may stand before the same Kafka cluster, in two virtual
-   * clusters and by two definitions. A configuration with two that may not is refused when it is
-   * loaded.
+   * Checks whether two virtual clusters can use two definitions of this type with the same Kafka
+   * cluster. A configuration with a conflict is rejected when it is loaded.
    *
-   * @return what is wrong with the two, for people; empty if nothing is
+   * @return a description of the conflict, or empty if there is none
    */
   default Optional<String> clash(Settings one, Settings other) {
     return Optional.empty();
   }
 
   /**
-   * Makes a filter; quickly, without input or output: that is for {@link Filter#initialize()}.
+   * Creates a filter. I/O and other slow work belong in {@link Filter#initialize()}.
    *
-   * @param settings complete and checked
-   * @param scope whom it will serve
-   * @throws RuntimeException with a sentence for people if the settings do not go together: the
-   *     virtual cluster is not set up
+   * @param settings the validated settings, including defaults
+   * @param scope identifies the filter and its virtual cluster
+   * @throws RuntimeException if the settings are inconsistent, which fails the virtual cluster's
+   *     initialization. The message is shown to the operator.
    */
   Filter create(Settings settings, FilterFactoryContext scope);
 }

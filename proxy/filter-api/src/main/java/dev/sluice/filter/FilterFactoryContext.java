@@ -1,18 +1,18 @@
 package dev.sluice.filter;
 
 /**
- * Whom a filter serves, and whom it may ask.
+ * The context in which a filter is created.
  *
- * @param name of the filter's definition in the configuration
- * @param virtualCluster name of the virtual cluster
- * @param generation of the virtual cluster's configuration: counts up from 1
- * @param inquirer asks the Kafka cluster; from {@link Filter#initialize()} on, until the filter is
- *     closed
+ * @param name the name of the filter definition in the configuration
+ * @param virtualCluster the name of the virtual cluster
+ * @param generation the virtual cluster's configuration generation, starting at 1
+ * @param inquirer a client for the Kafka cluster, usable from {@link Filter#initialize()} until the
+ *     filter is closed
  */
 public record FilterFactoryContext(
     String name, String virtualCluster, int generation, FilterKafkaClient inquirer) {
 
-  /** With nobody to ask: for tests. */
+  /** Creates a context without a Kafka cluster, for tests. */
   public FilterFactoryContext(String name, String virtualCluster, int generation) {
     this(name, virtualCluster, generation, FilterKafkaClient.NOBODY);
   }

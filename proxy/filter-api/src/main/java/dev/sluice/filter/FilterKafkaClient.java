@@ -10,35 +10,33 @@ import org.apache.kafka.common.protocol.ApiMessage;
  * client's connection; the rest of this description applies to {@link
  * FilterFactoryContext#inquirer()}, which has a separate connection.
  *
- * <p>Requests go to one of the bootstrap servers, unauthenticated, and pass no filter; answers come
- * as the broker gave them, with the brokers' own addresses and all names. What only some other
- * broker can answer (a partition's leader, a coordinator) is refused by Kafka's error codes.
+ * <p>Requests go to a bootstrap server, without authentication and without passing any filter.
+ * Addresses and names in responses are not rewritten. Requests are not routed to partition leaders
+ * or coordinators, so those that need one may return a Kafka error code.
  *
- * <p>At most {@link #MAX_OPEN} questions of a filter are open at a time; each may take as long as
- * the filter itself may, by the {@code timeLimit} of its definition. Those that are open when the
- * filter has been closed fail.
+ * <p>A filter may have at most {@link #MAX_OPEN} requests in flight, each limited by the filter's
+ * {@code timeout}. In-flight requests fail when the filter is closed.
  */
 @FunctionalInterface
 public interface FilterKafkaClient {
 
-  /** Bound on the questions of one filter that are not answered yet. */
+  /** The maximum number of in-flight requests per filter. */
   int MAX_OPEN = 64;
 
-  /** Of a filter that stands nowhere: every question fails. */
+  /** A client that fails every request. */
   FilterKafkaClient NOBODY =
       (_, _) ->
           CompletableFuture.failedStage(
               new IOException("expected a Kafka cluster that can be asked, found none"));
 
   /**
-   * Asks.
+   * Sends a request.
    *
-   * @param request of an API that has an answer; read before this returns
-   * @param version in which it is written, and answered; which ones the brokers have, an
-   *     ApiVersions request tells
-   * @return the answer. It comes on a thread that must not be blocked. Fails with an {@link
-   *     IOException} if no broker can be reached, one closes the connection, or none answers in
-   *     time; with an {@link IllegalArgumentException} if it is no such request.
+   * @param request a request that expects a response; serialized before this method returns
+   * @param version the API version of the request and the response, which the broker must support
+   * @return the response, completed on a thread that must not be blocked. Fails with {@link
+   *     IOException} if no broker is reachable, the connection closes or the request times out, and
+   *     with {@link IllegalArgumentException} if the request is invalid.
    */
   CompletionStage<ApiMessage> ask(ApiMessage request, short version);
 }

@@ -3,8 +3,8 @@ package dev.sluice.filter;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * It goes on.
+ * A filter result that forwards a message.
  *
- * @param body what goes on: what came, or another message of the same API and direction
+ * @param body the original message, or a replacement of the same API and direction
  */
 public record Forward(ApiMessage body) implements RequestFilterResult, ResponseFilterResult {}

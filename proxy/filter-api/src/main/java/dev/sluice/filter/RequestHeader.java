@@ -3,12 +3,12 @@ package dev.sluice.filter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What stands in the header of a request.
+ * The header of a Kafka request.
  *
- * @param apiKey which API, as Kafka numbers them
- * @param apiVersion its version
- * @param correlationId the client's number for this request
- * @param clientId how the client calls itself; null if it does not
+ * @param apiKey the API key
+ * @param apiVersion the API version
+ * @param correlationId the correlation ID chosen by the client
+ * @param clientId the client ID, or null if the client sent none
  */
 public record RequestHeader(
     short apiKey, short apiVersion, int correlationId, @Nullable String clientId) {}

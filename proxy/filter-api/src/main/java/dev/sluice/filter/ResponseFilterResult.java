@@ -4,18 +4,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** What becomes of a response. */
+/** The result of filtering a response. */
 public sealed interface ResponseFilterResult permits Forward, CloseConnection {
 
-  /** It goes on to the next filter, or to the client: changed or not. */
+  /** Forwards the response to the next filter or the client. */
   static CompletionStage<ResponseFilterResult> forward(ApiMessage response) {
     return CompletableFuture.completedFuture(new Forward(response));
   }
 
   /**
-   * The connection ends, as if the broker had closed it: clients come back and repeat.
+   * Closes the connection. Clients reconnect and retry as if the broker had closed it.
    *
-   * @param why a sentence for the log
+   * @param why the reason to log
    */
   static CompletionStage<ResponseFilterResult> close(String why) {
     return CompletableFuture.completedFuture(new CloseConnection(why));

@@ -7,33 +7,33 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thing that can be set: its name, its type, and what is allowed. Declared once, as a constant,
- * and used to look the value up in {@link Settings}.
+ * Defines the name, type and valid values of a filter setting. Declare it as a constant and use it
+ * to read the value from {@link Settings}.
  *
  * <pre>{@code
- * static final Setting<Long> LARGEST =
- *     Setting.size("maxRecordSize", "The largest record that is taken.")
- *         .orElse(1L << 20)
- *         .checked(bytes -> bytes > 0, "more than 0 bytes");
+ * static final Setting<Long> MAX_RECORD_SIZE =
+ *     Setting.size("maxRecordSize", "The maximum size of a record.")
+ *         .withDefault(1L << 20)
+ *         .withValidator(bytes -> bytes > 0, "more than 0 bytes");
  * }</pre>
  *
- * @param <T> of the value
+ * @param <T> the type of the value
  */
 public final class Setting<T> {
 
-  /** How a value is written in a configuration, and what it is in Java. */
+  /** The configuration syntax and Java type of a value. */
   public enum Kind {
-    /** {@code String} */
+    /** A {@code String}. */
     TEXT(String.class, "a text"),
-    /** {@code List<String>} */
+    /** A {@code List<String>}. */
     TEXTS(List.class, "a list of texts"),
-    /** {@code Long}: a whole number. */
+    /** A {@code Long}. */
     NUMBER(Long.class, "a whole number"),
-    /** {@code Long}, in bytes: written {@code 1048576}, {@code 64KiB}, {@code 1MiB}. */
+    /** A {@code Long} number of bytes, such as {@code 1048576}, {@code 64KiB} or {@code 1MiB}. */
     SIZE(Long.class, "a size such as 64KiB"),
-    /** {@code Duration}: written {@code 1m30s}, {@code 500ms}. */
+    /** A {@code Duration}, such as {@code 1m30s} or {@code 500ms}. */
     DURATION(Duration.class, "a duration such as 10s"),
-    /** {@code Boolean} */
+    /** A {@code Boolean}. */
     SWITCH(Boolean.class, "true or false");
 
     private final Class<?> type;
@@ -44,7 +44,7 @@ public final class Setting<T> {
       this.inWords = inWords;
     }
 
-    /** Goes on from "expected". */
+    /** Returns a phrase that describes valid values, for error messages. */
     public String inWords() {
       return inWords;
     }
@@ -72,32 +72,32 @@ public final class Setting<T> {
     this.expected = expected;
   }
 
-  /** A text. */
+  /** Defines a required string setting. */
   public static Setting<String> text(String name, String description) {
     return simple(name, Kind.TEXT, description);
   }
 
-  /** A list of texts. */
+  /** Defines a required setting that is a list of strings. */
   public static Setting<List<String>> texts(String name, String description) {
     return simple(name, Kind.TEXTS, description);
   }
 
-  /** A whole number. */
+  /** Defines a required integer setting. */
   public static Setting<Long> number(String name, String description) {
     return simple(name, Kind.NUMBER, description);
   }
 
-  /** A number of bytes. */
+  /** Defines a required size setting, in bytes. */
   public static Setting<Long> size(String name, String description) {
     return simple(name, Kind.SIZE, description);
   }
 
-  /** A duration. */
+  /** Defines a required duration setting. */
   public static Setting<Duration> duration(String name, String description) {
     return simple(name, Kind.DURATION, description);
   }
 
-  /** Yes or no. */
+  /** Defines a required boolean setting. */
   public static Setting<Boolean> onOff(String name, String description) {
     return simple(name, Kind.SWITCH, description);
   }
@@ -106,53 +106,53 @@ public final class Setting<T> {
     return new Setting<>(name, kind, description, null, _ -> true, kind.inWords());
   }
 
-  /** This one, which need not be set. */
+  /** Returns a copy that is optional and has the given default. */
   public Setting<T> orElse(T value) {
     return new Setting<>(name, kind, description, value, fits, expected);
   }
 
   /**
-   * This one, with a check.
+   * Returns a copy with the given validator, which replaces any previous one.
    *
-   * @param expected goes on from "expected": {@code a number from 1 to 10}
+   * @param expected describes valid values in error messages, such as {@code a number from 1 to 10}
    */
   public Setting<T> checked(Predicate<T> fits, String expected) {
     return new Setting<>(name, kind, description, fallback, fits, expected);
   }
 
-  /** The key in the configuration, in lower camel case. */
+  /** Returns the configuration key, in lower camel case. */
   public String name() {
     return name;
   }
 
-  /** How it is written. */
+  /** Returns the kind of value. */
   public Kind kind() {
     return kind;
   }
 
-  /** What it is for: a sentence. */
+  /** Returns a one-sentence description of the setting. */
   public String description() {
     return description;
   }
 
-  /** Whether a configuration must have it. */
+  /** Returns whether the setting has no default. */
   public boolean isRequired() {
     return fallback == null;
   }
 
-  /** What it is if it is not set; null for one that is required. */
+  /** Returns the default, or null if the setting is required. */
   @Nullable T fallback() {
     return fallback;
   }
 
-  /** What is wrong with a value, going on from "expected"; empty if nothing is. */
+  /** Returns a description of the valid values if the value is invalid, or empty otherwise. */
   public Optional<String> objection(Object value) {
     return kind.type.isInstance(value) && fits.test(typed(value))
         ? Optional.empty()
         : Optional.of(expected);
   }
 
-  /** {@link #kind} says which type it has; {@link #objection} has looked. */
+  /** Casts a value that has passed {@link #objection}. */
   @SuppressWarnings("unchecked")
   T typed(Object value) {
     return (T) value;

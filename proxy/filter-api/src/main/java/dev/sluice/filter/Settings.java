@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/** What is set: a value for each setting of a type. Immutable. */
+/** The values of a filter's settings. Immutable. */
 public final class Settings {
 
   private final Map<String, Object> values;
@@ -20,11 +20,11 @@ public final class Settings {
   }
 
   /**
-   * Completes what was set.
+   * Validates the configured values and applies defaults.
    *
-   * @param known the settings of the type
-   * @param set values by name; each of the Java type that its setting's kind says
-   * @throws IllegalArgumentException if one is unknown, is missing, or is objected to
+   * @param known the settings of the filter type
+   * @param set the values by name, each of the Java type of its setting
+   * @throws IllegalArgumentException if a setting is unknown, missing or invalid
    */
   public static Settings of(List<Setting<?>> known, Map<String, ?> set) {
     var values = new HashMap<String, Object>();
@@ -52,14 +52,14 @@ public final class Settings {
     return new Settings(Map.copyOf(values));
   }
 
-  /** The value of a setting of the type. */
+  /** Returns the value of one of the filter type's settings. */
   public <T> T get(Setting<T> setting) {
     return setting.typed(Objects.requireNonNull(values.get(setting.name()), setting.name()));
   }
 
   /**
-   * A digest of all that is set, in hexadecimal digits: equal for equal settings, in this process
-   * and in others, and of no use to find the values out unless they can be guessed.
+   * Returns a hex-encoded SHA-256 digest of the values, which is stable across processes. It hides
+   * the values only if they cannot be guessed.
    */
   public String digest() {
     try {
@@ -71,7 +71,6 @@ public final class Settings {
     }
   }
 
-  /** Settings are equal if all that is set is: a filter need not be replaced. */
   @Override
   public boolean equals(Object other) {
     return other instanceof Settings settings && values.equals(settings.values);
@@ -82,7 +81,7 @@ public final class Settings {
     return values.hashCode();
   }
 
-  /** The names, not the values: some may be secret. */
+  /** Omits the values, because they may be secret. */
   @Override
   public String toString() {
     return "Settings" + values.keySet();

@@ -3,9 +3,9 @@ package dev.sluice.filter;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * The request is answered in the broker's place.
+ * A filter result that responds to a request without forwarding it.
  *
- * @param response of the request's API. For a request that gets no answer (Produce with acks=0) it
- *     is only the end of the request.
+ * @param response a response of the request's API; discarded for a Produce request with {@code
+ *     acks=0}
  */
 public record ShortCircuit(ApiMessage response) implements RequestFilterResult {}

@@ -37,7 +37,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The row of the table for a cluster that drains. */
+/** Transitions from the draining state. */
 final class DrainingTransitions {
 
   private DrainingTransitions() {}
@@ -99,7 +99,7 @@ final class DrainingTransitions {
             because(Code.DRAIN_ASKED, "A person asked for the drain."));
   }
 
-  /** A stronger purpose takes over, the deadline may only come nearer. */
+  /** Merges a request into the current drain: the higher priority and the earlier deadline win. */
   private static TransitionResult asked(
       Draining now, Purpose purpose, Instant deadline, TransitionReason reason) {
     boolean stronger = purpose.strength() > now.purpose().strength();
@@ -125,7 +125,7 @@ final class DrainingTransitions {
         : stayed(Code.ALREADY_SO, "It drains already, and as soon as that.");
   }
 
-  /** Removal, shutdown or a person overtook the reload, or the reload itself asks twice. */
+  /** Rejects a repeated reload command, or ignores it if another drain superseded the reload. */
   private static TransitionResult reloadWentOn(Draining now) {
     return now.purpose() instanceof Reload
         ? refusedNow("The switch is under way: it is not asked for twice, and not undone.")

@@ -32,7 +32,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The row of the table for a cluster that could not be set up. It holds nothing. */
+/** Transitions from the failed state, in which a virtual cluster holds no resources. */
 final class FailedTransitions {
 
   private FailedTransitions() {}
@@ -72,7 +72,7 @@ final class FailedTransitions {
         because(Code.CONFIGURATION_CHANGED, "It is tried with another configuration."));
   }
 
-  /** Only the retry that is scheduled: after exhaustion there is none, and a former one is void. */
+  /** Starts the currently scheduled retry and ignores stale timers. */
   private static TransitionResult retryDue(Failed now, Instant scheduledFor) {
     if (!now.recovery().equals(new RetryDecision.RetryAt(scheduledFor))) {
       return outdated();

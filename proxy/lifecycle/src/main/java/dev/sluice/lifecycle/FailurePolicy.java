@@ -7,16 +7,14 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * What follows when a virtual cluster fails. {@code serve} answers "what about the rest of the
- * proxy?" and applies only once recovery is exhausted; {@code retry} answers "what about this
- * cluster?".
+ * Defines how the proxy reacts when a virtual cluster fails.
  *
- * @param serve what the proxy serves once a cluster's recovery is exhausted
- * @param retry automatic retries; empty: recovery is exhausted at the first failure
+ * @param serve what the proxy serves once a cluster has exhausted its retries
+ * @param retry the automatic retry settings, or empty to disable retries
  */
 public record FailurePolicy(Serve serve, Optional<Retry> retry) {
 
-  /** No automatic retry, and a proxy that serves nothing once a cluster has failed. */
+  /** Disables retries and shuts the proxy down when any cluster fails. */
   public static final FailurePolicy DEFAULT = new FailurePolicy(Serve.NONE, Optional.empty());
 
   public FailurePolicy {
@@ -25,12 +23,12 @@ public record FailurePolicy(Serve serve, Optional<Retry> retry) {
   }
 
   /**
-   * Whether, and when, a cluster that could not be set up is tried again by itself.
+   * Decides whether and when to retry a failed initialization.
    *
-   * @param attempt the one that failed, from 1
-   * @param at when it failed
-   * @param chance from 0 to below 1; spreads the back-off over its upper half, so that clusters
-   *     that failed together do not come back together
+   * @param attempt the failed attempt, starting at 1
+   * @param at the time of the failure
+   * @param chance a random value in [0, 1) that keeps clusters that failed together from retrying
+   *     together
    */
   public RetryDecision recoveryAfter(int attempt, Instant at, double chance) {
     return retry
@@ -41,8 +39,7 @@ public record FailurePolicy(Serve serve, Optional<Retry> retry) {
   }
 
   /**
-   * What follows, for others, from a step of one cluster. Only entering {@code failed} has
-   * consequences: removal, shutdown and a person's drain never do.
+   * Returns the proxy-wide consequences of a transition. Only entering the failed state has any.
    */
   public Aftermath after(TransitionResult step) {
     if (!(step
@@ -59,24 +56,24 @@ public record FailurePolicy(Serve serve, Optional<Retry> retry) {
         reason.sentence());
   }
 
-  /** What is told to whoever wants to know of failures. */
+  /** A failure notification. */
   public enum Escalation {
-    /** A cluster entered failed. */
+    /** A cluster entered the failed state. */
     FAILED,
-    /** It is not tried again by itself. */
+    /** The cluster will not be retried automatically. */
     RETRIES_EXHAUSTED
   }
 
   /**
-   * What follows from the failure of one cluster.
+   * The consequences of a cluster failure.
    *
-   * @param escalations to post, in order
-   * @param shutsProxyDown whether the proxy shuts down gracefully and exits with 1
-   * @param cause why, as a sentence; empty if nothing follows
+   * @param escalations the notifications to send, in order
+   * @param shutsProxyDown whether the proxy shuts down gracefully with exit code 1
+   * @param cause the failure message, or an empty string if there was no failure
    */
   public record Aftermath(List<Escalation> escalations, boolean shutsProxyDown, String cause) {
 
-    /** Of any step but one into failed. */
+    /** The outcome of any transition that does not enter the failed state. */
     public static final Aftermath NOTHING = new Aftermath(List.of(), false, "");
 
     public Aftermath {
@@ -84,24 +81,24 @@ public record FailurePolicy(Serve serve, Optional<Retry> retry) {
     }
   }
 
-  /** What the proxy serves once the recovery of one of its clusters is exhausted. */
+  /** Selects the clusters to serve after one has exhausted its retries. */
   public enum Serve {
-    /** Nothing: the proxy shuts down gracefully. */
+    /** The proxy shuts down gracefully. */
     NONE,
-    /** The other clusters. */
+    /** The other clusters keep serving. */
     REMAINING
   }
 
   /**
-   * Automatic retries with back-off.
+   * Automatic retries with exponential backoff.
    *
-   * @param maxRetries how often, from 1; {@link #UNLIMITED} for ever
-   * @param backoff before the first retry, positive; doubles with each further one
-   * @param maxBackoff the most that the back-off grows to; at least {@code backoff}
+   * @param maxRetries at least 1, or {@link #UNLIMITED}
+   * @param backoff the positive delay before the first retry; doubles with each retry
+   * @param maxBackoff the maximum delay; at least {@code backoff}
    */
   public record Retry(int maxRetries, Duration backoff, Duration maxBackoff) {
 
-    /** {@code maxRetries} of a policy that never gives up. */
+    /** The {@code maxRetries} value that retries indefinitely. */
     public static final int UNLIMITED = -1;
 
     public Retry {
@@ -120,7 +117,7 @@ public record FailurePolicy(Serve serve, Optional<Retry> retry) {
       }
     }
 
-    /** From half of the doubled back-off to all of it. */
+    /** Returns between 50% and 100% of the exponential backoff. */
     Duration delayAfter(int attempt, double chance) {
       var full = backoff;
       for (int doubled = 1; doubled < attempt && full.compareTo(maxBackoff) < 0; doubled++) {

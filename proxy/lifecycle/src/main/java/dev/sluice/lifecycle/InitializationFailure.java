@@ -3,13 +3,12 @@ package dev.sluice.lifecycle;
 import java.time.Instant;
 
 /**
- * Why a generation could not be set up.
+ * Describes why a generation failed to initialize.
  *
- * @param at when it was found
- * @param generation the one that could not be set up
- * @param attempt which set-up of it, from 1
- * @param code short, for alerts: {@code port-busy}, {@code key-unreadable}
- * @param cause a sentence: what was expected, what was found, what to do; no secrets
+ * @param at the time of the failure
+ * @param attempt the failed attempt, starting at 1
+ * @param code a short identifier for alerts, such as {@code port-busy}
+ * @param cause a human-readable message; must not contain secrets
  */
 public record InitializationFailure(
     Instant at, int generation, int attempt, String code, String cause) {}

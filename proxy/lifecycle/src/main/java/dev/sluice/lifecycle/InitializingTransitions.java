@@ -37,7 +37,7 @@ import dev.sluice.lifecycle.VirtualClusterState.SetUp.RollBack;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.util.Optional;
 
-/** The row of the table for a cluster that is being set up. */
+/** Transitions from the initializing state. */
 final class InitializingTransitions {
 
   private InitializingTransitions() {}

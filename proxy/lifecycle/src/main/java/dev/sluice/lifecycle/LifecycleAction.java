@@ -5,74 +5,70 @@ import dev.sluice.lifecycle.VirtualClusterState.Way;
 import java.time.Instant;
 
 /**
- * What the shell has to do, in the order given: each begins when the former one has ended. Actions
- * concern one virtual cluster and never another. They never fail: what goes wrong comes back as an
- * event.
+ * A side effect that the runtime executes for one virtual cluster.
+ *
+ * <p>Actions run sequentially and never throw; failures are reported as events.
  */
 public sealed interface LifecycleAction {
 
   /**
-   * Acquire everything of a generation; beside a serving one, if there is one. Answers {@link
-   * LifecycleEvent.Prepared} or {@link LifecycleEvent.PrepareFailed} with these numbers.
+   * Acquires a generation's resources while the current generation, if any, keeps serving.
+   * Completes with {@link LifecycleEvent.Prepared} or {@link LifecycleEvent.PrepareFailed} for the
+   * same generation and attempt.
    */
   record PrepareGeneration(int generation, int attempt) implements LifecycleAction {}
 
   /**
-   * Put a generation that was prepared beside in the place of the drained one, on the same sockets.
-   * Answers as prepare does, with attempt 1. The drained one is kept whole.
+   * Installs a prepared generation on the sockets of the drained one, which is retained for
+   * rollback. Completes like {@link PrepareGeneration}, with attempt 1.
    */
   record InstallGeneration(int generation) implements LifecycleAction {}
 
-  /**
-   * Bring back the generation that served before, as it was kept. Answers as prepare does, with
-   * attempt 1.
-   */
+  /** Restores the retained generation. Completes like {@link PrepareGeneration}, with attempt 1. */
   record RestoreGeneration(int generation) implements LifecycleAction {}
 
-  /** Serve who arrives, and who is held, with this generation. */
+  /** Starts serving new and queued connections with this generation. */
   record AdmitClients(int generation) implements LifecycleAction {}
 
   /**
-   * The new generation takes over, in place or by handover. When no connection of the former one is
-   * left: {@link LifecycleEvent.Quiesced} with {@code from}; at the deadline: {@link
-   * LifecycleEvent.DeadlinePassed}.
+   * Switches generations in place or by handover. Completes with {@link LifecycleEvent.Quiesced}
+   * once {@code from} has no connections, or with {@link LifecycleEvent.DeadlinePassed}.
    */
   record TakeOver(int from, int to, Way way, Instant deadline) implements LifecycleAction {}
 
   /**
-   * Serve nobody new, quiesce all connections. When none is left: {@link LifecycleEvent.Quiesced}
-   * with {@code generation}; at the deadline: {@link LifecycleEvent.DeadlinePassed}. Who arrives is
-   * held for a reload, and not served otherwise.
+   * Quiesces all connections. New connections are queued during a reload and are otherwise not
+   * served. Completes with {@link LifecycleEvent.Quiesced} or {@link
+   * LifecycleEvent.DeadlinePassed}.
    */
   record Quiesce(int generation, Purpose purpose, Instant deadline) implements LifecycleAction {}
 
-  /** The drain goes on for another purpose: who is held for the reload is let go. */
+  /** Changes the purpose of the current drain and closes connections queued for a reload. */
   record ChangePurpose(Purpose purpose) implements LifecycleAction {}
 
-  /** The deadline of the running drain comes nearer; the timer for the former one is void. */
+  /** Replaces the drain deadline with an earlier one. */
   record TightenDeadline(Instant deadline) implements LifecycleAction {}
 
   /**
-   * Close what is left of the connections of a generation, and of any before it, and report what
-   * that cost.
+   * Closes the remaining connections of this and all earlier generations and reports the losses.
    */
   record CutConnections(int generation) implements LifecycleAction {}
 
   /**
-   * Give up a generation that does not serve: cancel its set-up, and release what it has acquired,
-   * also what it still acquires before it hears of this. Its answer is ignored.
+   * Cancels the setup of a generation that is not serving and ignores its result. Releases its
+   * resources, including any acquired before the cancellation takes effect.
    */
   record AbandonSetUp(int generation) implements LifecycleAction {}
 
-  /** Release what a generation that has served, and serves nobody any more, holds. */
+  /** Releases the resources of a generation that has finished serving. */
   record ReleaseGeneration(int generation) implements LifecycleAction {}
 
-  /** Release all that this cluster holds or is acquiring: sockets, held clients, set-ups. */
+  /** Releases all of the cluster's sockets, queued connections and pending setups. */
   record ReleaseEverything() implements LifecycleAction {}
 
-  /** Feed {@link LifecycleEvent.RetryDue} with this time, at this time. */
+  /** Schedules a {@link LifecycleEvent.RetryDue} event that carries the given time. */
   record ScheduleRetry(Instant at) implements LifecycleAction {}
 
-  /** The scheduled retry is void. */
+  /** Cancels the scheduled retry. */
   record CancelRetry() implements LifecycleAction {}
 }

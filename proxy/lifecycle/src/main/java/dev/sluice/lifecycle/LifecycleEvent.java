@@ -4,60 +4,60 @@ import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.Way;
 import java.time.Instant;
 
-/** What can happen to a virtual cluster: a fact, or something asked for. */
+/** A command or notification handled by the virtual cluster state machine. */
 public sealed interface LifecycleEvent {
 
   /**
-   * A checked configuration is to become the next generation. Of a serving cluster it is prepared
-   * beside; of any other it is set up at once.
+   * A validated configuration is to become the next generation. A serving cluster keeps serving
+   * while it is prepared.
    *
-   * @param generation higher than any before in this life
+   * @param generation higher than any previous generation of this lifecycle
    */
   record ConfigurationAccepted(int generation) implements LifecycleEvent {}
 
-  /** All of a generation is acquired: the answer to prepare, install and restore. */
+  /** A generation was prepared, installed or restored. */
   record Prepared(int generation, int attempt) implements LifecycleEvent {}
 
   /**
    * A generation could not be prepared, installed or restored.
    *
-   * @param recovery what follows if this makes the cluster fail; ignored if it does not
+   * @param recovery applies only if the cluster enters the failed state
    */
   record PrepareFailed(InitializationFailure failure, RetryDecision recovery)
       implements LifecycleEvent {}
 
-  /** Every cluster is prepared: the start-up barrier is gone. */
+  /** The startup barrier opened because all clusters are prepared. */
   record BarrierOpened() implements LifecycleEvent {}
 
   /**
-   * The reload is committed: the prepared generation takes over.
+   * The reload is committed and the prepared generation should take over.
    *
-   * @param deadline of the drain, or for the last connection to leave the former generation
+   * @param deadline the time by which all connections must have left the previous generation
    */
   record SwitchAsked(int generation, Way way, Fallback fallback, Instant deadline)
       implements LifecycleEvent {}
 
-  /** The reload is off (another cluster of an atomic one could not be prepared). */
+  /** An atomic reload was cancelled because another cluster could not be prepared. */
   record ReloadCancelled(int generation) implements LifecycleEvent {}
 
-  /** A person, or a reload with the same configuration, wants a failed cluster tried again. */
+  /** The operator, or a reload with an unchanged configuration, requested a retry. */
   record RetryAsked() implements LifecycleEvent {}
 
-  /** The time of an automatic retry has come. */
+  /** An automatic retry is due. */
   record RetryDue(Instant scheduledFor) implements LifecycleEvent {}
 
-  /** A person wants it drained and stopped. */
+  /** The operator requested that the cluster drain and stop. */
   record DrainAsked(Instant deadline) implements LifecycleEvent {}
 
-  /** It is no longer configured. */
+  /** The cluster was removed from the configuration. */
   record RemovalAsked(Instant deadline) implements LifecycleEvent {}
 
-  /** The proxy shuts down. */
+  /** The proxy is shutting down. */
   record ShutdownAsked(Instant deadline) implements LifecycleEvent {}
 
-  /** No connection of this generation is left. */
+  /** The generation has no connections left. */
   record Quiesced(int generation) implements LifecycleEvent {}
 
-  /** A deadline, as it was given in an action, has come. */
+  /** The deadline of an earlier action expired. */
   record DeadlinePassed(Instant deadline) implements LifecycleEvent {}
 }

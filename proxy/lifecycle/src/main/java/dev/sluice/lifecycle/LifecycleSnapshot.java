@@ -13,16 +13,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Everything that is known of one life of a virtual cluster, as one immutable value: what a shell
- * keeps in a volatile field, and what views show. The next one comes from {@link #on}.
+ * An immutable snapshot of a virtual cluster's lifecycle, which lasts from a start to the next
+ * stop.
  *
- * @param name of the virtual cluster
- * @param since when the present kind of state began; a new generation does not start it anew
- * @param reason of the last change, noted ones included
- * @param newestGeneration the highest one that was accepted in this life, whatever became of it
- * @param hasServed whether it was ever serving in this life
- * @param lastFailure the last set-up that failed in this life, whether or not the cluster did
- * @param former how the life before this one ended, if there was one
+ * @param name the virtual cluster name
+ * @param since when the current kind of state was entered; a generation switch does not reset it
+ * @param reason the reason for the last transition or update
+ * @param newestGeneration the highest accepted generation, even if it never served
+ * @param hasServed whether the cluster has served since it started
+ * @param lastFailure the last setup failure, even if the cluster kept serving
+ * @param former how the previous lifecycle ended, if the cluster was restarted
  */
 public record LifecycleSnapshot(
     String name,
@@ -35,18 +35,22 @@ public record LifecycleSnapshot(
     Optional<InitializationFailure> lastFailure,
     Optional<Former> former) {
 
-  /** How the life before ended. */
+  /** Describes how the previous lifecycle ended. */
   public record Former(Instant endedAt, Ending ending, TransitionReason reason) {}
 
-  /** A life and the step that led to it. The shell obeys {@code step.actions()} in order. */
+  /** A snapshot and the result that produced it. The caller must execute the result's actions. */
   public record Lived(LifecycleSnapshot life, TransitionResult step) {}
 
-  /** A first life begins, with generation 1; its step says to prepare it. */
+  /** Starts a lifecycle. The result contains the action that prepares generation 1. */
   public static Lived begin(String name, Barrier barrier, Instant at) {
     return begin(name, barrier, at, Optional.empty());
   }
 
-  /** The name comes back: a new life, after this one that is stopped. */
+  /**
+   * Starts a new lifecycle under the same name.
+   *
+   * @throws IllegalStateException if the cluster is not stopped
+   */
   public Lived beginAgain(Barrier barrier, Instant at) {
     if (!(state instanceof Stopped stopped)) {
       throw new IllegalStateException(
@@ -73,13 +77,13 @@ public record LifecycleSnapshot(
             state, List.of(new LifecycleAction.PrepareGeneration(1, 1)), reason));
   }
 
-  /** What this life becomes, and what has to be done for it. */
+  /** Returns the next snapshot and the actions to execute. */
   public Lived on(LifecycleEvent event, Instant at) {
     var step = LifecycleStateMachine.on(state, event);
     return new Lived(after(step, event, at), step);
   }
 
-  /** What this life becomes by a step that was decided elsewhere. */
+  /** Returns the snapshot after a result that was computed elsewhere. */
   public LifecycleSnapshot after(TransitionResult step, LifecycleEvent event, Instant at) {
     return switch (step) {
       case TransitionResult.Moved moved -> moved(moved, event, at);
@@ -89,12 +93,12 @@ public record LifecycleSnapshot(
     };
   }
 
-  /** The generation that the state is about. */
+  /** Returns the generation of the current state. */
   public int generation() {
     return state.generation();
   }
 
-  /** The number for the next {@link ConfigurationAccepted}. */
+  /** Returns the generation number for the next {@link ConfigurationAccepted} event. */
   public int nextGeneration() {
     return newestGeneration + 1;
   }

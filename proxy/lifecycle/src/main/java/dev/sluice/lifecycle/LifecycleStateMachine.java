@@ -7,15 +7,16 @@ import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 
 /**
- * The life of a virtual cluster as one total function: the same state and the same event give the
- * same step, always. No clock, no chance, no memory. Each state has a switch over all events; a new
- * state or event does not compile until every pair has an answer.
+ * The virtual cluster lifecycle as a pure function of state and event.
+ *
+ * <p>All switches are exhaustive, so a new state or event does not compile until every combination
+ * is handled.
  */
 public final class LifecycleStateMachine {
 
   private LifecycleStateMachine() {}
 
-  /** What follows from an event in a state. Never throws. */
+  /** Returns the result of an event in the given state. Never throws. */
   public static TransitionResult on(VirtualClusterState state, LifecycleEvent event) {
     return switch (state) {
       case Initializing now -> InitializingTransitions.on(now, event);

@@ -6,22 +6,22 @@ import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.util.Collection;
 import java.util.Locale;
 
-/** What the proxy as a whole does: derived from the lives of its clusters, never stored. */
+/** The overall state of the proxy, derived from its virtual clusters. */
 public enum ProxyState {
-  /** Some are initializing, none has ever served. */
+  /** Some clusters are initializing and none has served yet. */
   STARTING,
-  /** All are serving. */
+  /** All clusters are serving. */
   SERVING,
-  /** Some are serving, some are not (one that a person stopped is one that is not). */
+  /** Only some clusters are serving. A manually stopped cluster counts as not serving. */
   PARTIAL,
-  /** None is serving, some are draining. */
+  /** No cluster is serving and some are draining. */
   DRAINING,
-  /** None is serving. */
+  /** No cluster is serving. */
   UNAVAILABLE,
-  /** It has shut down. */
+  /** The proxy has shut down. */
   STOPPED;
 
-  /** The state of a proxy with these lives. Removed clusters do not count. */
+  /** Derives the proxy state, ignoring removed clusters. */
   public static ProxyState of(Collection<LifecycleSnapshot> lives) {
     var counted = lives.stream().filter(life -> !hasEnded(life, Ending.REMOVED)).toList();
     long serving = count(counted, Kind.SERVING);
@@ -42,7 +42,7 @@ public enum ProxyState {
         : UNAVAILABLE;
   }
 
-  /** As people and metrics see it: lower case. */
+  /** Returns the lowercase name used in output and metrics. */
   public String label() {
     return name().toLowerCase(Locale.ROOT);
   }

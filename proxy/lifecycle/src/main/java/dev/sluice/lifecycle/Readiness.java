@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Whether the proxy should be sent clients.
+ * Indicates whether the proxy is ready for client traffic.
  *
- * @param reasons why not; also of a ready proxy, what is not well in it
+ * @param reasons the problems found; may be non-empty even if the proxy is ready
  */
 public record Readiness(boolean ready, List<String> reasons) {
 
@@ -25,18 +25,17 @@ public record Readiness(boolean ready, List<String> reasons) {
     reasons = List.copyOf(reasons);
   }
 
-  /** How many clusters have to be ready. */
+  /** Selects how many clusters must be ready. */
   public enum Policy {
-    /** All of them, and at least one. */
+    /** All clusters must be ready, and there must be at least one. */
     ALL,
-    /** At least one. */
+    /** At least one cluster must be ready. */
     ANY
   }
 
   /**
-   * Judges these lives at this time. Clusters that are removed, or that a person drained, are not
-   * asked for; one that drains or is set up for a reload, within its budget, counts as ready. A
-   * shutdown under way makes the proxy not ready under both policies.
+   * Evaluates readiness. Removed and manually drained clusters are ignored. A reloading cluster
+   * counts as ready until its deadline. A proxy that is shutting down is never ready.
    */
   public static Readiness of(Policy policy, Collection<LifecycleSnapshot> lives, Instant now) {
     var asked = lives.stream().filter(life -> isAskedFor(life.state())).toList();

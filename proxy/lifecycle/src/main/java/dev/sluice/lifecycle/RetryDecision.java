@@ -3,16 +3,16 @@ package dev.sluice.lifecycle;
 import java.time.Instant;
 import java.util.Optional;
 
-/** Whether a failed cluster is tried again by itself. */
+/** Indicates whether a failed cluster is retried automatically. */
 public sealed interface RetryDecision {
 
-  /** It is, at this time. */
+  /** A retry is scheduled. */
   record RetryAt(Instant at) implements RetryDecision {}
 
-  /** It is not: only a person, another configuration, removal or shutdown move it. */
+  /** The cluster stays failed until it is manually retried, reconfigured, removed or shut down. */
   record Exhausted() implements RetryDecision {}
 
-  /** When it is tried again by itself. */
+  /** Returns the time of the next automatic retry, if any. */
   default Optional<Instant> nextRetry() {
     return switch (this) {
       case RetryAt(Instant at) -> Optional.of(at);

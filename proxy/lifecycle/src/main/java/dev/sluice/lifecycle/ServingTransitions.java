@@ -35,7 +35,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import java.time.Instant;
 import java.util.List;
 
-/** The row of the table for a cluster that serves. */
+/** Transitions from the serving state. */
 final class ServingTransitions {
 
   private ServingTransitions() {}
@@ -198,7 +198,7 @@ final class ServingTransitions {
         because(Code.DRAIN_ASKED, "A person asked for the drain."));
   }
 
-  /** A reload beside it is given up; connections of a generation being left are quiesced too. */
+  /** Aborts any pending generation. The drain includes connections of a retiring generation. */
   private static TransitionResult draining(
       Serving now, Purpose purpose, Instant deadline, TransitionReason reason) {
     var quiesce = new LifecycleAction.Quiesce(now.generation(), purpose, deadline);

@@ -9,12 +9,12 @@ import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.util.Collection;
 
-/** When the first client may be served, decided over all clusters. */
+/** Decides, across all virtual clusters, when the proxy may serve its first client. */
 public final class StartupBarrier {
 
   private StartupBarrier() {}
 
-  /** With which barrier the lives begin that begin when the proxy starts. */
+  /** Returns the barrier state for clusters created at proxy startup. */
   public static Barrier barrier(Serve serve) {
     return switch (serve) {
       case NONE -> Barrier.CLOSED;
@@ -23,8 +23,8 @@ public final class StartupBarrier {
   }
 
   /**
-   * Whether every cluster is prepared, so that {@link LifecycleEvent.BarrierOpened} is told to all
-   * of them. Stopped ones are not waited for. To be asked after each step until it has opened.
+   * Returns whether all clusters that are not stopped are prepared. Call this after each
+   * transition, and send {@link LifecycleEvent.BarrierOpened} to all clusters once it returns true.
    */
   public static boolean opensBarrier(Collection<VirtualClusterState> states) {
     return states.stream().allMatch(StartupBarrier::isNotWaitedFor);

@@ -3,7 +3,7 @@ package dev.sluice.lifecycle;
 import dev.sluice.lifecycle.TransitionReason.Code;
 import java.util.List;
 
-/** Short words for steps, so that the switches read as a table. */
+/** Factory methods for {@link TransitionResult}. */
 final class Steps {
 
   private Steps() {}
@@ -30,7 +30,7 @@ final class Steps {
     return new TransitionResult.Refused(new TransitionReason(code, sentence));
   }
 
-  /** Refused because of what the state is about, or because of the reload that is under way. */
+  /** Rejects an event with a code that reflects whether a reload is in progress. */
   static TransitionResult refusedBy(VirtualClusterState now, String sentence) {
     return refused(now.isUnderReload() ? Code.UNDER_RELOAD : Code.NOT_POSSIBLE_NOW, sentence);
   }

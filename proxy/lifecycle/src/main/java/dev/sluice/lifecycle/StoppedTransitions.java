@@ -20,7 +20,7 @@ import dev.sluice.lifecycle.LifecycleEvent.SwitchAsked;
 import dev.sluice.lifecycle.TransitionReason.Code;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 
-/** The row of the table for a life that is over. Nothing moves it; its name may live again. */
+/** Handles events in the terminal stopped state by rejecting or ignoring them. */
 final class StoppedTransitions {
 
   private StoppedTransitions() {}

@@ -4,8 +4,8 @@ import dev.sluice.lifecycle.VirtualClusterState.Kind;
 import java.time.Instant;
 
 /**
- * One entry of a history.
+ * An entry in the transition history.
  *
- * @param generation the one that the state after it is about
+ * @param generation the generation of the new state
  */
 public record Transition(Instant at, Kind from, Kind to, TransitionReason reason, int generation) {}

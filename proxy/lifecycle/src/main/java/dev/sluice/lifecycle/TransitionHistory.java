@@ -4,17 +4,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The last {@link #LENGTH} transitions of a life, oldest first.
+ * The last {@link #LENGTH} transitions of a virtual cluster.
  *
  * @param transitions oldest first
- * @param total how many there have been since the life began
+ * @param total the number of transitions since the cluster started
  */
 public record TransitionHistory(List<Transition> transitions, long total) {
 
-  /** How many transitions are kept. */
+  /** The maximum number of retained transitions. */
   public static final int LENGTH = 100;
 
-  /** Of a life that begins. */
+  /** The history of a newly started cluster. */
   public static final TransitionHistory EMPTY = new TransitionHistory(List.of(), 0);
 
   public TransitionHistory {

@@ -3,14 +3,14 @@ package dev.sluice.lifecycle;
 import java.util.Locale;
 
 /**
- * Why a step was taken, or not.
+ * Explains why an event was applied, ignored or rejected.
  *
- * @param code short and stable: what alerts and tests compare
- * @param sentence what a person reads
+ * @param code a stable identifier for alerts and tests
+ * @param sentence a human-readable explanation
  */
 public record TransitionReason(Code code, String sentence) {
 
-  /** The short codes. */
+  /** Stable reason codes. */
   public enum Code {
     FIRST_CONFIGURATION,
     CONFIGURATION_CHANGED,
@@ -44,7 +44,7 @@ public record TransitionReason(Code code, String sentence) {
     NOT_POSSIBLE_NOW,
     STOPPED_IS_FINAL;
 
-    /** As the API and metrics show it: {@code roll-back-failed}. */
+    /** Returns the name used in the API and metrics. */
     public String label() {
       return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

@@ -2,12 +2,12 @@ package dev.sluice.lifecycle;
 
 import java.util.List;
 
-/** The answer of {@link LifecycleStateMachine#on} to an event. */
+/** The result of {@link LifecycleStateMachine#on}. */
 public sealed interface TransitionResult {
 
   TransitionReason reason();
 
-  /** An edge of the transition table: an entry in the history. */
+  /** A state transition, which is recorded in the history. */
   record Moved(VirtualClusterState state, List<LifecycleAction> actions, TransitionReason reason)
       implements TransitionResult {
     public Moved {
@@ -16,8 +16,7 @@ public sealed interface TransitionResult {
   }
 
   /**
-   * A fact within the state changed (a reload prepares beside it, a deadline came nearer); no edge
-   * of the table, no entry in the history.
+   * A change within the current state, such as an earlier deadline. Not recorded in the history.
    */
   record Noted(VirtualClusterState state, List<LifecycleAction> actions, TransitionReason reason)
       implements TransitionResult {
@@ -26,13 +25,13 @@ public sealed interface TransitionResult {
     }
   }
 
-  /** Nothing changed: a benign race, such as the answer of an abandoned set-up. */
+  /** The event was redundant or stale, such as the completion of an aborted setup. */
   record Stayed(TransitionReason reason) implements TransitionResult {}
 
-  /** Nothing changed: this cannot be asked of it now. The API answers 409. */
+  /** The command is not allowed in this state. The management API responds with 409. */
   record Refused(TransitionReason reason) implements TransitionResult {}
 
-  /** What the shell has to do, in order. */
+  /** Returns the actions to execute, in order. */
   default List<LifecycleAction> actions() {
     return switch (this) {
       case Moved moved -> moved.actions;
@@ -41,7 +40,7 @@ public sealed interface TransitionResult {
     };
   }
 
-  /** The state after it. */
+  /** Returns the new state, or {@code before} if nothing changed. */
   default VirtualClusterState stateAfter(VirtualClusterState before) {
     return switch (this) {
       case Moved moved -> moved.state;

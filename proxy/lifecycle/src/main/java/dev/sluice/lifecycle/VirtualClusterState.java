@@ -6,15 +6,17 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * What a virtual cluster is doing. Exactly one at any time; a value that holds facts, never a
- * handle, a timer or a future. Health of anything upstream is not in it.
+ * The lifecycle state of a virtual cluster.
+ *
+ * <p>States are immutable values without handles, timers or futures. They do not reflect upstream
+ * health.
  */
 public sealed interface VirtualClusterState {
 
-  /** The generation that this state is about; from 1. */
+  /** Returns the generation this state refers to, starting at 1. */
   int generation();
 
-  /** The name in tables, metrics and the API. */
+  /** Returns the kind of state reported in the API and metrics. */
   default Kind kind() {
     return switch (this) {
       case Initializing _ -> Kind.INITIALIZING;
@@ -25,7 +27,7 @@ public sealed interface VirtualClusterState {
     };
   }
 
-  /** Whether a reload of it is under way: what asks for something else has to wait. */
+  /** Returns whether a reload is in progress, in which case conflicting commands are rejected. */
   default boolean isUnderReload() {
     return switch (this) {
       case Initializing now -> !(now.setUp() instanceof SetUp.Fresh);
@@ -35,7 +37,7 @@ public sealed interface VirtualClusterState {
     };
   }
 
-  /** The five names. */
+  /** The kinds of state, without their data. */
   enum Kind {
     INITIALIZING,
     SERVING,
@@ -43,156 +45,156 @@ public sealed interface VirtualClusterState {
     FAILED,
     STOPPED;
 
-    /** As people and metrics see it: lower case. */
+    /** Returns the lowercase name used in output and metrics. */
     public String label() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
   /**
-   * Being set up; serves nobody.
+   * The cluster is acquiring resources and does not serve clients.
    *
-   * @param attempt from 1; counts the set-ups of this generation since somebody last asked for it
-   * @param setUp how it came to be set up, and what there is to go back to
-   * @param barrier whether it may serve as soon as it is prepared
+   * @param attempt starts at 1 and is reset by a manual retry or a new configuration
+   * @param setUp the cause of the initialization and its rollback target, if any
+   * @param barrier whether the cluster may serve as soon as it is prepared
    */
   record Initializing(int generation, int attempt, SetUp setUp, Barrier barrier)
       implements VirtualClusterState {}
 
-  /** Set up; connections are handled. {@code change}: what a reload is doing beside it. */
+  /**
+   * The cluster is serving clients.
+   *
+   * @param change the progress of a concurrent reload
+   */
   record Serving(int generation, Change change) implements VirtualClusterState {}
 
-  /**
-   * Nobody new is served; what is there is quiesced, until {@code deadline} at the latest.
-   *
-   * @param generation the one that is quiesced
-   */
+  /** The cluster serves no new connections and quiesces existing ones until the deadline. */
   record Draining(int generation, Purpose purpose, Instant deadline)
       implements VirtualClusterState {}
 
   /**
-   * Not viable; holds nothing but the reason.
+   * Initialization failed and all resources have been released.
    *
-   * @param recovery whether and when it is tried again by itself; exhausted is a fact of this state
-   * @param barrier whether it may serve, once retried, as soon as it is prepared
+   * @param recovery whether and when the cluster is retried automatically
+   * @param barrier whether the cluster may serve as soon as a retry succeeds
    */
   record Failed(InitializationFailure failure, RetryDecision recovery, Barrier barrier)
       implements VirtualClusterState {
 
-    /** The generation that a retry sets up. */
+    /** Returns the generation that a retry initializes. */
     @Override
     public int generation() {
       return failure.generation();
     }
 
-    /** How often it was tried since somebody last asked for it. */
+    /** Returns the number of attempts since the last manual retry or configuration change. */
     public int attempts() {
       return failure.attempt();
     }
   }
 
   /**
-   * Terminal: nothing moves it.
+   * The terminal state.
    *
-   * @param failure the prior failure, if it was stopped out of {@link Failed}
+   * @param failure the last failure, if the previous state was {@link Failed}
    */
   record Stopped(int generation, Ending ending, Optional<InitializationFailure> failure)
       implements VirtualClusterState {}
 
-  /** How a cluster came to be set up. */
+  /** The cause of an initialization. */
   sealed interface SetUp {
 
-    /** From nothing: first boot, a retry, a configuration that replaces one that never served. */
+    /** A first start, a retry, or the replacement of a configuration that never served. */
     record Fresh() implements SetUp {}
 
     /**
-     * The drain of a reload is complete.
+     * A reload has finished draining.
      *
-     * @param retained the generation that served before; kept whole until this one serves
-     * @param until clients that arrive are held until then
+     * @param retained the previous generation, kept for rollback until the new one serves
+     * @param until the time until which new connections are queued
      */
     record AfterDrain(int retained, Fallback fallback, Instant until) implements SetUp {}
 
     /**
-     * The new generation could not be installed: the retained one is brought back.
+     * The retained generation is being restored.
      *
-     * @param cause why the new one is given up
-     * @param until clients that arrive are held until then
+     * @param cause why the new generation could not be installed
+     * @param until the time until which new connections are queued
      */
     record RollBack(InitializationFailure cause, Instant until) implements SetUp {}
 
-    /** How long beyond the deadline of its drain a reload may keep clients waiting. */
+    /** The maximum time past the drain deadline for which a reload queues connections. */
     Duration HOLD_BEYOND_DRAIN = Duration.ofSeconds(5);
   }
 
-  /** Where the cluster stands with the start-up barrier of {@code serve: none}. */
+  /** A cluster's position relative to the startup barrier used with {@code serve: none}. */
   enum Barrier {
-    /** None: it serves as soon as it is prepared. */
+    /** The cluster serves as soon as it is prepared. */
     OPEN,
-    /** It is not prepared yet and will wait for the others. */
+    /** The cluster is not prepared yet and will wait for the others. */
     CLOSED,
-    /** It is prepared and waits for the others. */
+    /** The cluster is prepared and is waiting for the others. */
     REACHED
   }
 
-  /** What a reload is doing beside a serving generation. */
+  /** The progress of a reload while the cluster is serving. */
   sealed interface Change {
 
-    /** Nothing: no reload. */
+    /** No reload is in progress. */
     record None() implements Change {}
 
-    /** The next generation is being prepared beside the serving one. */
+    /** The next generation is being prepared. */
     record Preparing(int generation) implements Change {}
 
-    /** The next generation is prepared and waits for the word to switch. */
+    /** The next generation is prepared and awaits the switch request. */
     record Ready(int generation) implements Change {}
 
     /**
-     * The former generation is left, connection by connection.
+     * Connections are moving off the previous generation.
      *
-     * @param generation the former one
-     * @param deadline what is still on it then is cut
+     * @param generation the previous generation
+     * @param deadline when its remaining connections are force-closed
      */
     record Leaving(int generation, Way way, Instant deadline) implements Change {}
 
-    /** No reload. */
+    /** The shared {@link None} instance. */
     Change NONE = new None();
   }
 
-  /** How a new generation takes over. */
+  /** The ways to switch generations, from least to most disruptive. */
   enum Way {
-    /** On the same connections, each at a moment when nothing of it is in flight. */
+    /** Each connection stays open and switches when it has no requests in flight. */
     IN_PLACE,
-    /** The new one serves who arrives; connections of the old one are quiesced and come back. */
+    /** The new generation serves new connections while existing ones are quiesced. */
     HANDOVER,
-    /** Nobody is served by the new one before nobody is served by the old one. */
+    /** The previous generation is fully drained before the new one serves. */
     DRAIN
   }
 
-  /** What to do if a generation cannot be installed after its drain. */
+  /** The behavior when a generation cannot be installed after a drain. */
   enum Fallback {
-    /** Go back to the generation that served before. */
+    /** Restores the previous generation. */
     ROLL_BACK,
-    /** Keep the new one, fail with it, retry it. */
+    /** Fails the cluster and retries with the new configuration. */
     KEEP_NEW
   }
 
-  /** Why a cluster drains; a stronger one takes the place of a weaker one. */
+  /** The purpose of a drain. A higher-priority purpose replaces a lower-priority one. */
   sealed interface Purpose {
 
-    /** Another generation waits, prepared. */
+    /** A prepared generation is waiting to be installed. */
     record Reload(int next, Fallback fallback) implements Purpose {}
 
-    /** A person asked. */
+    /** The operator requested the drain. */
     record Person() implements Purpose {}
 
-    /** It is no longer configured. */
+    /** The cluster was removed from the configuration. */
     record Removal() implements Purpose {}
 
-    /** The proxy shuts down. */
+    /** The proxy is shutting down. */
     record Shutdown() implements Purpose {}
 
-    /** From 1, the weakest. */
+    /** Returns the priority, where 1 is the lowest. */
     default int strength() {
       return switch (this) {
         case Reload _ -> 1;
@@ -202,7 +204,7 @@ public sealed interface VirtualClusterState {
       };
     }
 
-    /** The name in tables and the API. */
+    /** Returns the name used in output and the API. */
     default String label() {
       return switch (this) {
         case Reload _ -> "reload";
@@ -213,16 +215,16 @@ public sealed interface VirtualClusterState {
     }
   }
 
-  /** Why a life is over. */
+  /** The reason a cluster stopped. */
   enum Ending {
-    /** It is no longer configured. */
+    /** The cluster was removed from the configuration. */
     REMOVED,
-    /** A person drained it. */
+    /** The operator drained the cluster. */
     DRAINED,
     /** The proxy shut down. */
     SHUT_DOWN;
 
-    /** The name in tables and the API. */
+    /** Returns the name used in output and the API. */
     public String label() {
       return name().toLowerCase(Locale.ROOT).replace('_', ' ');
     }

@@ -22,7 +22,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** How a drain ends a life: edges by name. */
+/** Tests the transitions that drain and stop a virtual cluster. */
 class DrainTest {
 
   final Walker walker = new Walker();

@@ -8,7 +8,9 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/** One edge of the transition table, with what causes it. Draining counts with its purpose. */
+/**
+ * An edge of the state diagram with its reason code. Each drain purpose counts as a separate state.
+ */
 public record Edge(String from, String to, TransitionReason.Code code) implements Comparable<Edge> {
 
   private static final Comparator<Edge> ORDER =
@@ -18,7 +20,7 @@ public record Edge(String from, String to, TransitionReason.Code code) implement
           .thenComparing(Edge::to)
           .thenComparing(Edge::code);
 
-  /** All edges that the function has, found by asking it about every pair of specimens. */
+  /** Finds all edges by applying every sample event to every sample state. */
   public static NavigableSet<Edge> all() {
     var edges = new TreeSet<Edge>();
     for (var state : Specimens.states().values()) {
@@ -29,7 +31,7 @@ public record Edge(String from, String to, TransitionReason.Code code) implement
     return edges;
   }
 
-  /** The edge that a step takes, if it takes one. */
+  /** Returns the edge for a result, or empty if the result is not a transition. */
   public static Optional<Edge> of(VirtualClusterState before, TransitionResult step) {
     return step
             instanceof TransitionResult.Moved(VirtualClusterState after, _, TransitionReason reason)
@@ -37,7 +39,7 @@ public record Edge(String from, String to, TransitionReason.Code code) implement
         : Optional.empty();
   }
 
-  /** The name of a state in tables. */
+  /** Returns the name of a state in generated tables. */
   public static String label(VirtualClusterState state) {
     return state instanceof Draining draining
         ? "draining (" + draining.purpose().label() + ")"

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** No edge of the transition table without a test that is named after it. */
+/** Verifies that every transition is covered by a test. */
 class EdgesTest {
 
   @Test

@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Every pair of a state and an event has the answer that was agreed, pair by pair. */
+/** Compares the result of every state and event combination with a golden file. */
 class MatrixTest {
 
   @Test

@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What the proxy as a whole looks like: its state, its readiness, its start-up barrier. */
+/** Tests the overall proxy state, readiness and the startup barrier. */
 class ProxyTest {
 
   private static final VirtualClusterState REMOVED =

@@ -34,7 +34,7 @@ import dev.sluice.lifecycle.VirtualClusterState.SetUp;
 import dev.sluice.lifecycle.VirtualClusterState.Way;
 import org.junit.jupiter.api.Test;
 
-/** How a reload moves a cluster: edges by name. */
+/** Tests the transitions of a virtual cluster during a reload. */
 class ReloadTest {
 
   private static final Purpose RELOAD = new Purpose.Reload(3, Fallback.ROLL_BACK);

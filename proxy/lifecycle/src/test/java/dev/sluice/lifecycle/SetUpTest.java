@@ -29,7 +29,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** How a cluster is set up, fails and is retried: edges by name. */
+/** Tests the initialization, failure and retry transitions. */
 class SetUpTest {
 
   final Walker walker = new Walker();

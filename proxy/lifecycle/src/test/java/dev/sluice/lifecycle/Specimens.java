@@ -20,9 +20,10 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * One of each kind of state and of each kind of event, by name, in the order of the documentation.
- * Generation 2 is the one that serves or served, 3 the next one; all drains end at {@link
- * #DEADLINE}; the retry is due at {@link #RETRY}.
+ * Named samples of every lifecycle state and event, in documentation order.
+ *
+ * <p>Generation 2 is the current generation and 3 the next. Drains end at {@link #DEADLINE}, and
+ * the retry is due at {@link #RETRY}.
  */
 public final class Specimens {
 
@@ -38,17 +39,15 @@ public final class Specimens {
 
   private Specimens() {}
 
-  /** A failure of attempt 1 of a generation. */
+  /** Returns a failure of the generation's first attempt. */
   public static InitializationFailure failure(int generation) {
     return new InitializationFailure(NOW, generation, 1, "port-busy", "Port 9192 is taken.");
   }
 
-  /** One of {@link #states} by its name. */
   public static VirtualClusterState state(String name) {
     return Objects.requireNonNull(states().get(name), name);
   }
 
-  /** One of {@link #events} by its name. */
   public static LifecycleEvent event(String name) {
     return Objects.requireNonNull(events().get(name), name);
   }

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
-/** Takes steps for a test, and remembers which edges it walked. */
+/** Applies events to sample states and records the transitions covered. */
 final class Walker {
 
   private final NavigableSet<Edge> walked = new TreeSet<>();
@@ -25,7 +25,6 @@ final class Walker {
     return walked;
   }
 
-  /** A step that was taken. */
   record Taken(TransitionResult step) {
 
     Taken becomes(VirtualClusterState expected) {
@@ -35,7 +34,7 @@ final class Walker {
       return this;
     }
 
-    /** The same state, but clients that arrive are held until this time. */
+    /** Asserts the expected state with a different hold deadline. */
     Taken becomes(VirtualClusterState expected, Instant until) {
       var other = (Initializing) expected;
       var setUp = (AfterDrain) other.setUp();

@@ -7,21 +7,17 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the proxy knows of each API and version: whether a client may use it, how its header is
- * encoded, and how much of it must be looked at.
+ * Lists the supported APIs and versions with their header versions and decode modes.
  *
- * <p>Offered is what a Kafka broker offers on a client listener by default: stable versions only.
- * What only brokers and controllers say to each other is not. Every look-up is two array reads;
- * nothing is allocated. Any thread may call.
+ * <p>The proxy supports the stable versions that a broker exposes on a client listener by default,
+ * excluding inter-broker APIs. Lookups are thread-safe and do not allocate.
  */
 public final class ApiRegistry {
 
-  /** Returned by the look-ups of a version when the API or the version is not known. */
+  /** Returned by version lookups for an unsupported API or version. */
   public static final short NONE = -1;
 
-  /**
-   * Spoken on broker listeners, but by brokers only (the share coordinator's persister, KIP-932).
-   */
+  /** Exposed on broker listeners but used only by the share state persister (KIP-932). */
   private static final Set<ApiKeys> BETWEEN_BROKERS =
       EnumSet.of(
           ApiKeys.INITIALIZE_SHARE_GROUP_STATE,
@@ -34,38 +30,38 @@ public final class ApiRegistry {
 
   private ApiRegistry() {}
 
-  /** Whether a client may send this API in this version. */
+  /** Returns whether clients may use this version of the API. */
   public static boolean known(short key, short version) {
     return find(key, version) != null;
   }
 
-  /** Whether a client may send this API at all. */
+  /** Returns whether clients may use any version of the API. */
   public static boolean offered(short key) {
     return find(key) != null;
   }
 
-  /** The API's name in Kafka's words, for logs and metrics; `unknown` for what is not offered. */
+  /** Returns the API name for logs and metrics, or {@code unknown} if the API is unsupported. */
   public static String name(short key) {
     var api = find(key);
     return api == null ? "unknown" : api.name;
   }
 
-  /** The oldest version that may be sent; {@link #NONE} for what is not offered. */
+  /** Returns the lowest supported version, or {@link #NONE} if the API is unsupported. */
   public static short oldest(short key) {
     var api = find(key);
     return api == null ? NONE : api.oldest;
   }
 
-  /** The newest version that may be sent; {@link #NONE} for what is not offered. */
+  /** Returns the highest supported version, or {@link #NONE} if the API is unsupported. */
   public static short newest(short key) {
     var api = find(key);
     return api == null ? NONE : api.newest;
   }
 
   /**
-   * The oldest version to put into an ApiVersions response. It differs from {@link #oldest} for
-   * Produce, where brokers announce versions that they refuse (KAFKA-18659: librdkafka takes a
-   * higher lower bound for a broker without compression).
+   * Returns the lowest version to list in an ApiVersions response. For Produce, brokers advertise
+   * versions that they reject, because librdkafka would otherwise disable compression
+   * (KAFKA-18659).
    */
   static short oldestAnnounced(short key) {
     return key == ApiKeys.PRODUCE.id
@@ -74,8 +70,8 @@ public final class ApiRegistry {
   }
 
   /**
-   * Whether a broker may keep a request of this API for as long as its client allows: Fetch and
-   * ShareFetch until there are records, JoinGroup and SyncGroup until the rest of the group came.
+   * Returns whether a broker may delay the response until a client-defined timeout while it waits
+   * for records or other group members.
    */
   public static boolean longPoll(short key) {
     return key == ApiKeys.FETCH.id
@@ -84,26 +80,26 @@ public final class ApiRegistry {
         || key == ApiKeys.SYNC_GROUP.id;
   }
 
-  /** What a request of a known version needs; OPAQUE for others. */
+  /** Returns the decode mode of a request, or {@code OPAQUE} for an unsupported version. */
   public static DecodeMode requestTreatment(short key, short version) {
     return key == ApiKeys.PRODUCE.id && known(key, version)
         ? DecodeMode.SKIMMED
         : DecodeMode.OPAQUE;
   }
 
-  /** What the response to a request of a known version needs; OPAQUE for others. */
+  /** Returns the decode mode of a response, or {@code OPAQUE} for an unsupported version. */
   public static DecodeMode responseTreatment(short key, short version) {
     var api = find(key, version);
     return api == null ? DecodeMode.OPAQUE : api.responses[version];
   }
 
-  /** 1, or 2 when the header is flexible; {@link #NONE} for an unknown version. */
+  /** Returns 1, 2 for a flexible header, or {@link #NONE} for an unsupported version. */
   public static short requestHeaderVersion(short key, short version) {
     var api = find(key, version);
     return api == null ? NONE : api.requestHeaders[version];
   }
 
-  /** 0, or 1 when the header is flexible; {@link #NONE} for an unknown version. */
+  /** Returns 0, 1 for a flexible header, or {@link #NONE} for an unsupported version. */
   public static short responseHeaderVersion(short key, short version) {
     var api = find(key, version);
     return api == null ? NONE : api.responseHeaders[version];

@@ -9,15 +9,15 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * What may be said through the proxy: what the broker and the proxy both know.
+ * Restricts ApiVersions responses to the versions that both the broker and the proxy support.
  *
- * <p>The response header is version 0 whatever the version of the body, and a broker that does not
- * know the version of the request answers in version 0 with UNSUPPORTED_VERSION, so that a client
- * of any age can read it (KIP-511). No state; any thread may call.
+ * <p>The response header is always version 0. A broker that does not support the request version
+ * returns UNSUPPORTED_VERSION in a version 0 body, which every client can parse (KIP-511).
+ * Thread-safe.
  */
 public final class ApiVersionsRewriter {
 
-  /** The API whose responses this narrows. */
+  /** The key of the ApiVersions API. */
   public static final short API_KEY = ApiKeys.API_VERSIONS.id;
 
   private static final short HEADER = 0;
@@ -27,14 +27,14 @@ public final class ApiVersionsRewriter {
   private ApiVersionsRewriter() {}
 
   /**
-   * Narrows a broker's answer: APIs unknown here are hidden, ranges cut to the versions known here.
-   * Features, throttle time and error stay; so does REBOOTSTRAP_REQUIRED (KIP-1242): node ids and
-   * the cluster id are the broker's own on both sides, hence its verdict on them holds.
+   * Removes unsupported APIs and versions from a response. Features, throttle time and errors are
+   * preserved. This includes REBOOTSTRAP_REQUIRED (KIP-1242), because the proxy does not change
+   * node or cluster IDs.
    *
-   * @param version the version of the request, a known one
-   * @param body the response without its length; neither changed nor released
-   * @return a new frame, its length first; the caller owns it
-   * @throws MalformedFrameException if the response cannot be read
+   * @param version the request version, which must be supported
+   * @param body the response without its length prefix; neither modified nor released
+   * @return a new length-prefixed frame, which the caller releases
+   * @throws MalformedFrameException if the response cannot be parsed
    */
   public static ByteBuf narrowed(short version, ByteBuf body, ByteBufAllocator allocator)
       throws MalformedFrameException {
@@ -46,11 +46,9 @@ public final class ApiVersionsRewriter {
   }
 
   /**
-   * The proxy's own answer to an ApiVersions request of a version that it does not know: the error
-   * and the range that it does know, in version 0.
+   * Creates a version 0 UNSUPPORTED_VERSION response with the proxy's ApiVersions range.
    *
-   * @param correlationId of the request
-   * @return a new frame, its length first; the caller owns it
+   * @return a new length-prefixed frame, which the caller releases
    */
   public static ByteBuf unsupported(int correlationId, ByteBufAllocator allocator) {
     var own =
@@ -65,22 +63,22 @@ public final class ApiVersionsRewriter {
   }
 
   /**
-   * Whether a response is in version 0 whatever was asked, since that was not known.
+   * Returns whether a response fell back to version 0 because the request version is unsupported.
    *
-   * @param frame whole, its length first
+   * @param frame a complete length-prefixed frame
    */
   public static boolean isFallback(ByteBuf frame) {
     return isRefusal(MessageCodec.content(frame));
   }
 
-  /** The error code lies in the same place in every version. */
+  /** The error code has the same offset in every version. */
   private static boolean isRefusal(ByteBuf body) {
     return body.readableBytes() >= ERROR_CODE_INDEX + Short.BYTES
         && body.getShort(body.readerIndex() + ERROR_CODE_INDEX)
             == Errors.UNSUPPORTED_VERSION.code();
   }
 
-  /** Whether there is a version that both know; cuts the range to those. */
+  /** Narrows the range to the supported versions and returns whether any remain. */
   private static boolean cut(ApiVersion range) {
     var oldest = max(range.minVersion(), ApiRegistry.oldestAnnounced(range.apiKey()));
     var newest = min(range.maxVersion(), ApiRegistry.newest(range.apiKey()));

@@ -2,18 +2,17 @@ package dev.sluice.protocol;
 
 import org.jspecify.annotations.Nullable;
 
-/** Takes note of the brokers' own addresses as they pass by. */
+/** Receives the upstream broker addresses found in responses. */
 @FunctionalInterface
 public interface BrokerAddressListener {
 
   /**
-   * A response named this broker. Called on the thread that rewrites, before the address is
-   * replaced; must not block.
+   * Called on the rewriting thread before a broker's address is replaced. Must not block.
    *
-   * @param nodeId 0 or more
-   * @param host not empty
-   * @param port 1 to 65535
-   * @param rack null if the broker has none, or if the response does not tell racks
+   * @param nodeId a non-negative node ID
+   * @param host a non-empty host
+   * @param port a port from 1 to 65535
+   * @param rack the rack, or null if the response does not include one
    */
   void seen(int nodeId, String host, int port, @Nullable String rack);
 }

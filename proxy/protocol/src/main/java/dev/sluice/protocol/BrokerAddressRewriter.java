@@ -11,27 +11,28 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces the brokers' own addresses by those that clients can reach, in the responses that are
- * decoded: Metadata, FindCoordinator and DescribeCluster. Everything else in them stays.
+ * Replaces broker addresses with proxy addresses in Metadata, FindCoordinator and DescribeCluster
+ * responses.
  *
- * <p>A broker without an address here costs that broker only: it is left out of the brokers that
- * are listed, while partitions go on naming its id. Clients take a leader that is not listed for
- * one that is not available yet, for that partition alone. Its coordinators are
- * COORDINATOR_NOT_AVAILABLE. An entry without a host (an error) stays as it is.
+ * <p>An unmapped broker is removed from the broker list while partitions keep its ID, so clients
+ * treat only the partitions that it leads as unavailable. An unmapped coordinator is reported as
+ * COORDINATOR_NOT_AVAILABLE. Error entries, which have no host, are unchanged.
  *
- * <p>Holds no state of its own; as safe for threads as what it is given.
+ * <p>Thread-safe if the address mapping and the listener are.
  */
 public final class BrokerAddressRewriter {
 
-  /** The end point type of KIP-919 that says that brokers are listed, not controllers. */
+  /** The endpoint type that denotes brokers rather than controllers (KIP-919). */
   private static final byte BROKERS = 1;
 
   private final AdvertisedAddresses addresses;
   private final BrokerAddressListener seen;
 
   /**
-   * @param addresses what to tell clients
-   * @param seen is told what the response said
+   * Creates a rewriter.
+   *
+   * @param addresses the addresses to advertise to clients
+   * @param seen receives the original addresses
    */
   public BrokerAddressRewriter(AdvertisedAddresses addresses, BrokerAddressListener seen) {
     this.addresses = addresses;
@@ -41,11 +42,11 @@ public final class BrokerAddressRewriter {
   /**
    * Rewrites one response.
    *
-   * @param key the API of its request: Metadata, FindCoordinator or DescribeCluster
-   * @param version the version of its request, a known one
-   * @param body the response without its length; neither changed nor released
-   * @return a new frame, its length first; the caller owns it
-   * @throws MalformedFrameException if the response cannot be read
+   * @param key the API key of Metadata, FindCoordinator or DescribeCluster
+   * @param version the request version, which must be supported
+   * @param body the response without its length prefix; neither modified nor released
+   * @return a new length-prefixed frame, which the caller releases
+   * @throws MalformedFrameException if the response cannot be parsed
    */
   public ByteBuf rewrite(short key, short version, ByteBuf body, ByteBufAllocator allocator)
       throws MalformedFrameException {

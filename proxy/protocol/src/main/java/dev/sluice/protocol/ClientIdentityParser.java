@@ -6,13 +6,12 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a client names itself in its first requests: the client id of the header, and the software of
- * ApiVersions (KIP-511). Read where they lie, once per connection; what has not arrived is not
- * there. No state; any thread may call.
+ * Reads the client ID and client software name (KIP-511) from a possibly incomplete request.
+ * Thread-safe.
  */
 public final class ClientIdentityParser {
 
-  /** Names are cut to this length, in bytes: they are shown and compared, nothing else. */
+  /** Longer names are truncated, since they are only displayed and compared. */
   private static final int MAX_NAME_BYTES = 128;
 
   private static final int CLIENT_ID_INDEX =
@@ -22,11 +21,11 @@ public final class ClientIdentityParser {
   private ClientIdentityParser() {}
 
   /**
-   * The client id of a request that {@link RequestHeaderParser} has peeked.
+   * Returns the client ID of a request accepted by {@link RequestHeaderParser}, or an empty string
+   * if there is none.
    *
-   * @param index where the frame's length begins
-   * @param end behind the last byte that has arrived
-   * @return empty where there is none
+   * @param index the index of the length prefix
+   * @param end the exclusive end of the received bytes
    */
   public static String clientId(ByteBuf in, int index, int end) {
     int at = index + CLIENT_ID_INDEX;
@@ -37,11 +36,11 @@ public final class ClientIdentityParser {
   }
 
   /**
-   * The name of the client's software, as its ApiVersions request gives it.
+   * Returns the client software name from an ApiVersions request.
    *
-   * @param index where the frame's length begins
-   * @param end behind the last byte that has arrived
-   * @return null where the request is another one, is too old, or has not arrived so far
+   * @param index the index of the length prefix
+   * @param end the exclusive end of the received bytes
+   * @return null for other APIs, for older versions, or if the field has not been received
    */
   public static @Nullable String software(ByteBuf in, int index, int end) {
     int head = index + FrameValidator.LENGTH_BYTES;
@@ -54,8 +53,7 @@ public final class ClientIdentityParser {
       return null;
     }
     at += Short.BYTES + Math.max(0, in.getShort(at));
-    // The header's tagged fields, of which Kafka defines none, then a compact string: its length
-    // plus one in a single byte, as names are short.
+    // Expect no header tagged fields, then a compact string short enough for a one-byte length.
     if (end - at < 2 || in.getByte(at) != 0 || in.getByte(at + 1) <= 0) {
       return null;
     }

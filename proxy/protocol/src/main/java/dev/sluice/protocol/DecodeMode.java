@@ -1,13 +1,11 @@
 package dev.sluice.protocol;
 
-/** How much of a request or a response the proxy has to look at. */
+/** The extent to which the proxy parses a request or response. */
 public enum DecodeMode {
-  /** Passes as it came; only its header is read. */
+  /** Forwarded unchanged; only the header is read. */
   OPAQUE,
-  /**
-   * Passes as it came, but a few fields are looked up in place, and rewritten if they are there.
-   */
+  /** Streamed while a few fields are read or rewritten in place. */
   SKIMMED,
-  /** Collected whole, read, changed, and written anew. */
+  /** Fully buffered, decoded, modified and re-encoded. */
   DECODED
 }

@@ -7,21 +7,21 @@ import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * A request taken apart, for who has to look into it.
+ * A fully decoded request.
  *
- * @param header as it was sent
- * @param body of the header's API and version; records in it are views of the bytes it was read
- *     from
+ * @param header the request header
+ * @param body the request body; its records share memory with the source frame
  */
 public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
 
   private static final int MAX_ELEMENTS = 250_000;
 
   /**
-   * Reads a request of a known API and version.
+   * Decodes a request of a supported API version.
    *
-   * @param frame whole, its length first; neither changed nor released
-   * @throws MalformedFrameException if it does not parse to its last byte
+   * @param frame a complete length-prefixed frame; neither modified nor released
+   * @throws MalformedFrameException if the frame is invalid, exceeds the decoding limits or has
+   *     trailing bytes
    */
   public static DecodedRequest of(ByteBuf frame) throws MalformedFrameException {
     var content = MessageCodec.content(frame);
@@ -49,9 +49,9 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
   }
 
   /**
-   * The same header with another body.
+   * Returns a copy with the given body.
    *
-   * @throws MalformedFrameException if it is no request of the same API
+   * @throws MalformedFrameException if the body is not a request of the same API
    */
   public DecodedRequest with(ApiMessage other) throws MalformedFrameException {
     if (other.getClass() != body.getClass()) {
@@ -65,10 +65,10 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
   }
 
   /**
-   * Writes it.
+   * Encodes this request.
    *
-   * @return a new frame, its length first; the caller owns it
-   * @throws MalformedFrameException if the body cannot be written in the header's version
+   * @return a new length-prefixed frame, which the caller releases
+   * @throws MalformedFrameException if the body cannot be encoded in the header's version
    */
   public ByteBuf framed(ByteBufAllocator allocator) throws MalformedFrameException {
     short key = header.requestApiKey();

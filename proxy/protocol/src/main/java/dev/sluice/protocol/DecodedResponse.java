@@ -7,19 +7,18 @@ import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * A response taken apart, for who has to look into it.
+ * A fully decoded response.
  *
- * @param header as it was sent
- * @param body of the API and version that was asked; records in it are views of the bytes it was
- *     read from
+ * @param header the response header
+ * @param body the response body; its records share memory with the source frame
  */
 public record DecodedResponse(ResponseHeaderData header, ApiMessage body) {
 
   /**
-   * Reads the response to a request of a known API and version.
+   * Decodes a response of a supported API version.
    *
-   * @param frame whole, its length first; neither changed nor released
-   * @throws MalformedFrameException if it does not parse to its last byte
+   * @param frame a complete length-prefixed frame; neither modified nor released
+   * @throws MalformedFrameException if the frame is invalid or has trailing bytes
    */
   public static DecodedResponse of(short key, short version, ByteBuf frame)
       throws MalformedFrameException {
@@ -30,9 +29,9 @@ public record DecodedResponse(ResponseHeaderData header, ApiMessage body) {
   }
 
   /**
-   * A response to a request of this API.
+   * Creates a response for the given API.
    *
-   * @throws MalformedFrameException if the body is no response of that API
+   * @throws MalformedFrameException if the body is not a response of that API
    */
   public static DecodedResponse to(short key, int correlationId, ApiMessage body)
       throws MalformedFrameException {
@@ -42,9 +41,9 @@ public record DecodedResponse(ResponseHeaderData header, ApiMessage body) {
   }
 
   /**
-   * The same header with another body.
+   * Returns a copy with the given body.
    *
-   * @throws MalformedFrameException if it is no response of the same API
+   * @throws MalformedFrameException if the body is not a response of the same API
    */
   public DecodedResponse with(ApiMessage other) throws MalformedFrameException {
     if (other.getClass() != body.getClass()) {
@@ -55,10 +54,10 @@ public record DecodedResponse(ResponseHeaderData header, ApiMessage body) {
   }
 
   /**
-   * Writes it as the response to a request of this API and version.
+   * Encodes this response.
    *
-   * @return a new frame, its length first; the caller owns it
-   * @throws MalformedFrameException if the body cannot be written in that version
+   * @return a new length-prefixed frame, which the caller releases
+   * @throws MalformedFrameException if the body cannot be encoded in the given version
    */
   public ByteBuf framed(short key, short version, ByteBufAllocator allocator)
       throws MalformedFrameException {

@@ -9,10 +9,10 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * The answer that every consumer takes quietly: there is nothing new. No error, no topics.
+ * Creates fetch responses with no topics and no error, which all consumers accept silently.
  *
- * <p>In a fetch session (KIP-227) an empty answer says that nothing changed, provided that it names
- * the session. No state; any thread may call.
+ * <p>In a fetch session (KIP-227), an empty response with the session ID means that nothing
+ * changed. Thread-safe.
  */
 public final class EmptyFetchResponses {
 
@@ -21,15 +21,12 @@ public final class EmptyFetchResponses {
   private EmptyFetchResponses() {}
 
   /**
-   * Answers a Fetch request.
+   * Creates an empty Fetch response.
    *
-   * @param version of the request, a known one
-   * @param correlationId of the request
-   * @param throttleMillis how long the client is to pause, in milliseconds; heeded from version 8
-   *     on
-   * @param sessionId of the request, so that the session goes on; 0 for a full fetch: no session.
-   *     Versions before 7 have no place for it.
-   * @return a new frame, its length first; the caller owns it
+   * @param version the request version, which must be supported
+   * @param throttleMillis the throttle time, which clients honor from version 8
+   * @param sessionId the request's session ID, or 0 for none; ignored before version 7
+   * @return a new length-prefixed frame, which the caller releases
    */
   public static ByteBuf answer(
       short version,
@@ -45,13 +42,12 @@ public final class EmptyFetchResponses {
   }
 
   /**
-   * Answers a ShareFetch request that acknowledges nothing; see {@link
+   * Creates an empty response to a ShareFetch request without acknowledgements; see {@link
    * FetchRequestParser#mayAcknowledge}.
    *
-   * @param version of the request, a known one
-   * @param correlationId of the request
-   * @param throttleMillis how long the client is to pause, in milliseconds; few clients heed it
-   * @return a new frame, its length first; the caller owns it
+   * @param version the request version, which must be supported
+   * @param throttleMillis the throttle time, which few clients honor
+   * @return a new length-prefixed frame, which the caller releases
    */
   public static ByteBuf shareAnswer(
       short version, int correlationId, int throttleMillis, ByteBufAllocator allocator) {

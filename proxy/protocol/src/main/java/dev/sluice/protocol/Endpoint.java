@@ -3,10 +3,10 @@ package dev.sluice.protocol;
 import java.util.Objects;
 
 /**
- * Where something listens.
+ * A host and port.
  *
- * @param host a host name or an address; an IPv6 address without brackets
- * @param port 1 to 65535
+ * @param host a host name or IP address; IPv6 addresses have no brackets
+ * @param port a port from 1 to 65535
  */
 public record Endpoint(String host, int port) {
 

@@ -4,16 +4,14 @@ import io.netty.buffer.ByteBuf;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * Reads from a Fetch or ShareFetch request what matters when the broker does not answer it for
- * long: how long it may wait, in which session, and what would be lost without the broker.
+ * Reads the fields of a Fetch or ShareFetch request that the proxy needs to respond locally.
  *
- * <p>In place, like {@link RequestHeaderParser}: nothing is copied, nothing allocated, no index
- * moved. One per connection, reused; what it tells holds until the next {@link #peek}. Not for use
- * by several threads at once.
+ * <p>Parsing neither allocates nor moves buffer indexes. Results are valid until the next call to
+ * {@link #peek}. Not thread-safe; use one instance per connection.
  */
 public final class FetchRequestParser {
 
-  /** The session epoch of a Fetch request that is in no session and wants none (KIP-227). */
+  /** The session epoch of a sessionless Fetch request (KIP-227). */
   public static final int NO_SESSION_EPOCH = -1;
 
   private static final int KEY_INDEX = FrameValidator.LENGTH_BYTES;
@@ -32,12 +30,11 @@ public final class FetchRequestParser {
   private boolean mayAcknowledge;
 
   /**
-   * Looks at a request that {@link RequestHeaderParser} has peeked, and whose length begins at
-   * {@code index}.
+   * Parses a request accepted by {@link RequestHeaderParser}. Only the fields before the topics are
+   * required.
    *
-   * @param end behind the last byte that has arrived
-   * @return MORE until {@link #bytesNeeded()} have arrived: never more than the fields before the
-   *     topics; MALFORMED if those do not parse
+   * @param index the index of the length prefix
+   * @param end the exclusive end of the received bytes
    */
   public RequestHeaderParser.Outcome peek(ByteBuf in, int index, int end) {
     var key = in.getShort(index + KEY_INDEX);
@@ -68,10 +65,10 @@ public final class FetchRequestParser {
 
   private void fetch(short version) {
     if (version <= 14) {
-      cursor.skip(Integer.BYTES); // replica id
+      cursor.skip(Integer.BYTES); // replica_id
     }
     maxWaitMillis = cursor.readInt();
-    cursor.skip(2 * Integer.BYTES + Byte.BYTES); // min and max bytes, isolation level
+    cursor.skip(2 * Integer.BYTES + Byte.BYTES); // min_bytes, max_bytes, isolation_level
     sessionId = version >= 7 ? cursor.readInt() : 0;
     sessionEpoch = version >= 7 ? cursor.readInt() : NO_SESSION_EPOCH;
     namesTopics = version >= 12 ? cursor.readUnsignedVarint() > 1 : cursor.readInt() > 0;
@@ -79,13 +76,13 @@ public final class FetchRequestParser {
   }
 
   private void shareFetch(short version) {
-    cursor.skipCompactString(); // group
-    cursor.skipCompactString(); // member
+    cursor.skipCompactString(); // group_id
+    cursor.skipCompactString(); // member_id
     sessionId = 0;
     sessionEpoch = cursor.readInt();
     maxWaitMillis = cursor.readInt();
-    cursor.skip(4 * Integer.BYTES); // min and max bytes, max records, batch size
-    cursor.skip(version >= 2 ? 2 * Byte.BYTES : 0); // acquire mode, whether there are renewals
+    cursor.skip(4 * Integer.BYTES); // min_bytes, max_bytes, max_records, batch_size
+    cursor.skip(version >= 2 ? 2 * Byte.BYTES : 0); // share_acquire_mode, is_renew_ack
     var topics = cursor.readUnsignedVarint() - 1;
     namesTopics = topics > 0;
     mayAcknowledge = true;
@@ -115,35 +112,38 @@ public final class FetchRequestParser {
   }
 
   /**
-   * After MORE: how many bytes from the length on are needed at least before it is worth asking.
+   * Returns the minimum number of bytes, including the length prefix, needed to retry an incomplete
+   * parse.
    */
   public int bytesNeeded() {
     return bytesNeeded;
   }
 
-  /** How long the broker may wait for records, in milliseconds, as the client put it. */
+  /** Returns the request's {@code max_wait_ms}. */
   public int maxWaitMillis() {
     return maxWaitMillis;
   }
 
-  /** The fetch session; 0 for a full fetch, and for ShareFetch, whose sessions have no id. */
+  /** Returns the fetch session ID, which is 0 for a full fetch and for ShareFetch. */
   public int sessionId() {
     return sessionId;
   }
 
-  /** The epoch within the session: 0 to open one, -1 for none or the last. */
+  /** Returns the session epoch: 0 opens a session, and -1 means sessionless or final. */
   public int sessionEpoch() {
     return sessionEpoch;
   }
 
-  /** Whether it names topics: in a session, only those that are new or changed are named. */
+  /**
+   * Returns whether the request lists topics. An incremental fetch lists only new or changed ones.
+   */
   public boolean namesTopics() {
     return namesTopics;
   }
 
   /**
-   * Whether a ShareFetch request acknowledges records, or may, because not all of it is there yet.
-   * False for Fetch.
+   * Returns whether this is a ShareFetch request that contains acknowledgements or could not be
+   * parsed far enough to rule them out.
    */
   public boolean mayAcknowledge() {
     return mayAcknowledge;

@@ -4,8 +4,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 
 /**
- * Walks forward over the fields of a request head. When the bytes run out it stays {@link
- * #starved}, with {@link #at} where the field that was wanted would end; every later step does
+ * Reads consecutive fields of a possibly incomplete request. When the input runs out, {@link
+ * #starved} is set, {@link #at} points to the end of the missing field, and further reads do
  * nothing.
  */
 final class FieldCursor {
@@ -19,7 +19,7 @@ final class FieldCursor {
   boolean starved;
   boolean malformed;
 
-  /** The buffer is let go of by {@link #finish()}. */
+  /** Starts reading a buffer, which stays referenced until {@link #finish()}. */
   void begin(ByteBuf from, int index, int to) {
     in = from;
     at = index;
@@ -32,7 +32,7 @@ final class FieldCursor {
     in = NOTHING;
   }
 
-  /** A string behind an int16 length; -1 is null. */
+  /** Skips a string with an int16 length, where -1 means null. */
   void skipString() {
     var length = readShort();
     if (length < -1) {
@@ -41,7 +41,7 @@ final class FieldCursor {
     skip(Math.max(length, 0));
   }
 
-  /** A string behind its length plus one; 0 is null. */
+  /** Skips a string with a varint length plus one, where 0 means null. */
   void skipCompactString() {
     var length = readUnsignedVarint() - 1;
     if (length > RequestHeaderParser.MAX_ID_BYTES || length < -1) {
@@ -50,7 +50,7 @@ final class FieldCursor {
     skip(Math.max(length, 0));
   }
 
-  /** Tagged fields: how many, then each with its tag and size (KIP-482). */
+  /** Skips a tagged field section (KIP-482). */
   void skipTags() {
     var start = at;
     for (var left = readUnsignedVarint(); left != 0 && going(); left--) {
@@ -97,7 +97,6 @@ final class FieldCursor {
     }
   }
 
-  /** Whether all that was wanted was there so far. */
   boolean going() {
     return !starved && !malformed;
   }

@@ -5,21 +5,20 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells Kafka frames from nonsense, and says in one sentence what nonsense looked like and what to
- * do about it. A sentence repeats at most the first four bytes, in hexadecimal.
+ * Validates frame lengths and builds error messages for input that is not a valid Kafka frame.
+ * Messages reveal at most the first four bytes, in hexadecimal.
  *
- * <p>The checks allocate nothing; the sentences are for the one time that a connection is closed.
- * Any thread may call.
+ * <p>Thread-safe. Checking a valid frame does not allocate.
  */
 public final class FrameValidator {
 
-  /** Bytes of the length that goes before every frame. */
+  /** The size of a frame's length prefix. */
   public static final int LENGTH_BYTES = 4;
 
-  /** API key, version and correlation id: what every request begins with, in bytes. */
+  /** The size of the API key, version and correlation ID that start every request. */
   public static final int SHORTEST_REQUEST = 8;
 
-  /** The correlation id: what every response begins with, in bytes. */
+  /** The size of the correlation ID that starts every response. */
   public static final int SHORTEST_RESPONSE = 4;
 
   private static final String[] HTTP_VERBS = {
@@ -35,31 +34,31 @@ public final class FrameValidator {
     "PRI * "
   };
 
-  /** The shortest prefix that is taken for one of the texts above. */
+  /** The shortest prefix that identifies another protocol. */
   private static final int TELLING_BYTES = 4;
 
   private static final byte[] PROXY_V2 = {0x0d, 0x0a, 0x0d, 0x0a};
 
   private FrameValidator() {}
 
-  /** Whether a request frame can have this length. */
+  /** Returns whether the length is valid for a request frame. */
   public static boolean requestLength(int length, int maxFrameBytes) {
     return length >= SHORTEST_REQUEST && length <= maxFrameBytes;
   }
 
-  /** Whether a response frame can have this length. */
+  /** Returns whether the length is valid for a response frame. */
   public static boolean responseLength(int length, int maxFrameBytes) {
     return length >= SHORTEST_RESPONSE && length <= maxFrameBytes;
   }
 
-  /** Whether the bytes of a client are a request that is longer than the bound, and no nonsense. */
+  /** Returns whether the input is an oversized request rather than another known protocol. */
   public static boolean isRequestOverBound(ByteBuf in, int index, int end, int maxFrameBytes) {
     return end - index >= LENGTH_BYTES
         && in.getInt(index) > maxFrameBytes
         && clientLookalike(in, index, end) == null;
   }
 
-  /** Whether the bytes of a broker are a response that is longer than the bound. */
+  /** Returns whether the input is an oversized response rather than another known protocol. */
   public static boolean isResponseOverBound(ByteBuf in, int index, int end, int maxFrameBytes) {
     return end - index >= LENGTH_BYTES
         && in.getInt(index) > maxFrameBytes
@@ -67,11 +66,11 @@ public final class FrameValidator {
   }
 
   /**
-   * Why the bytes of a client are not a request that can be served.
+   * Explains why a client's input is not a valid request.
    *
-   * @param index where the frame's length begins
-   * @param end behind the last byte that has arrived
-   * @param maxFrameBytes the bound on a frame, without its length
+   * @param index the index of the length prefix
+   * @param end the exclusive end of the received bytes
+   * @param maxFrameBytes the maximum frame size, excluding the length prefix
    */
   public static String unlikeRequest(ByteBuf in, int index, int end, int maxFrameBytes) {
     var expected = "expected a Kafka request, found ";
@@ -90,11 +89,11 @@ public final class FrameValidator {
   }
 
   /**
-   * Why the bytes of a broker are not a response.
+   * Explains why a broker's output is not a valid response.
    *
-   * @param index where the frame's length begins
-   * @param end behind the last byte that has arrived
-   * @param maxFrameBytes the bound on a frame, without its length
+   * @param index the index of the length prefix
+   * @param end the exclusive end of the received bytes
+   * @param maxFrameBytes the maximum frame size, excluding the length prefix
    */
   public static String unlikeResponse(ByteBuf in, int index, int end, int maxFrameBytes) {
     var expected = "expected a Kafka response, found ";
@@ -208,7 +207,9 @@ public final class FrameValidator {
     return startsWith(in, index, end, text.getBytes(StandardCharsets.US_ASCII));
   }
 
-  /** As far as bytes have arrived: four are telling enough, since the verdict cannot wait. */
+  /**
+   * Accepts a partial match of four or more bytes, because the caller cannot wait for more input.
+   */
   private static boolean startsWith(ByteBuf in, int index, int end, byte[] text) {
     var length = Math.min(text.length, end - index);
     for (var i = 0; i < length; i++) {

@@ -3,9 +3,8 @@ package dev.sluice.protocol;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A response cannot be read, so that nobody can vouch for the addresses in it; or a request, so
- * that nobody can judge it. Nothing of it may go on: close the connection with this message as the
- * one line to log.
+ * Thrown when a frame cannot be decoded or encoded. Forwarding it could leak broker addresses or
+ * bypass filters, so the caller must log the message and close the connection.
  */
 public final class MalformedFrameException extends Exception {
 

@@ -9,14 +9,14 @@ import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.protocol.MessageSizeAccumulator;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 
-/** Requests and responses between Netty's buffers and Kafka's message classes. */
+/** Converts between Netty buffers and Kafka's message classes. */
 final class MessageCodec {
 
   private MessageCodec() {}
 
   /**
-   * Reads a response without its length into {@code body}, and returns its header. The buffer's
-   * indexes stay. Bytes left over are an error: what was not read cannot be vouched for.
+   * Decodes a response without its length prefix into {@code body} and returns the header. Does not
+   * move buffer indexes. Trailing bytes are an error because they could contain addresses.
    */
   static ResponseHeaderData read(ByteBuf frame, short headerVersion, ApiMessage body, short version)
       throws MalformedFrameException {
@@ -36,8 +36,8 @@ final class MessageCodec {
   }
 
   /**
-   * Reads header and body, and returns how many bytes are left. The message classes throw whatever
-   * comes up: buffer underflow, index bounds, their own.
+   * Decodes a header and body and returns the number of unread bytes. Kafka's message classes throw
+   * various unchecked exceptions on invalid input.
    */
   static int read(
       ByteBufferAccessor in, Message header, short headerVersion, ApiMessage body, short version) {
@@ -46,7 +46,7 @@ final class MessageCodec {
     return in.buffer().remaining();
   }
 
-  /** A frame without its length. */
+  /** Returns a slice of the frame without its length prefix. */
   static ByteBuf content(ByteBuf frame) {
     return frame.slice(
         frame.readerIndex() + FrameValidator.LENGTH_BYTES,
@@ -54,8 +54,8 @@ final class MessageCodec {
   }
 
   /**
-   * As {@link #framed}, for a message that was read. What was read need not be writable: bytes that
-   * are no UTF-8 grow when they are replaced, perhaps beyond what a string's length can say.
+   * Like {@link #framed}, but reports failure as a malformed frame. Even a decoded message can fail
+   * to encode: replacing invalid UTF-8 can grow a string beyond its maximum length.
    */
   static ByteBuf reframed(
       ResponseHeaderData header,
@@ -71,7 +71,7 @@ final class MessageCodec {
     }
   }
 
-  /** Writes header and body into a new buffer, the length before them. The caller owns it. */
+  /** Encodes a header and body as a new length-prefixed frame, which the caller releases. */
   static ByteBuf framed(
       Message header,
       short headerVersion,

@@ -17,16 +17,15 @@ import org.apache.kafka.common.protocol.MessageSizeAccumulator;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 
 /**
- * The question that the proxy asks on its own account: which brokers are there, and of which
- * cluster? It is a Metadata request about no topics, in a version that every broker since Kafka
- * 0.10.1 answers.
+ * Builds and parses the Metadata exchange that discovers brokers and the cluster ID. The request
+ * lists no topics and works with Kafka 0.10.1 and later.
  */
 public final class MetadataProbe {
 
-  /** The API of the question. */
+  /** The key of the Metadata API. */
   public static final short API_KEY = ApiKeys.METADATA.id;
 
-  /** The oldest version in which the cluster tells its id; an empty list means no topics in it. */
+  /** The first version that includes the cluster ID. An empty topic list selects no topics. */
   public static final short VERSION = 2;
 
   private static final short HEADER_VERSION = 1;
@@ -42,7 +41,7 @@ public final class MetadataProbe {
   public record ClusterMetadata(Optional<String> clusterId, Map<Integer, Endpoint> brokers) {}
 
   /**
-   * Parses the response to {@link #frame}. Brokers without a valid address are omitted.
+   * Parses the Metadata response. Brokers without a valid address are omitted.
    *
    * @param response the frame without its length prefix; neither modified nor released
    * @throws MalformedFrameException if it is not a Metadata response
@@ -64,7 +63,7 @@ public final class MetadataProbe {
     return new ClusterMetadata(Optional.ofNullable(message.clusterId()), Map.copyOf(brokers));
   }
 
-  /** The request, its length first; the caller owns it. */
+  /** Returns a length-prefixed Metadata request. The caller releases it. */
   public static ByteBuf frame(ByteBufAllocator allocator) {
     return frame(new MetadataRequestData().setTopics(List.of()), VERSION, allocator);
   }

@@ -5,35 +5,25 @@ import io.netty.buffer.ByteBufAllocator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds and replaces the broker end points at the end of Produce, Fetch, ShareFetch and
- * ShareAcknowledge responses (KIP-951) while the response passes by in pieces.
+ * Rewrites the node endpoints (KIP-951) at the end of a streamed Produce, Fetch, ShareFetch or
+ * ShareAcknowledge response.
  *
- * <p>It walks the structure, jumps over records by their length, and touches nothing before the end
- * points. Usually there are none: then every byte may be forwarded as it came, and nothing is
- * allocated. Otherwise the last bytes are held until they are complete, at most {@link
- * #MAX_TAIL_BYTES}, and a replacement goes in their place.
+ * <p>Bytes before the endpoints are scanned but never modified. Most responses have no endpoints
+ * and pass through without allocation. Otherwise the tail of the response is buffered, up to {@link
+ * #MAX_TAIL_BYTES}, and replaced.
  *
- * <p>Of a response whose length has already been forwarded the length must be kept: an unknown
- * tagged field, which every client must ignore, fills what is left over; if the new addresses do
- * not fit, first the racks go, then end points from the last on. A client without an end point asks
- * for metadata, as it always did before KIP-951.
+ * <p>If the length prefix was already forwarded, the length must be preserved. A shorter tail is
+ * padded with unknown tagged fields, which clients ignore. A longer one loses its racks first and
+ * then endpoints from the end; clients fall back to a Metadata request.
  *
- * <p>One per connection, used for one response after the other, on one thread:
+ * <p>Call {@link #begin}, then {@link #feed} until {@link #done}, then forward the result of {@link
+ * #takeTail}. If the length is not preserved, add {@link #lengthChange()} to the length prefix.
  *
- * <pre>{@code
- * skim.begin(key, version, bodyBytes, lengthKept);
- * while (!skim.done()) {
- *   int plain = skim.feed(in, from, to);      // forward [from, from + plain) as it is
- * }
- * ByteBuf tail = skim.takeTail();             // then this, unless it is null
- * }</pre>
- *
- * If the length need not be kept and there is a tail, add {@link #lengthChange()} to the length
- * before the frame.
+ * <p>Not thread-safe; use one instance per connection.
  */
 public final class NodeEndpointsRewriter {
 
-  /** Bound on the end of a response that is held, in bytes: some thousand end points. */
+  /** The maximum size of a buffered tail, enough for several thousand endpoints. */
   public static final int MAX_TAIL_BYTES = 256 * 1024;
 
   private final AdvertisedAddresses addresses;
@@ -53,9 +43,11 @@ public final class NodeEndpointsRewriter {
   private int lengthChange;
 
   /**
-   * @param addresses what to tell clients
-   * @param seen is told what the responses said
-   * @param allocator for the ends of responses that name end points
+   * Creates a rewriter.
+   *
+   * @param addresses the addresses to advertise to clients
+   * @param seen receives the original addresses
+   * @param allocator allocates tail buffers
    */
   public NodeEndpointsRewriter(
       AdvertisedAddresses addresses, BrokerAddressListener seen, ByteBufAllocator allocator) {
@@ -65,12 +57,11 @@ public final class NodeEndpointsRewriter {
   }
 
   /**
-   * Begins with a response; what was not finished before is abandoned.
+   * Starts a response, discarding any unfinished one.
    *
-   * @param key the API of its request
-   * @param version the version of its request; its response must be {@link DecodeMode#SKIMMED}
-   * @param bodyBytes the response without its length, in bytes
-   * @param lengthKept whether the length of the whole must stay, since it was already forwarded
+   * @param version the request version, whose response must be {@link DecodeMode#SKIMMED}
+   * @param bodyBytes the response size without the length prefix
+   * @param lengthKept whether the length prefix was already forwarded
    */
   public void begin(short key, short version, int bodyBytes, boolean lengthKept) {
     abandon();
@@ -84,14 +75,13 @@ public final class NodeEndpointsRewriter {
   }
 
   /**
-   * Takes the next bytes of the response's body. No index of the buffer is moved.
+   * Processes the next chunk of the response without moving buffer indexes.
    *
-   * @param from the first of them
-   * @param to behind the last of them; not beyond the end of this response
-   * @return how many of them, from the first on, are to be forwarded as they are; the others are
-   *     held, or replaced by what {@link #takeTail} returns when all is done
-   * @throws MalformedFrameException if the response does not parse: what follows could hold an
-   *     address, so none of these bytes, and none after them, may be forwarded. Close both sides.
+   * @param from the index of the first byte
+   * @param to the exclusive end of the chunk, which must lie within this response
+   * @return the number of leading bytes to forward unchanged; {@link #takeTail} replaces the rest
+   * @throws MalformedFrameException if the response cannot be parsed. The remaining bytes could
+   *     contain an address, so close both connections without forwarding them.
    */
   public int feed(ByteBuf in, int from, int to) throws MalformedFrameException {
     if (program == null || to - from > left) {
@@ -112,24 +102,24 @@ public final class NodeEndpointsRewriter {
     }
   }
 
-  /** Whether all bytes of the response have been fed. */
+  /** Returns whether the entire response has been processed. */
   public boolean done() {
     return left == 0;
   }
 
-  /** The end of the response as it must be forwarded; null if all of it was. The caller owns it. */
+  /** Returns the tail to forward, or null if there is none. The caller releases it. */
   public @Nullable ByteBuf takeTail() {
     var taken = tail;
     tail = null;
     return taken;
   }
 
-  /** By how many bytes the response became longer: 0 if its length had to be kept. */
+  /** Returns the change in response size in bytes, which is 0 if the length is preserved. */
   public int lengthChange() {
     return lengthChange;
   }
 
-  /** Gives back what is held, when the connection ends within a response. */
+  /** Releases buffered data, for example when the connection closes mid-response. */
   public void abandon() {
     if (held != null) {
       held.release();
@@ -143,7 +133,7 @@ public final class NodeEndpointsRewriter {
     left = 0;
   }
 
-  /** Returns up to where the bytes are to be forwarded as they are. */
+  /** Returns the exclusive end of the bytes to forward unchanged. */
   private int reachTail(ScanPlan program, ByteBuf in, int at, int to)
       throws MalformedFrameException {
     var whole = walk.left();

@@ -11,22 +11,21 @@ import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of a response that can name brokers: their end points, as a tagged field or a plain one,
- * and tagged fields that nobody here knows.
+ * The tail of a response, consisting of node endpoints and unknown tagged fields.
  *
- * @param tagged whether the end points are a tagged field
- * @param nodes the end points
- * @param others the other tagged fields, by ascending tag
+ * @param tagged whether the endpoints are encoded as a tagged field
+ * @param nodes the endpoints
+ * @param others the other tagged fields, in ascending tag order
  */
 record NodeEndpointsSection(boolean tagged, List<Node> nodes, List<RawTaggedField> others) {
 
-  /** The tag of the end points in Produce and Fetch responses. */
+  /** The tag of {@code node_endpoints} in Produce and Fetch responses. */
   private static final int END_POINTS_TAG = 0;
 
-  /** The tag of what fills up a length that must be kept: no release of Kafka is near it. */
+  /** The tag used for padding, far above any tag that Kafka defines. */
   static final int FILLER_TAG = 9_999;
 
-  /** One end point; a rack may be null. Tagged fields within it are not kept. */
+  /** One endpoint. Its own tagged fields are discarded. */
   record Node(int id, String host, int port, @Nullable String rack) {
 
     static Node read(ByteBufferAccessor in) {
@@ -56,14 +55,14 @@ record NodeEndpointsSection(boolean tagged, List<Node> nodes, List<RawTaggedFiel
     }
   }
 
-  /** Whether this is the usual end: no end points and no tagged fields. Allocates nothing. */
+  /** Returns whether the section has no endpoints and no tagged fields. Does not allocate. */
   static boolean isEmpty(boolean tagged, ByteBuf in, int from, int bytes) {
     return tagged
         ? bytes == 1 && in.getByte(from) == 0
         : bytes == 2 && in.getByte(from) == 1 && in.getByte(from + 1) == 0;
   }
 
-  /** Reads all of the bytes; throws some unchecked exception if they do not parse. */
+  /** Parses the entire buffer. Throws an unchecked exception on invalid input. */
   static NodeEndpointsSection read(boolean tagged, ByteBuffer bytes) {
     var in = new ByteBufferAccessor(bytes);
     var nodes = new ArrayList<Node>();
@@ -91,7 +90,7 @@ record NodeEndpointsSection(boolean tagged, List<Node> nodes, List<RawTaggedFiel
     }
   }
 
-  /** Tags ascend strictly (KIP-482), so that the end points cannot be there twice. */
+  /** Requires strictly ascending tags (KIP-482), so that the endpoints cannot appear twice. */
   private static void readTags(ByteBufferAccessor in, List<RawTaggedField> into) {
     var last = -1;
     var count = in.readUnsignedVarint();
@@ -111,7 +110,7 @@ record NodeEndpointsSection(boolean tagged, List<Node> nodes, List<RawTaggedFiel
     }
   }
 
-  /** The same with the addresses that clients can reach; without brokers that have none. */
+  /** Returns a copy with advertised addresses, omitting unmapped brokers. */
   NodeEndpointsSection replaced(AdvertisedAddresses addresses, BrokerAddressListener seen) {
     var here = new ArrayList<Node>(nodes.size());
     for (var node : nodes) {
@@ -126,15 +125,15 @@ record NodeEndpointsSection(boolean tagged, List<Node> nodes, List<RawTaggedFiel
     return new NodeEndpointsSection(tagged, here, others);
   }
 
-  /** Writes all of it; the caller owns the buffer. */
+  /** Encodes the section into a new buffer, which the caller releases. */
   ByteBuf write(ByteBufAllocator allocator) {
     var length = bytes(0);
     return write(allocator, length, Filler.NONE);
   }
 
   /**
-   * Writes as much of it as fits into exactly this many bytes: the length of the bytes that it was
-   * read from. The caller owns the buffer.
+   * Encodes the section, shrinking or padding it to its original length. The caller releases the
+   * buffer.
    */
   ByteBuf writeWithin(int length, ByteBufAllocator allocator) {
     var shrinking = this;
@@ -147,7 +146,7 @@ record NodeEndpointsSection(boolean tagged, List<Node> nodes, List<RawTaggedFiel
     }
   }
 
-  /** Without racks, if there are any; else without the last end point. */
+  /** Returns a copy without racks or, if there are none, without the last endpoint. */
   private NodeEndpointsSection shrunk() {
     if (nodes.isEmpty()) {
       throw new IllegalStateException("expected room for no end points at all, found none");
@@ -159,7 +158,7 @@ record NodeEndpointsSection(boolean tagged, List<Node> nodes, List<RawTaggedFiel
     return new NodeEndpointsSection(tagged, nodes.subList(0, nodes.size() - 1), others);
   }
 
-  /** What makes this exactly so long; null if nothing does. */
+  /** Returns the padding that yields exactly this length, or null if there is none. */
   private @Nullable Filler fillerUpTo(int length) {
     if (bytes(0) == length) {
       return Filler.NONE;
@@ -221,8 +220,8 @@ record NodeEndpointsSection(boolean tagged, List<Node> nodes, List<RawTaggedFiel
   }
 
   /**
-   * Unknown tagged fields that take up a given number of bytes. One field cannot have every length
-   * (a size of two bytes begins at 128), two can have all from six on.
+   * Unknown tagged fields of a given total size. One field cannot reach every size, because its
+   * size varint grows at 128; two fields can reach any size from six bytes.
    */
   private record Filler(int tag, int fields, int lastSize) {
 

@@ -12,22 +12,20 @@ import org.apache.kafka.common.requests.JoinGroupRequest;
 import org.apache.kafka.common.requests.SyncGroupRequest;
 
 /**
- * Ends the waits that a group coordinator may draw out for minutes: a member that joins, or waits
- * for its assignment, is told that the coordinator is another one now. It looks it up and joins
- * again, quietly. No state; any thread may call.
+ * Creates NOT_COORDINATOR responses for JoinGroup and SyncGroup requests, which a coordinator can
+ * delay for minutes. The client rediscovers the coordinator and rejoins without reporting an error.
+ * Thread-safe.
  */
 public final class NotCoordinatorResponses {
 
   private NotCoordinatorResponses() {}
 
   /**
-   * Answers a JoinGroup or SyncGroup request that a broker has and does not answer.
+   * Creates the response to an in-flight request.
    *
-   * @param key of JoinGroup or SyncGroup
-   * @param version of the request, a known one
-   * @param correlationId of the request
-   * @param throttleMillis how long the client is to pause, in milliseconds
-   * @return a new frame, its length first; the caller owns it
+   * @param key the API key of JoinGroup or SyncGroup
+   * @param version the request version, which must be supported
+   * @return a new length-prefixed frame, which the caller releases
    */
   public static ByteBuf answer(
       short key, short version, int correlationId, int throttleMillis, ByteBufAllocator allocator) {

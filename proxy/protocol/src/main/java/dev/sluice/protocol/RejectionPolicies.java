@@ -13,14 +13,16 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table of refusals, as data. What clients do with an answer was read and measured: the Java
- * client, librdkafka, sarama, franz-go and kafkajs. The first row of an API that fits holds.
+ * The rejection policy of each API. The rules reflect the observed behavior of the Java client,
+ * librdkafka, sarama, franz-go and kafkajs. The first matching rule applies.
  */
 final class RejectionPolicies {
 
   /**
-   * @param newest the newest version that the row is for; {@link Short#MAX_VALUE} for all to come
-   * @param trait null for any
+   * Selects a policy by version and trait.
+   *
+   * @param newest the highest matching version, or {@link Short#MAX_VALUE} for all
+   * @param trait the required trait, or null for any
    */
   record Row(short newest, @Nullable RequestTrait trait, RejectionPolicy refusal) {
 
@@ -43,7 +45,7 @@ final class RejectionPolicies {
     transactions();
   }
 
-  /** In the order in which they are tried; the last one fits whatever comes. */
+  /** Returns the rules in evaluation order. The last one matches every request. */
   List<Row> rows(ApiKeys key) {
     return rows.getOrDefault(key, List.of(new Row(Short.MAX_VALUE, null, OTHER)));
   }

@@ -1,35 +1,34 @@
 package dev.sluice.protocol;
 
 /**
- * What becomes of a request that was read while its connection is being drained. Two questions, in
- * this order: is it still worth forwarding while there is a broker that can be asked? And what is
- * the client told otherwise?
+ * Determines whether a request read during a drain is still forwarded, and what the client receives
+ * otherwise.
  */
 public sealed interface RejectionPolicy {
 
-  /** Why this and nothing else: for people. */
+  /** Returns a human-readable rationale for this policy. */
   String because();
 
   /**
-   * Is not forwarded any more: an error that clients take quietly and come back from.
+   * Responds locally with an error that clients retry silently.
    *
-   * @param code of Kafka's error codes
+   * @param code the Kafka error code
    */
   record AnswerError(short code, String because) implements RejectionPolicy {}
 
-  /** Is not forwarded any more: no error, and nothing new ({@link EmptyFetchResponses}). */
+  /** Responds locally with no error and no records; see {@link EmptyFetchResponses}. */
   record AnswerNothing(String because) implements RejectionPolicy {}
 
   /**
-   * Is forwarded as long as a broker can be asked; else this error.
+   * Forwards the request if a broker is available, and otherwise responds with an error.
    *
-   * @param code of Kafka's error codes
+   * @param code the Kafka error code
    */
   record ForwardElseError(short code, String because) implements RejectionPolicy {}
 
   /**
-   * Is forwarded as long as a broker can be asked; else the connection is closed without an answer,
-   * which every client retries. The clients take no error for this request quietly.
+   * Forwards the request if a broker is available, and otherwise closes the connection. Used where
+   * clients retry after a disconnect but report every error code.
    */
   record ForwardElseClose(String because) implements RejectionPolicy {}
 }

@@ -19,10 +19,8 @@ import org.apache.kafka.common.requests.ShareFetchRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a request is refused so that its client comes back elsewhere and complains to nobody: the
- * table, and the answers that it asks for, built by Kafka's own request classes.
- *
- * <p>Says nothing of when to refuse. No state; any thread may call.
+ * Looks up rejection policies and builds responses that make clients retry without reporting an
+ * error. The caller decides when to reject. Thread-safe.
  */
 public final class RejectionResponses {
 
@@ -36,7 +34,7 @@ public final class RejectionResponses {
 
   private RejectionResponses() {}
 
-  /** What becomes of a request. Every API and version has an answer, also those unknown. */
+  /** Returns the policy for a request, even if its API or version is unsupported. */
   public static RejectionPolicy of(short key, short version, RequestTrait trait) {
     if (!ApiRegistry.known(key, version)) {
       return UNKNOWN;
@@ -51,13 +49,12 @@ public final class RejectionResponses {
   }
 
   /**
-   * Answers a request in the broker's place, as far as the client takes that quietly.
+   * Creates a local response to a rejected request.
    *
-   * @param request whole, its length first; neither changed nor released
-   * @param throttleMillis how long the client is to pause, in milliseconds: written wherever there
-   *     is a place for it
-   * @return a new frame, its length first, which the caller owns; null if there is no such answer,
-   *     or the request does not parse: then close the connection
+   * @param request a complete length-prefixed frame; neither modified nor released
+   * @param throttleMillis the throttle time, set if the response has that field
+   * @return a new length-prefixed frame, which the caller releases, or null if the connection must
+   *     be closed because no safe response exists or the request is malformed
    */
   public static @Nullable ByteBuf answer(
       ByteBuf request, int throttleMillis, ByteBufAllocator allocator) {
@@ -82,12 +79,12 @@ public final class RejectionResponses {
           ? null
           : answer(asked, header.correlationId(), throttleMillis, allocator);
     } catch (RuntimeException _) {
-      // The request classes throw whatever comes up. Nobody can tell what the client would accept.
+      // Kafka's request classes throw various unchecked exceptions on malformed input.
       return null;
     }
   }
 
-  /** Whether parsing can pay. */
+  /** Avoids decoding requests that never get a local response. */
   private static boolean answerable(short key, short version) {
     if (ApiRegistry.known(key, version)) {
       for (var row : TABLE.rows(ApiKeys.forId(key))) {
@@ -145,7 +142,7 @@ public final class RejectionResponses {
     var version = asked.version();
     var answer = asked.getErrorResponse(0, Errors.forCode(code).exception());
     if (ThrottleSupport.carried(key, version)) {
-      // Some classes leave out the throttle that they are given with the error.
+      // Some getErrorResponse implementations ignore their throttle time argument.
       answer.maybeSetThrottleTimeMs(throttleMillis);
     }
     var header = new ResponseHeaderData().setCorrelationId(correlationId);

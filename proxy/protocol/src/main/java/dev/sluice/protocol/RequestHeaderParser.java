@@ -4,28 +4,31 @@ import io.netty.buffer.ByteBuf;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * Reads the head of a request where it lies: nothing is copied, nothing allocated, no index moved.
+ * Parses a request header, and the acks of a Produce request, without allocating or moving buffer
+ * indexes. Supports flexible headers (KIP-482).
  *
- * <p>One per connection, reused for each request; what it tells holds until the next {@link #peek}.
- * Not for use by several threads at once. Header layout: KIP-482 and the message specifications of
- * Kafka.
+ * <p>Results are valid until the next call to {@link #peek}. Not thread-safe; use one instance per
+ * connection.
  */
 public final class RequestHeaderParser {
 
-  /** What a look at the head came to. */
+  /** The result of a parse attempt. */
   public enum Outcome {
-    /** The head is not complete: wait for {@link RequestHeaderParser#bytesNeeded()}. */
+    /** More input is required; see {@link RequestHeaderParser#bytesNeeded()}. */
     MORE,
-    /** Read. All but ApiVersions is of a known version; see {@link ApiRegistry#known}. */
+    /** The header was parsed. Only an ApiVersions request can have an unsupported version. */
     PEEKED,
-    /** Cannot be served; {@link FrameValidator#unlikeRequest} says why. Close the connection. */
+    /**
+     * The request is invalid and the connection must be closed; see {@link
+     * FrameValidator#unlikeRequest}.
+     */
     MALFORMED
   }
 
-  /** Bound on a client id and on a transactional id, in bytes (the former is an int16 anyway). */
+  /** The maximum size of a client ID or transactional ID. */
   public static final int MAX_ID_BYTES = 32 * 1024;
 
-  /** Bound on the tagged fields of a request header, in bytes: Kafka defines none so far. */
+  /** The maximum size of a request header's tagged fields. Kafka currently defines none. */
   public static final int MAX_HEADER_TAG_BYTES = 32 * 1024;
 
   private static final int HEAD_BYTES =
@@ -42,16 +45,19 @@ public final class RequestHeaderParser {
   private short acks;
 
   /**
-   * @param maxFrameBytes bound on a frame, without its length, in bytes
+   * Creates a parser.
+   *
+   * @param maxFrameBytes the maximum frame size, excluding the length prefix
    */
   public RequestHeaderParser(int maxFrameBytes) {
     this.maxFrameBytes = maxFrameBytes;
   }
 
   /**
-   * Looks at the request whose length begins at {@code index}.
+   * Parses the start of a request.
    *
-   * @param end behind the last byte that has arrived
+   * @param index the index of the length prefix
+   * @param end the exclusive end of the received bytes
    */
   public Outcome peek(ByteBuf in, int index, int end) {
     var there = end - index;
@@ -105,38 +111,39 @@ public final class RequestHeaderParser {
   }
 
   /**
-   * After MORE: how many bytes from the length on are needed at least before it is worth asking.
+   * Returns the minimum number of bytes, including the length prefix, needed to retry an incomplete
+   * parse.
    */
   public int bytesNeeded() {
     return bytesNeeded;
   }
 
-  /** The request without its length, in bytes: 8 to the bound. */
+  /** Returns the request size, excluding the length prefix. */
   public int frameBytes() {
     return frameBytes;
   }
 
-  /** Which API. */
+  /** Returns the API key. */
   public short apiKey() {
     return apiKey;
   }
 
-  /** Its version: known, except that an ApiVersions request may be of any. */
+  /** Returns the API version, which can be unsupported only for ApiVersions. */
   public short apiVersion() {
     return apiVersion;
   }
 
-  /** The client's number for this request. */
+  /** Returns the correlation ID. */
   public int correlationId() {
     return correlationId;
   }
 
-  /** Whether the broker will answer: false for a Produce request with acks=0 only. */
+  /** Returns true unless this is a Produce request with {@code acks=0}. */
   public boolean answered() {
     return apiKey != ApiKeys.PRODUCE.id || acks != 0;
   }
 
-  /** The acks of a Produce request: 0, 1, -1, or nonsense that the broker will refuse. */
+  /** Returns the unvalidated {@code acks} value of a Produce request. */
   public short acks() {
     return acks;
   }

@@ -1,13 +1,13 @@
 package dev.sluice.protocol;
 
-/** What else than its API and version decides how a request is refused. */
+/** A property of a request, other than its API and version, that affects its rejection policy. */
 public enum RequestTrait {
-  /** Nothing of the following. */
+  /** No special property. */
   PLAIN,
-  /** Produce with acks=0: there is no response ({@link RequestHeaderParser#answered} is false). */
+  /** A Produce request with {@code acks=0}, which has no response. */
   UNANSWERED,
-  /** InitProducerId for a transactional id. */
+  /** An InitProducerId request with a transactional ID. */
   TRANSACTIONAL,
-  /** ShareFetch that acknowledges records ({@link FetchRequestParser#mayAcknowledge}). */
+  /** A ShareFetch request with acknowledgements. */
   ACKNOWLEDGING
 }

@@ -3,8 +3,8 @@ package dev.sluice.protocol;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Walks through a response that arrives in pieces, by a {@link ScanPlan}. A piece may end anywhere,
- * also within a number or a length. Nothing is allocated.
+ * Executes a {@link ScanPlan} over a response that arrives in chunks. A chunk may end at any byte.
+ * Does not allocate.
  */
 final class ResponseScanner {
 
@@ -36,15 +36,15 @@ final class ResponseScanner {
     numberBits = 0;
   }
 
-  /** How many bytes of the response have not been walked over, in this piece or later ones. */
+  /** Returns the number of response bytes not yet scanned. */
   int left() {
     return left;
   }
 
   /**
-   * Walks over the next piece.
+   * Scans the next chunk.
    *
-   * @return where the field begins, or {@code to} if it does not begin in this piece
+   * @return the index of the target field, or {@code to} if it does not start in this chunk
    */
   int walk(ScanPlan program, ByteBuf in, int from, int to) throws MalformedFrameException {
     at = from;
@@ -60,7 +60,7 @@ final class ResponseScanner {
         key, version, found + " at byte " + (bodyBytes - left) + " of " + bodyBytes);
   }
 
-  /** Goes on until the bytes run out or the field is reached. */
+  /** Advances to the end of the chunk or the target field. */
   private void go(ScanPlan program, ByteBuf in, int to) throws MalformedFrameException {
     while (true) {
       var step = Math.min(skip, to - at);
@@ -98,7 +98,7 @@ final class ResponseScanner {
     }
   }
 
-  /** One look at each of many elements, as a rule, in place of one at each of their fields. */
+  /** Fast path that reads once per array element instead of once per field. */
   private void passPlain(ByteBuf in, int to, int bytes, int empty) {
     var times = repeats[depth - 1];
     var next = at;
@@ -141,7 +141,7 @@ final class ResponseScanner {
     skip = bytes;
   }
 
-  /** Everything that is repeated takes a byte at least. */
+  /** Every element takes at least one byte, which limits the valid count. */
   private void repeat(int times, int behind) throws MalformedFrameException {
     if (times < 0 || times > left) {
       throw malformed("an array of " + Integer.toUnsignedString(times));
@@ -154,7 +154,7 @@ final class ResponseScanner {
     pc += 2;
   }
 
-  /** Whether the number is complete; it may be split anywhere. */
+  /** Continues reading a number that may span chunks and returns whether it is complete. */
   private boolean readNumber(int operation, ByteBuf in, int to) throws MalformedFrameException {
     return switch (operation) {
       case ScanPlan.BYTES_16 -> readFixed(Short.SIZE, in, to);

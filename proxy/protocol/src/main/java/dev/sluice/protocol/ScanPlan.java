@@ -6,65 +6,62 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How to walk from the beginning of a response to one field of it (its broker end points, its
- * throttle time) without reading what lies between. {@link ScanPlanCompiler} makes it from Kafka's
- * own schema of the response, once for each API and version. An instruction is an operation and an
- * argument.
+ * Instructions for skipping from the start of a response to one of its fields. Each instruction is
+ * an opcode and an argument. {@link ScanPlanCompiler} derives a plan from Kafka's response schema.
  */
 final class ScanPlan {
 
-  /** Skips as many bytes as the argument says. */
+  /** Skips the number of bytes in the argument. */
   static final int SKIP = 0;
 
-  /** Reads a length plus one, and skips that: strings, bytes, records; 0 is null. */
+  /** Skips a compact string, byte array or record set. */
   static final int BYTES = 1;
 
-  /** Reads a count plus one, and repeats what follows; the argument is where to go on behind it. */
+  /** Loops over a compact array. The argument is the instruction after the loop. */
   static final int ARRAY = 2;
 
-  /** Reads a count, and repeats what follows; the argument is where to go on behind it. */
+  /** Loops over tagged fields. The argument is the instruction after the loop. */
   static final int TAGS = 3;
 
   /** Reads a tag. */
   static final int TAG = 4;
 
-  /** Reads a size and skips that. */
+  /** Reads the size of a tagged field and skips its data. */
   static final int SIZE = 5;
 
-  /** Repeats from where the argument says, unless it was the last time. */
+  /** Jumps to the argument if the loop has more iterations. */
   static final int NEXT = 6;
 
-  /** Reads a byte; if it is negative, what follows is absent: go on where the argument says. */
+  /** Reads a presence byte and jumps to the argument if the struct is null. */
   static final int OPTIONAL = 7;
 
-  /** Here the field begins, if it is plain; if it is a tagged field, the tagged fields begin. */
+  /** Marks the start of the target field, or of the tagged field section that contains it. */
   static final int HERE = 8;
 
-  /** Reads a length as an int16, and skips that; -1 is null. */
+  /** Skips a value with an int16 length, where -1 means null. */
   static final int BYTES_16 = 9;
 
-  /** Reads a length as an int32, and skips that; -1 is null. */
+  /** Skips a value with an int32 length, where -1 means null. */
   static final int BYTES_32 = 10;
 
-  /** Reads a count as an int32, and repeats what follows; else as {@link #ARRAY}. */
+  /** Like {@link #ARRAY}, but with an int32 count. */
   static final int ARRAY_32 = 11;
 
   /**
-   * Steps over elements of an array that have only what all of them have, numbers, and nothing in
-   * fields that may be empty, but not over the last. The argument is how many bytes such an element
-   * takes; {@link #EMPTY} follows.
+   * Skips array elements whose variable-length fields are all empty, except for the last element.
+   * The argument is the size of such an element. Always followed by {@link #EMPTY}.
    */
   static final int PLAIN = 12;
 
-  /** The argument is which bits of a plain element's last four bytes are zero. */
+  /** Holds the mask of bits that are zero in the last four bytes of a simple element. */
   static final int EMPTY = 13;
 
-  /** Bound on arrays within arrays. Kafka's deepest has three; a schema with more fails a test. */
+  /** The maximum array nesting depth. Kafka's schemas use three levels. */
   static final int MAX_DEPTH = 8;
 
   private static final Map<ApiKeys, @Nullable ScanPlan[]> END_POINTS = endPoints();
 
-  /** Whether the field is a tagged one, and not a plain one. */
+  /** Whether the target is a tagged field. */
   final boolean tagged;
 
   private final int[] code;
@@ -74,7 +71,7 @@ final class ScanPlan {
     this.tagged = tagged;
   }
 
-  /** To the end points of a response that is {@link DecodeMode#SKIMMED}. */
+  /** Returns the plan that finds the node endpoints in a {@link DecodeMode#SKIMMED} response. */
   static ScanPlan toEndPoints(short key, short version) {
     if (ApiRegistry.responseTreatment(key, version) == DecodeMode.SKIMMED) {
       var programs = END_POINTS.get(ApiKeys.forId(key));

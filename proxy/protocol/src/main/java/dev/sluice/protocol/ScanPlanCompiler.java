@@ -9,13 +9,13 @@ import org.apache.kafka.common.protocol.types.Schema;
 import org.apache.kafka.common.protocol.types.TaggedFields;
 import org.apache.kafka.common.protocol.types.Type;
 
-/** Makes a {@link ScanPlan} from a schema: once each, when the class that wants it is loaded. */
+/** Compiles a Kafka response schema into a {@link ScanPlan}. */
 final class ScanPlanCompiler {
 
-  /** A count: 0 is none. */
+  /** An empty tagged field section is encoded as 0. */
   private static final int ANY_BIT = 0xff;
 
-  /** A count or length plus one: 0 is null, 1 is none. */
+  /** A compact length is 0 for null and 1 for empty. */
   private static final int ANY_BIT_BUT_LAST = 0xfe;
 
   private int[] code = new int[64];
@@ -25,9 +25,9 @@ final class ScanPlanCompiler {
   private ScanPlanCompiler() {}
 
   /**
-   * The way from a response's header, without the length before it, to one of its fields.
+   * Compiles a plan that starts at the response header, after the length prefix.
    *
-   * @param field as Kafka's schemas name it; the response must have it on its top level
+   * @param field the schema name of a top-level field
    */
   static ScanPlan compile(ApiKeys key, short version, String field) {
     var compiler = new ScanPlanCompiler();
@@ -87,7 +87,7 @@ final class ScanPlanCompiler {
     walk(type);
   }
 
-  /** Where numbers come first, and behind them only what takes one byte when it is empty. */
+  /** Applies to structs of fixed-size fields followed by fields that take one byte when empty. */
   private void plainElement(Schema struct) {
     var numbers = 0;
     var empty = 0;
@@ -149,7 +149,7 @@ final class ScanPlanCompiler {
     }
   }
 
-  /** What every value of the type takes; 0 if that differs. */
+  /** Returns the size of a fixed-size type, or 0 for a variable-size type. */
   private static int fixedBytes(Type type) {
     return switch (type.toString()) {
       case "BOOLEAN", "INT8" -> Byte.BYTES;

@@ -6,19 +6,17 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which responses can tell a client to pause, by {@code throttle_time_ms} (KIP-219): whether they
- * have the field at all, and whether clients heed it. {@link ThrottleTimeWriter} writes it.
- *
- * <p>Every look-up is two array reads; nothing is allocated. Any thread may call.
+ * Determines which responses have a {@code throttle_time_ms} field and whether clients honor it
+ * (KIP-219). Lookups are thread-safe and do not allocate.
  */
 public final class ThrottleSupport {
 
   private static final String FIELD = "throttle_time_ms";
 
   /**
-   * The version from which on every Java client that knows KIP-219 (2.0 and later) pauses. Before
-   * it, brokers themselves waited before they answered. What is not listed, though it has the
-   * field, was heeded by nobody before the Java client 4.4 (KAFKA-20828).
+   * The first version of each API for which Java clients since 2.0 throttle themselves. In older
+   * versions the broker delayed the response instead. Unlisted APIs are honored only since Java
+   * client 4.4 (KAFKA-20828).
    */
   private static final Map<ApiKeys, Integer> HONOURED_SINCE = honouredSince();
 
@@ -26,21 +24,18 @@ public final class ThrottleSupport {
 
   private ThrottleSupport() {}
 
-  /** Whether the response to a request of this API and version has the field. */
+  /** Returns whether the response has a throttle time field. */
   public static boolean carried(short key, short version) {
     return program(key, version) != null;
   }
 
-  /**
-   * Whether clients pause when they find it there: the Java client of any release since 2.0, and
-   * those that follow it. Only a response that {@link #carried carries} the field can be honoured.
-   */
+  /** Returns whether the response has a throttle time that all Java clients since 2.0 honor. */
   public static boolean honoured(short key, short version) {
     var api = find(key, version);
     return api != null && api.programs[version] != null && version >= api.honouredSince;
   }
 
-  /** The way to the field; null if there is none. */
+  /** Returns the plan that finds the throttle time, or null if the response has none. */
   static @Nullable ScanPlan program(short key, short version) {
     var api = find(key, version);
     return api == null ? null : api.programs[version];

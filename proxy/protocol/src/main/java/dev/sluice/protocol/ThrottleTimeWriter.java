@@ -4,24 +4,16 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a throttle time into a response in place, while it passes by in pieces: four bytes are
- * overwritten, and no length changes. A pause that the broker itself asks for is never shortened:
- * of both the longer one stays.
+ * Overwrites the throttle time of a streamed response in place. A longer throttle time set by the
+ * broker is preserved.
  *
- * <p>In most responses the field lies right behind the header; in Produce responses it lies behind
- * the topics, which are walked over. Nothing is allocated, and nothing is held: as the field is
- * big-endian, the greater of two is known byte by byte, wherever a piece may end.
+ * <p>Nothing is buffered or allocated: the field is big-endian, so the greater value can be chosen
+ * byte by byte across chunks.
  *
- * <p>One per connection, used for one response after the other, on one thread:
+ * <p>Call {@link #begin}, then pass each chunk to {@link #feed} before forwarding it, until {@link
+ * #stamped}. Apply this writer before {@link NodeEndpointsRewriter}.
  *
- * <pre>{@code
- * stamp.begin(key, version, bodyBytes, millis);
- * while (!stamp.stamped()) {
- *   stamp.feed(in, from, to);                 // before the bytes are forwarded
- * }
- * }</pre>
- *
- * A response that is both stamped and skimmed for end points is stamped first.
+ * <p>Not thread-safe; use one instance per connection.
  */
 public final class ThrottleTimeWriter {
 
@@ -37,12 +29,11 @@ public final class ThrottleTimeWriter {
   private int result;
 
   /**
-   * Begins with a response; what was not finished before is abandoned.
+   * Starts a response, discarding any unfinished one.
    *
-   * @param key the API of its request
-   * @param version the version of its request; {@link ThrottleSupport#carried} must be true
-   * @param bodyBytes the response without its length, in bytes
-   * @param throttleMillis the least that the client is to pause, in milliseconds; not negative
+   * @param version the request version, for which {@link ThrottleSupport#carried} must be true
+   * @param bodyBytes the response size without the length prefix
+   * @param throttleMillis the minimum throttle time; not negative
    */
   public void begin(short key, short version, int bodyBytes, int throttleMillis) {
     var way = ThrottleSupport.program(key, version);
@@ -62,14 +53,13 @@ public final class ThrottleTimeWriter {
   }
 
   /**
-   * Takes the next bytes of the response's body, and overwrites the field among them. Bytes behind
-   * it may be fed or not. No index of the buffer is moved.
+   * Processes the next chunk of the response without moving buffer indexes.
    *
-   * @param in owned by nobody else: it is written to
-   * @param from the first of the bytes
-   * @param to behind the last of them; not beyond the end of this response
-   * @throws MalformedFrameException if the response does not parse as far as the field: what was
-   *     overwritten may have been something else. Close both sides.
+   * @param in the buffer, which is modified and must not be shared
+   * @param from the index of the first byte
+   * @param to the exclusive end of the chunk, which must lie within this response
+   * @throws MalformedFrameException if the response cannot be parsed up to the field; close both
+   *     connections
    */
   public void feed(ByteBuf in, int from, int to) throws MalformedFrameException {
     if (program == null || to - from > left) {
@@ -91,12 +81,12 @@ public final class ThrottleTimeWriter {
     }
   }
 
-  /** Whether the whole of the field lies behind: what follows need not be fed. */
+  /** Returns whether the field has been written, after which further chunks can be skipped. */
   public boolean stamped() {
     return written == Integer.BYTES;
   }
 
-  /** Once stamped: how long the client is told to pause, in milliseconds. */
+  /** Returns the throttle time that the client receives. Valid once the field has been written. */
   public int throttleMillis() {
     return result;
   }
@@ -105,7 +95,7 @@ public final class ThrottleTimeWriter {
     var ours = (byte) (millis >>> (Integer.SIZE - Byte.SIZE * (written + 1)));
     var theirs = in.getByte(at);
     if (order == 0) {
-      // Only the first byte has a sign: a negative time is none.
+      // Only the first byte is signed. A negative throttle time is overwritten.
       order = written == 0 ? Byte.compare(ours, theirs) : Byte.compareUnsigned(ours, theirs);
     }
     var greater = order > 0 ? ours : theirs;

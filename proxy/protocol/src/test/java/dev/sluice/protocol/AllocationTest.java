@@ -16,12 +16,12 @@ import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
-/** What every request and response goes through allocates nothing. */
+/** Verifies that the code run for every request and response does not allocate. */
 class AllocationTest {
 
   private static final int TIMES = 20_000;
 
-  /** Less than a byte each: what the virtual machine itself does in between. */
+  /** Less than one byte per iteration, to allow for JVM background allocation. */
   private static final long TOLERATED_BYTES = TIMES / 2;
 
   private interface Work {
@@ -111,7 +111,7 @@ class AllocationTest {
         .isLessThan(TOLERATED_BYTES);
   }
 
-  /** The leak detector, which tests have on, allocates for each access. */
+  /** Bypasses the leak detector, which allocates on every access. */
   private static ByteBuf untracked(ByteBuf frame) {
     var bytes = new byte[frame.readableBytes()];
     frame.readBytes(bytes);

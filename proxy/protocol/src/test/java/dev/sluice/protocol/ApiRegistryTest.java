@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class ApiRegistryTest {
 
-  /** Responses with a host and a port that go to the client as they are, and why. */
+  /** APIs whose response addresses are deliberately not rewritten, with the reason. */
   static final Map<ApiKeys, String> LEFT =
       Map.of(
           ApiKeys.DESCRIBE_QUORUM,

@@ -13,7 +13,7 @@ import org.apache.kafka.common.message.ApiMessageType.ListenerType;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
-/** Keeps docs/generated/apis.md true; `-Dgenerate=true` writes it. */
+/** Checks that docs/generated/apis.md is current. Run with {@code -Dgenerate=true} to update it. */
 class ApisPageTest {
 
   private static final Path PAGE =

@@ -298,7 +298,7 @@ class BrokerAddressRewriterTest {
     return coordinator.setHost("here" + coordinator.nodeId()).setPort(9000 + coordinator.nodeId());
   }
 
-  /** Before version 4 a response has room for the first only. */
+  /** Versions before 4 hold only the first coordinator. */
   private static FindCoordinatorResponseData coordinators(short version, Coordinator... all) {
     if (version >= 4) {
       return new FindCoordinatorResponseData().setThrottleTimeMs(5).setCoordinators(List.of(all));

@@ -12,23 +12,22 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * For every API and version: a valid frame in which a single byte is another is read or refused. It
- * never loops, leaks a buffer, reads beyond its end, or fails in a way that nobody expects.
+ * Verifies, for every API version, that changing one byte of a valid frame never causes a hang,
+ * leak or unexpected exception.
  */
 class ChangedByteTest {
 
   private static final long SEED = Long.getLong("seed", 20_261_129);
 
-  /** What a byte is changed to: the ends of its range, as a signed one and as a length. */
   private static final byte[] ENDS = {0, 1, 0x7F, (byte) 0x80, (byte) 0xFF};
 
-  /** So many bytes of a frame are changed one after the other; of longer ones so many by chance. */
+  /** Longer frames are mutated at this many random positions. */
   private static final int MOST_CHANGED = 400;
 
   private final SplittableRandom random = new SplittableRandom(SEED);
   private final DataPath path = new DataPath(random);
 
-  /** Whether every byte becomes each of the ends; else one of them, and another one by a bit. */
+  /** Whether to try every boundary value at each position instead of a random one. */
   private boolean thorough;
 
   @AfterEach
@@ -76,8 +75,6 @@ class ChangedByteTest {
               frame -> path.response(key.id, version, frame));
         });
   }
-
-  // ---- every API, every byte ------------------------------------------------------------------
 
   private interface Case {
     void with(ApiKeys key, short version);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
 
-/** An allocator that knows what has not been given back. */
+/** Provides an allocator and checks that all its buffers are released. */
 final class CountedBuffers {
 
   final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);

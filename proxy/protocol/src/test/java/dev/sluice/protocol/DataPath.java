@@ -7,8 +7,8 @@ import java.util.random.RandomGenerator;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * All that is done anywhere with a frame: peeked and skimmed in chunks of any size, decoded,
- * written anew, refused. It is read or refused; whatever else it comes to is thrown.
+ * Runs a frame through every parser and rewriter, counts it as accepted or rejected, and propagates
+ * unexpected exceptions.
  */
 final class DataPath {
 
@@ -29,9 +29,7 @@ final class DataPath {
   private long read;
   private long refused;
 
-  /**
-   * @param random says in which chunks a frame comes
-   */
+  /** Creates a harness that splits frames into random chunks. */
   DataPath(RandomGenerator random) {
     this.random = random;
   }
@@ -48,13 +46,11 @@ final class DataPath {
     return refused;
   }
 
-  /** Nothing is under way any more, and every buffer was given back. */
   void allIsBack() {
     skim.abandon();
     buffers.allAreBack();
   }
 
-  /** As a client sends it. */
   void request(ByteBuf frame) {
     int arrived = 0;
     var outcome = RequestHeaderParser.Outcome.MORE;
@@ -93,14 +89,13 @@ final class DataPath {
     }
   }
 
-  /** As the broker answers a request of this API and version. */
   void response(short key, short version, ByteBuf frame) {
     int from = FrameValidator.LENGTH_BYTES;
     int bytes = frame.writerIndex() - from;
     try {
       if (ThrottleSupport.carried(key, version)) {
         stamp.begin(key, version, bytes, PAUSE_MILLIS);
-        // Of a copy: what it writes is no change that is tried here.
+        // Use a copy so that later steps see the original bytes.
         stamp.feed(frame.copy(), from, frame.writerIndex());
       }
       switch (ApiRegistry.responseTreatment(key, version)) {
@@ -117,7 +112,7 @@ final class DataPath {
     }
   }
 
-  /** Who decodes has collected a whole frame: its length is what it says. */
+  /** The proxy decodes only frames whose size matches the length prefix. */
   private static boolean isWhole(ByteBuf frame) {
     return frame.getInt(0) == frame.writerIndex() - FrameValidator.LENGTH_BYTES;
   }

@@ -116,7 +116,8 @@ class FetchRequestParserTest {
     var body = new ShareFetchRequestData();
     body.topics().add(new FetchTopic().setTopicId(new Uuid(1, 1)));
     var frame = Wire.request(ApiKeys.SHARE_FETCH, (short) 2, "client", body);
-    // topics, one of them; its id and its partitions; tags of the topic; forgotten topics; tags
+    // Step back over tags, forgotten topics, topic tags, partition count, topic ID and topic
+    // count.
     var topics = frame.writerIndex() - 2 - 1 - 1 - 16 - 1;
     assertThat(frame.getByte(topics)).isEqualTo((byte) 2);
     peek.peek(frame, 0, frame.writerIndex());
@@ -164,7 +165,7 @@ class FetchRequestParserTest {
             Set.of(ApiKeys.FETCH, ApiKeys.SHARE_FETCH, ApiKeys.JOIN_GROUP, ApiKeys.SYNC_GROUP));
   }
 
-  /** As a connection does: it waits for as many bytes as it is told to. */
+  /** Supplies only as many bytes as the parser requests, as a connection would. */
   private void peekedInSteps(ByteBuf frame) {
     assertThat(lastNeed(frame)).isLessThanOrEqualTo(frame.writerIndex());
   }

@@ -20,25 +20,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Frames of every API and version, changed in ways that know of lengths: each is read or refused,
- * in little time, and leaves nothing behind. A case is made from a number of its own; one that
- * fails is printed as a line for {@code src/test/fuzz/frames.txt}, and stays there.
+ * Verifies that mutated frames of every API version are parsed or rejected quickly and without
+ * leaks. Each case has its own seed. A failure prints a line to add to {@code
+ * src/test/fuzz/frames.txt}.
  */
 class FrameFuzzTest {
 
-  /** In the ordinary run little, and always the same; {@code -Dfuzz.seconds} says otherwise. */
   private static final Duration DURATION = Duration.ofSeconds(Long.getLong("fuzz.seconds", 10));
 
-  /** Side by side; each takes the next case. */
   private static final int WORKERS = Integer.getInteger("fuzz.workers", 2);
 
   private static final long FIRST_CASE = Long.getLong("seed", 1);
   private static final Path CORPUS = Path.of("src", "test", "fuzz", "frames.txt");
 
-  /** Far more than a frame takes, also on a machine that does other things. */
+  /** Generous enough for a heavily loaded machine. */
   private static final Duration LONGEST_CASE = Duration.ofSeconds(10);
 
-  /** What is tried: a request, or a response to a request of this API and version. */
   private static final class Case {
     private final boolean isRequest;
     private final short key;
@@ -130,7 +127,7 @@ class FrameFuzzTest {
     return isRequest ? frames.request(api, version, 1) : frames.response(api, version, 1);
   }
 
-  /** Returns how many frames were read. */
+  /** Returns the number of accepted frames. */
   private static long attempt(Case one, SplittableRandom random) {
     long before = System.nanoTime();
     try {

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.types.Struct;
 
-/** A line of refusals.txt: what the design says of an API. */
+/** The expected rejection policy of an API, parsed from one line of refusals.txt. */
 record ListedRefusal(
     ApiKeys key, short oldest, short newest, RequestTrait trait, String what, String items) {
 
@@ -55,14 +55,13 @@ record ListedRefusal(
     return Short.parseShort(what.substring(what.lastIndexOf(' ') + 1));
   }
 
-  /** How many errors the answer to this request must have. */
   int places(Struct request) {
     return Stream.of(items.split("\\+", -1))
         .mapToInt(path -> path.equals("-") ? 1 : count(request, List.of(path.split("\\.", -1))))
         .sum();
   }
 
-  /** How many items there are at the end of a path of arrays. */
+  /** Counts the elements at the end of a path of nested arrays. */
   static int count(Struct struct, List<String> path) {
     var items = struct.getArray(path.getFirst());
     if (items == null) {

@@ -3,18 +3,15 @@ package dev.sluice.protocol;
 import java.util.Arrays;
 import java.util.random.RandomGenerator;
 
-/**
- * Changes of bytes that parsers stumble over: lengths and counts that are too large, too small or
- * negative, parts that are missing, there twice, or of something else.
- */
+/** Corrupts frames with invalid lengths and with deleted, duplicated or foreign byte ranges. */
 public final class Mutations {
 
-  /** What a 32-bit length or count becomes. */
+  /** Boundary values for 32-bit lengths and counts. */
   private static final int[] LENGTHS = {
     -1, -2, 0, 1, 127, 128, 65_535, 65_536, 1 << 20, Integer.MAX_VALUE, Integer.MIN_VALUE
   };
 
-  /** Unsigned varints: -1 as a length, the largest, one of too many bytes. */
+  /** Boundary values for unsigned varints, including an overlong encoding. */
   private static final byte[][] VARINTS = {
     {0},
     {1},
@@ -25,7 +22,6 @@ public final class Mutations {
     {(byte) 0x80, (byte) 0x80, (byte) 0x80, (byte) 0x80, (byte) 0x80, 1},
   };
 
-  /** The most bytes that one change puts in or takes out. */
   private static final int MOST_MOVED = 64;
 
   private static final int MOST_CHANGES = 4;
@@ -37,10 +33,9 @@ public final class Mutations {
   }
 
   /**
-   * A frame with one or a few changes; in most the length before it is set right again, so that
-   * what is behind it is looked at.
+   * Applies a few mutations. Usually corrects the length prefix so that parsers reach the body.
    *
-   * @param other where parts of something else come from
+   * @param other the source of foreign bytes
    */
   public byte[] changed(byte[] frame, byte[] other) {
     var changed = frame;

@@ -399,7 +399,6 @@ class NodeEndpointsRewriterTest {
     }
   }
 
-  /** The first random response that is not much more than nothing. */
   private static ApiMessage smallest(
       RandomGenerator random, ApiKeys key, short version, List<Node> nodes) {
     while (true) {
@@ -431,10 +430,7 @@ class NodeEndpointsRewriterTest {
         key, version, frame, lengthKept, ends.stream().mapToInt(Integer::intValue).toArray());
   }
 
-  /**
-   * Does what a proxy does: forwards what it may, then the tail; each piece comes in its own
-   * buffer.
-   */
+  /** Feeds each chunk in its own buffer and returns the bytes that the proxy would forward. */
   private ByteBuf run(ApiKeys key, short version, ByteBuf frame, boolean lengthKept, int[] ends)
       throws MalformedFrameException {
     var out = Unpooled.buffer().writeBytes(frame, 0, 4);

@@ -7,7 +7,7 @@ import java.util.random.RandomGenerator;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** Frames that parse, of every API and version that is offered to clients; their length first. */
+/** Generates valid length-prefixed frames for any supported API version. */
 public final class RandomFrames {
 
   /** Every API that clients may use. */

@@ -15,7 +15,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Keeps docs/generated/refusals.md true; `-Dgenerate=true` writes it. */
+/**
+ * Checks that docs/generated/refusals.md is current. Run with {@code -Dgenerate=true} to update it.
+ */
 class RefusalsPageTest {
 
   private static final Path PAGE =

@@ -27,7 +27,7 @@ class RefusedAnswersTest {
   private static final int TIMES = 10;
   private static final List<ListedRefusal> LISTED = ListedRefusal.all();
 
-  /** What the request classes insist on. */
+  /** Values for the fields that Kafka's request classes validate. */
   private static final Map<String, Optional<Object>> SENSIBLE =
       Map.ofEntries(
           Map.entry("records", Optional.of(MemoryRecords.EMPTY)),
@@ -175,7 +175,7 @@ class RefusedAnswersTest {
     }
   }
 
-  /** Parses with Kafka's own classes, and once more by the schema, to find every error code. */
+  /** Validates the response with Kafka's message class, then parses it as a generic struct. */
   private Struct answer(ApiKeys key, short version, ByteBuf request) {
     var out = answered(request);
     Wire.parse(key, version, out);

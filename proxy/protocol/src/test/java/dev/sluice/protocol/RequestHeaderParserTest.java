@@ -160,7 +160,7 @@ class RequestHeaderParserTest {
     return Unpooled.buffer().writeInt(100_000).writeShort(key).writeShort(version).writeInt(1);
   }
 
-  /** Splits at every byte of small frames, and follows what the peek asks for in large ones. */
+  /** Parses every prefix of up to 600 bytes, then the complete frame. */
   private void thePeekTells(ByteBuf frame, ApiKeys key, short version, int acks) {
     var offset = 5;
     var in = Unpooled.buffer().writeZero(offset).writeBytes(frame.duplicate()).writeByte(0x7f);

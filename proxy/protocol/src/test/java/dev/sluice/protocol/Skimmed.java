@@ -16,10 +16,10 @@ import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
-/** Random responses that may name end points, of Kafka's own classes. */
+/** Generates random responses for the APIs that can include node endpoints. */
 final class Skimmed {
 
-  /** An end point as all four responses have it. */
+  /** The endpoint fields common to all four APIs. */
   record Node(int id, String host, int port, @Nullable String rack) {}
 
   private final RandomGenerator random;
@@ -143,7 +143,7 @@ final class Skimmed {
             .setIndex(random.nextInt())
             .setBaseOffset(random.nextLong());
     if (random.nextInt(3) > 0) {
-      return partition; // As nearly always: nothing went wrong.
+      return partition; // The common case without errors.
     }
     partition
         .setErrorMessage(maybe())

@@ -22,7 +22,7 @@ import org.apache.kafka.common.protocol.types.Type;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
-/** Random messages of any schema: what is in them need not make sense, only parse. */
+/** Generates syntactically valid random messages for any schema. */
 final class Structs {
 
   private final RandomGenerator random;
@@ -34,7 +34,9 @@ final class Structs {
   }
 
   /**
-   * @param given what fields of these names are to be, wherever they are; empty for null
+   * Creates a generator.
+   *
+   * @param given fixed values by field name, at any depth; empty means null
    */
   Structs(RandomGenerator random, Map<String, Optional<Object>> given) {
     this.random = random;
@@ -49,7 +51,7 @@ final class Structs {
     return struct;
   }
 
-  /** A response with its length before it, and unknown tagged fields in the header if told so. */
+  /** Encodes a length-prefixed response, optionally with unknown tagged fields in the header. */
   static ByteBuf response(ApiKeys key, short version, boolean headerTags, Struct body) {
     var header = new ResponseHeaderData().setCorrelationId(Wire.CORRELATION_ID);
     if (headerTags && key.responseHeaderVersion(version) >= 1) {
@@ -59,7 +61,7 @@ final class Structs {
     return framed(head.buffer(), body);
   }
 
-  /** A request with its length before it. */
+  /** Encodes a length-prefixed request. */
   static ByteBuf request(ApiKeys key, short version, RequestHeaderData header, Struct body) {
     header
         .setRequestApiKey(key.id)
@@ -140,7 +142,7 @@ final class Structs {
     };
   }
 
-  /** No two are the same: names of topics and groups are keys. */
+  /** Returns a unique string, because topic and group names are used as keys. */
   private String text() {
     return "é".repeat(random.nextInt(random.nextInt(8) == 0 ? 150 : 4)) + strings++;
   }

@@ -44,8 +44,8 @@ class ThrottleSupportTest {
   }
 
   /**
-   * Up to 4.3 a response was heeded only if its own class said from which version on; what only the
-   * rule of 4.4 for all others says (KAFKA-20828) does not count, as older clients go on.
+   * Clients up to 4.3 throttle only if the response class overrides {@code shouldClientThrottle},
+   * so the default added in 4.4 (KAFKA-20828) is ignored.
    */
   @Test
   void a_throttle_is_honoured_where_the_response_class_itself_says_so()
@@ -214,7 +214,7 @@ class ThrottleSupportTest {
     }
   }
 
-  /** Each piece comes in its own buffer, and is not looked at once the stamp is there. */
+  /** Feeds each chunk in its own buffer until the field has been written. */
   private ByteBuf stamped(ApiKeys key, short version, ByteBuf frame, int[] ends)
       throws MalformedFrameException {
     var out = Unpooled.buffer().writeBytes(frame, 0, 4);
@@ -256,7 +256,7 @@ class ThrottleSupportTest {
     }
   }
 
-  /** Found by what changes in the bytes when the field does. */
+  /** Locates the field by changing its value and comparing the encoded bytes. */
   private static int throttleIndex(ApiKeys key, short version, ByteBuf frame) {
     var schema = Wire.responseSchema(key, version);
     var head = 8 + (key.responseHeaderVersion(version) >= 1 ? 1 : 0);

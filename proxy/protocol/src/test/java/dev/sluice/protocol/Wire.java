@@ -13,14 +13,14 @@ import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.protocol.types.Schema;
 import org.jspecify.annotations.Nullable;
 
-/** Frames as Kafka's own classes write and read them. */
+/** Encodes and decodes frames with Kafka's classes, independently of the code under test. */
 final class Wire {
 
   static final int CORRELATION_ID = 0x01020304;
 
   private Wire() {}
 
-  /** A request, with its length before it. */
+  /** Encodes a length-prefixed request. */
   static ByteBuf request(ApiKeys key, short version, RequestHeaderData header, ApiMessage body) {
     header.setRequestApiKey(key.id).setRequestApiVersion(version).setCorrelationId(CORRELATION_ID);
     return framed(
@@ -32,7 +32,7 @@ final class Wire {
     return request(key, version, new RequestHeaderData().setClientId(clientId), body);
   }
 
-  /** A response, with its length before it. */
+  /** Encodes a length-prefixed response. */
   static ByteBuf response(ApiKeys key, short version, ApiMessage body) {
     var header = new ResponseHeaderData().setCorrelationId(CORRELATION_ID);
     return framed(
@@ -40,12 +40,12 @@ final class Wire {
         MessageUtil.toByteBufferAccessor(body, version).buffer());
   }
 
-  /** A response without its length, as {@link BrokerAddressRewriter} takes it. */
+  /** Encodes a response without the length prefix. */
   static ByteBuf responseBody(ApiKeys key, short version, ApiMessage body) {
     return response(key, version, body).skipBytes(FrameValidator.LENGTH_BYTES);
   }
 
-  /** Reads what {@link #response} wrote; fails unless every byte is used. */
+  /** Decodes a length-prefixed response and fails on trailing bytes. */
   static ApiMessage parse(ApiKeys key, short version, ByteBuf frame) {
     return parse(key, version, key.responseHeaderVersion(version), frame);
   }

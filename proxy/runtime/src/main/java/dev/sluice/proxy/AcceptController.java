@@ -9,22 +9,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a listening socket accepts: if its owner wants it to, and not for a moment after a
- * connection could not be taken (no file descriptor was left, say). Who arrives meanwhile waits in
- * the kernel. What the owner wants meanwhile holds when the moment is over.
+ * Controls whether a server socket accepts connections.
  *
- * <p>Netty's own bootstrap pauses, too, and turns accepting on again by itself, also where its
- * owner has turned it off since: it does not hear of the failure. Where it is itself what failed
- * (no memory was left to take somebody in, say) it does all the same, and is not obeyed.
+ * <p>The socket accepts while its owner has enabled it, except for a short pause after a failed
+ * accept, such as when file descriptors run out. New connections wait in the kernel backlog
+ * meanwhile.
+ *
+ * <p>Netty's bootstrap has a similar pause, but re-enables accepting even if the owner has disabled
+ * it since. This handler therefore hides failures from the bootstrap, and suppresses the read that
+ * follows a failure of the bootstrap's own handler.
  */
 final class AcceptController extends ChannelDuplexHandler {
 
-  /** For how long nobody is accepted after a failure. */
   static final long PAUSE_MILLIS = 250;
 
   private static final Logger LOG = LoggerFactory.getLogger(AcceptController.class);
 
-  /** What is told of it. */
   private enum Line {
     CANNOT,
     AGAIN
@@ -38,11 +38,13 @@ final class AcceptController extends ChannelDuplexHandler {
   private boolean wanted;
   private boolean pausing;
 
-  /** Whether the last attempt to take somebody failed. */
+  /** Whether the last accept failed. */
   private boolean failing;
 
   /**
-   * @param accepted is told when the kernel has handed over a client, on the loop that accepts
+   * Creates a controller with accepting disabled.
+   *
+   * @param accepted called on the server socket's event loop for each accepted connection
    */
   AcceptController(ServerSocketChannel socket, NetworkContext engine, Consumer<Object> accepted) {
     this.socket = socket;
@@ -52,7 +54,7 @@ final class AcceptController extends ChannelDuplexHandler {
     this.accepted = accepted;
   }
 
-  /** The owner wants this from now on. Safe from every thread. */
+  /** Enables or disables accepting. Thread-safe. */
   synchronized void want(boolean accept) {
     wanted = accept;
     apply();
@@ -63,7 +65,7 @@ final class AcceptController extends ChannelDuplexHandler {
     apply();
   }
 
-  /** Under the lock, so that the newest wish is the last to be applied. */
+  /** Must be called with the lock held, so that the latest setting is applied last. */
   private void apply() {
     socket.config().setAutoRead(accepts());
   }
@@ -72,12 +74,12 @@ final class AcceptController extends ChannelDuplexHandler {
     return wanted && !pausing;
   }
 
-  /** Whether who arrives waits for a moment to be over, be it Netty's. Safe from every thread. */
+  /** Returns whether this handler or Netty has paused accepting after a failure. Thread-safe. */
   synchronized boolean isPausing() {
     return pausing || (wanted && !socket.config().isAutoRead());
   }
 
-  /** Somebody, be it Netty itself, wants to accept. */
+  /** Suppresses reads, including Netty's own, while accepting is disabled or paused. */
   @Override
   public void read(ChannelHandlerContext listening) {
     synchronized (this) {

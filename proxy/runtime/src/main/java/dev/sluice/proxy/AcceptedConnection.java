@@ -6,21 +6,21 @@ import java.util.Objects;
 import java.util.OptionalInt;
 
 /**
- * A client that is here.
+ * An accepted client socket that has not been assigned to a generation yet.
  *
- * @param from where it comes from, as far as is known
- * @param node that it wants, if it has said so; empty: any, or its port says it
- * @param entering hands on what was read of it, once somebody is there to read it
+ * @param from the client's address, from the PROXY protocol header if one has been read
+ * @param node the node requested through SNI; empty for bootstrap and for port-based routing
+ * @param entering passes on the bytes already read; run it once the handlers are installed
  */
 record AcceptedConnection(
     SocketChannel client, InetSocketAddress from, OptionalInt node, Runnable entering) {
 
-  /** Nothing of it was read. */
+  /** Wraps a channel from which nothing has been read. */
   static AcceptedConnection unread(SocketChannel client) {
     return new AcceptedConnection(client, addressOf(client), OptionalInt.empty(), () -> {});
   }
 
-  /** What the other end of a connection is; of one that has gone already, no address. */
+  /** Returns the peer's address, or the wildcard address if it has already disconnected. */
   static InetSocketAddress addressOf(SocketChannel client) {
     return Objects.requireNonNullElseGet(client.remoteAddress(), () -> new InetSocketAddress(0));
   }

@@ -7,20 +7,20 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 
 /**
- * Answers in the broker's place, one by one, in the order in which their turns came: a filter may
- * still have the request of one, or the answer to the one before. Belongs to the connection's event
- * loop.
+ * Writes the local responses of a quiescing connection in the order they were scheduled. A response
+ * waits while filters process its request or the preceding response.
+ *
+ * <p>Not thread-safe; use only on the connection's event loop.
  */
 final class AnswersInPlace {
 
-  /** The turn of a request has come. */
   private record Due(long position, int throttleMillis) {}
 
   private final ClientConnection connection;
   private final InFlightRequests inFlight;
   private final OwnAnswers ownAnswers;
 
-  /** At most as many as are in flight. */
+  /** Bounded by the number of in-flight requests. */
   private final Queue<Due> due = new ArrayDeque<>(2);
 
   AnswersInPlace(ClientConnection connection, OwnAnswers ownAnswers) {
@@ -29,23 +29,20 @@ final class AnswersInPlace {
     this.ownAnswers = ownAnswers;
   }
 
-  /** What there is to be given, also without a turn that somebody says. */
   OwnAnswers answers() {
     return ownAnswers;
   }
 
-  /** Whether the turn of a request has come that is not answered yet. */
   boolean isDue(long position) {
     return due.stream().anyMatch(each -> each.position() == position);
   }
 
-  /** The turn of a request has come. */
   void answer(long position, int throttleMillis) {
     due.add(new Due(position, throttleMillis));
     goOn();
   }
 
-  /** Answers as many as can be answered now. */
+  /** Writes scheduled responses until one has to wait for a filter. */
   void goOn() {
     for (var next = due.peek(); next != null && mayAnswer(next); next = due.peek()) {
       due.remove();
@@ -79,7 +76,7 @@ final class AnswersInPlace {
     }
   }
 
-  /** A filter does not know of the pause that the client is to be asked for. */
+  /** Sets the drain's throttle time in a response that a filter created. */
   private ByteBuf stamped(ByteBuf answer, Due turn) {
     if (turn.throttleMillis() > 0) {
       var stamp = new ThrottleTimeWriter();
@@ -116,7 +113,6 @@ final class AnswersInPlace {
     clientSide.flush();
   }
 
-  /** The connection ends. */
   void release() {
     due.clear();
     ownAnswers.release();

@@ -11,8 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where the brokers behind a virtual cluster listen, learnt from the metadata that passes by. Safe
- * for use from every thread. Holds at most one address for each node that a gateway presents.
+ * Caches the addresses of upstream brokers, as learned from responses. Holds at most one address
+ * for each node that a gateway exposes.
+ *
+ * <p>Thread-safe.
  */
 final class BrokerAddressCache {
 
@@ -32,7 +34,9 @@ final class BrokerAddressCache {
   private volatile OptionalLong firstFailureNanos = OptionalLong.empty();
 
   /**
-   * @param bootstrapServers in order of preference, not empty
+   * Creates an empty cache.
+   *
+   * @param bootstrapServers at least one address, in order of preference
    */
   BrokerAddressCache(
       String virtualCluster, List<Endpoint> bootstrapServers, List<NodeAddressMapping> gateways) {
@@ -42,7 +46,6 @@ final class BrokerAddressCache {
     this.leftOut = new NodesLeftOut(gateways);
   }
 
-  /** A broker said, or another said of it, where it listens. */
   void seen(int node, String host, int port) {
     leftOut
         .complaint(node)
@@ -82,12 +85,12 @@ final class BrokerAddressCache {
     }
   }
 
-  /** Those that some gateway has no address for. */
+  /** Returns the IDs of brokers that at least one gateway does not expose. */
   SortedSet<Integer> leftOut() {
     return leftOut.seen();
   }
 
-  /** In order of preference; not empty. */
+  /** Returns at least one address, in order of preference. */
   List<Endpoint> bootstrapServers() {
     return bootstrapServers;
   }

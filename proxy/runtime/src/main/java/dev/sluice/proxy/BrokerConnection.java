@@ -10,10 +10,12 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of one client's requests to a broker.
+ * Forwards one client's requests to a broker.
  *
- * <p>The upstream connection is made when the first request has been seen: what speaks no Kafka
- * never reaches a broker. Belongs to the connection's event loop.
+ * <p>The upstream connection is opened on the first valid request, so non-Kafka traffic never
+ * reaches a broker.
+ *
+ * <p>Not thread-safe; use only on the connection's event loop.
  */
 final class BrokerConnection {
 
@@ -21,15 +23,14 @@ final class BrokerConnection {
 
   private @Nullable UpstreamConnection upstream;
 
-  /** The attempt that counts. */
+  /** The latest connection attempt. Results of earlier attempts are discarded. */
   private @Nullable Future<Channel> dialling;
 
   private int oneWayPending;
 
-  /** Whether requests that get no answer went over this upstream connection. */
+  /** Whether {@code acks=0} requests were sent on the current upstream connection. */
   private boolean sentOneWays;
 
-  /** What follows when the broker has done all that was sent to it. */
   private @Nullable Runnable settling;
 
   BrokerConnection(ClientConnection connection) {
@@ -151,7 +152,7 @@ final class BrokerConnection {
 
   private void dialled(Future<Channel> attempt) {
     if (!attempt.equals(dialling)) {
-      discard(attempt); // Another generation was asked meanwhile.
+      discard(attempt); // Superseded by an attempt for a newer generation.
       return;
     }
     dialling = null;
@@ -167,7 +168,7 @@ final class BrokerConnection {
     connection.parting().leaveIfOver();
   }
 
-  /** Closes what an attempt reached that nobody wants any more. */
+  /** Closes the channel of a connection attempt that is no longer needed. */
   static void discard(Future<Channel> attempt) {
     if (attempt.isSuccess()) {
       attempt.getNow().close();
@@ -196,9 +197,9 @@ final class BrokerConnection {
   }
 
   /**
-   * Another generation is behind the connection.
+   * Switches to another generation.
    *
-   * @param fresh as in {@link ClientConnection#belongTo}
+   * @param fresh the replacement upstream channel, or null to keep the current one
    */
   void belongTo(Generation next, @Nullable SocketChannel fresh) {
     var former = upstream;
@@ -217,9 +218,9 @@ final class BrokerConnection {
   }
 
   /**
-   * Hands bytes to the upstream connection, which is ready.
+   * Writes bytes to the connected broker and takes ownership of the buffer.
    *
-   * @param oneWayEnds how many requests that get no answer end within these bytes
+   * @param oneWayEnds the number of {@code acks=0} requests that end in these bytes
    */
   void forward(ByteBuf bytes, int oneWayEnds) {
     if (upstream == null) {
@@ -244,16 +245,18 @@ final class BrokerConnection {
     }
   }
 
-  /** A request was read that gets no answer: it is in flight until it is written. */
+  /** Counts an {@code acks=0} request as in flight until it is written. */
   void oneWayAsked() {
     oneWayPending++;
     sentOneWays = true;
   }
 
   /**
-   * Goes on when the broker has done all that was sent to it. That a request without an answer is
-   * written does not say that the broker has read it: what comes over another connection could
-   * overtake it. So the broker is told the end, and its own is awaited: that comes last.
+   * Runs the callback once the broker has processed all requests sent so far.
+   *
+   * <p>The broker may not have read a written {@code acks=0} request yet, so requests on a new
+   * connection could overtake it. If any were sent, this shuts down the output and waits for the
+   * broker's EOF.
    */
   void settle(Runnable then) {
     if (upstream == null || !sentOneWays) {
@@ -264,7 +267,7 @@ final class BrokerConnection {
     }
   }
 
-  /** The broker has sent its last byte; returns whether that was awaited. */
+  /** Handles the broker's EOF and returns whether {@link #settle} was waiting for it. */
   boolean settled() {
     var then = settling;
     var former = upstream;
@@ -281,7 +284,7 @@ final class BrokerConnection {
     return oneWayPending;
   }
 
-  /** A request that gets no answer goes no further. */
+  /** Completes an {@code acks=0} request that a filter short-circuited. */
   void oneWayEnded() {
     oneWayWritten(1);
   }
@@ -310,7 +313,7 @@ final class BrokerConnection {
     }
   }
 
-  /** Reads on what was held up by an answer that was not ready. */
+  /** Resumes the responses that were waiting for a filter. */
   void readOn() {
     if (upstream != null) {
       upstream.responses().goOn();
@@ -318,7 +321,6 @@ final class BrokerConnection {
     }
   }
 
-  /** Whether the broker is read. */
   void read(boolean reads) {
     if (upstream != null) {
       boolean heldUp = connection.filtering().isAnswering() && !connection.isEnding();
@@ -331,12 +333,11 @@ final class BrokerConnection {
     }
   }
 
-  /** Whether the broker sends when it has something to send: nothing here keeps it from that. */
   boolean isRead() {
     return upstream != null && upstream.channel().config().isAutoRead();
   }
 
-  /** Whether all that was read for the broker has been handed to its socket, or never will be. */
+  /** Returns whether nothing more will be written to the broker. */
   boolean isForwarded() {
     return dialling == null && (upstream == null || upstream.farewell().isSaid());
   }

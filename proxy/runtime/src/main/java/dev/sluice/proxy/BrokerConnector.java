@@ -7,16 +7,13 @@ import io.netty.util.concurrent.Future;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Reaches brokers in the way of one generation. Safe for use from every thread. */
+/** Opens broker connections with the TLS settings of one generation. Thread-safe. */
 final class BrokerConnector {
 
   private final NetworkContext engine;
   private final Consumer<LimitType> limits;
   private volatile TlsContexts encryption = TlsContexts.NONE;
 
-  /**
-   * @param limits hears which of them were reached
-   */
   BrokerConnector(NetworkContext engine, Consumer<LimitType> limits) {
     this.engine = engine;
     this.limits = limits;
@@ -30,17 +27,16 @@ final class BrokerConnector {
     return encryption;
   }
 
-  /** An attempt took as long as it may. */
   void reached(LimitType limit) {
     limits.accept(limit);
   }
 
-  /** Speaks like this, from before the first connection on. */
+  /** Must be called before the first connection is opened. */
   void speak(TlsContexts way) {
     encryption = way;
   }
 
-  /** As {@link Dial#to}. */
+  /** Connects to the first reachable endpoint; see {@link Dial#to}. */
   Future<Channel> to(List<Endpoint> endpoints, EventLoop loop) {
     return Dial.to(endpoints, loop, this);
   }

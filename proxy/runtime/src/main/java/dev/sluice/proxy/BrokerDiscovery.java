@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  */
 final class BrokerDiscovery {
 
-  /** After an attempt, successful or not, the next one waits for so long. */
+  /** Minimum delay between attempts, whether or not they succeed. */
   private static final long PAUSE_SECONDS = 5;
 
   private static final Logger LOG = LoggerFactory.getLogger(BrokerDiscovery.class);
@@ -47,9 +47,9 @@ final class BrokerDiscovery {
   }
 
   /**
-   * Asks, unless that is under way or was done just now. Safe from every thread.
+   * Fetches metadata unless a refresh is in progress or has just completed. Thread-safe.
    *
-   * @return succeeds when there is nothing more to wait for, whatever was learnt
+   * @return a future that succeeds when the refresh completes, even if it failed
    */
   synchronized Future<Void> refresh() {
     var running = underWay;
@@ -70,12 +70,12 @@ final class BrokerDiscovery {
     return promise;
   }
 
-  /** The id that the cluster has told last; empty before. Safe from every thread. */
+  /** Returns the last reported cluster ID, if any. Thread-safe. */
   Optional<String> clusterId() {
     return Optional.ofNullable(clusterId);
   }
 
-  /** Why TLS could not be agreed upon last; empty if it could. Safe from every thread. */
+  /** Returns why TLS negotiation failed in the last attempt, if it did. Thread-safe. */
   Optional<String> distrust() {
     return Optional.ofNullable(distrust);
   }

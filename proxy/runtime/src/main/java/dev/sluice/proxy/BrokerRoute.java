@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BrokerRoute {
 
-  /** What to do with the client's next request. */
+  /** The action to take for the client's next request. */
   enum Action {
     FORWARD,
     VERIFY,

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Until when the certificates are good that clients of one virtual cluster are shown. Belongs to
- * the control thread; read from elsewhere.
+ * Publishes the expiry times of a virtual cluster's gateway certificates. Updated on the control
+ * thread; the gauges may be read from any thread.
  */
 final class CertificateMetrics {
 
@@ -17,7 +17,6 @@ final class CertificateMetrics {
   private final String virtualCluster;
   private final Map<String, Shown> byGateway = new ConcurrentHashMap<>();
 
-  /** A series whose value changes with the certificate. */
   private static final class Shown {
     private volatile Instant notAfter;
     private final Gauge gauge;
@@ -36,11 +35,7 @@ final class CertificateMetrics {
     this.virtualCluster = virtualCluster;
   }
 
-  /**
-   * From now on these are shown, and no others.
-   *
-   * @param ends by the names of gateways
-   */
+  /** Updates the gauges of the given gateways and removes all others. */
   void show(Map<String, Instant> ends) {
     for (var gateway : List.copyOf(byGateway.keySet())) {
       var gone = ends.containsKey(gateway) ? null : byGateway.remove(gateway);

@@ -13,17 +13,17 @@ import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's connection and the upstream connection that serves it. Both live on one event loop,
- * and so does everything here that is not said to be safe from elsewhere.
+ * A client connection together with the upstream connection that serves it.
  *
- * <p>This is what its parts share: which generation serves it, and whether the client is read.
- * {@link BrokerConnection} leads to the broker, {@link ResponseWriter} back to the client, {@link
- * GenerationSwitch} is there when it is to make room, and {@link ConnectionCloser} brings it to its
- * end.
+ * <p>Holds the current generation and decides whether the client is read. {@link BrokerConnection}
+ * writes requests, {@link ResponseWriter} writes responses, {@link GenerationSwitch} handles drains
+ * and reloads, and {@link ConnectionCloser} closes both channels.
+ *
+ * <p>Both channels share one event loop. Methods must be called on it unless noted otherwise.
  */
 final class ClientConnection {
 
-  /** Why the client is not read. */
+  /** A reason to suspend reads from the client. */
   enum Pause {
     DIALLING(1),
     UPSTREAM_FULL(2),
@@ -55,7 +55,7 @@ final class ClientConnection {
   private volatile InetSocketAddress from;
   private int pauses;
 
-  /** Whether the end of {@link Pause#QUIESCING} is on its way. */
+  /** Whether a task that clears {@link Pause#QUIESCING} is scheduled. */
   private boolean readingOn;
 
   private volatile Generation generation;
@@ -81,7 +81,7 @@ final class ClientConnection {
     client.pipeline().addLast(requests);
   }
 
-  /** Which generation serves it. Changes on the event loop; may be asked from everywhere. */
+  /** Returns the generation that currently serves this connection. Thread-safe. */
   Generation generation() {
     return generation;
   }
@@ -90,7 +90,7 @@ final class ClientConnection {
     return gateway;
   }
 
-  /** Whose port it came to; empty is the bootstrap port. */
+  /** Returns the requested node, or empty for a bootstrap connection. */
   OptionalInt node() {
     return node;
   }
@@ -99,7 +99,7 @@ final class ClientConnection {
     return client;
   }
 
-  /** Where its client is, also behind a load balancer that says so. May be asked from elsewhere. */
+  /** Returns the client's address, from the PROXY protocol header if present. Thread-safe. */
   InetSocketAddress from() {
     return from;
   }
@@ -116,17 +116,14 @@ final class ClientConnection {
     return inFlight;
   }
 
-  /** What the client has begun to send. */
   HalfFrame asking() {
     return asking;
   }
 
-  /** What the broker has begun to send. */
   HalfFrame answering() {
     return answering;
   }
 
-  /** Who is at the other end. */
   ClientInfo introduction() {
     return introduction;
   }
@@ -155,12 +152,11 @@ final class ClientConnection {
     return requests;
   }
 
-  /** Whether bytes of the client are of no use any more. */
   boolean isEnding() {
     return parting.isEnding();
   }
 
-  /** What keeps it from going, at this moment. On its event loop. */
+  /** Describes what currently keeps this connection from draining. */
   RemainingConnection straggler(long now) {
     boolean answerDue = inFlight.awaitsAnswer();
     long position = answerDue ? inFlight.answeredPosition() : inFlight.writtenPosition();
@@ -179,47 +175,43 @@ final class ClientConnection {
     return new RemainingConnection(introduction.clientId(), from, wait, api, since, unanswered());
   }
 
-  /** Requests that were read and whose answers have not left. */
+  /** Returns the number of in-flight requests, including unwritten {@code acks=0} requests. */
   int unanswered() {
     return inFlight.size() + brokerSide.oneWayPending();
   }
 
-  // ---- asked from everywhere -----------------------------------------------------------------
-
-  /** It is to go quiet, and to end; sooner, if it does already. Safe from every thread. */
+  /**
+   * Quiesces and closes the connection, or tightens the deadline if already quiescing. Thread-safe.
+   */
   void mark(QuiesceOptions terms) {
     client.eventLoop().execute(() -> quiet.mark(terms));
   }
 
-  /** If it is going quiet, that is to be sooner. Safe from every thread. */
+  /** Moves the deadline earlier if the connection is quiescing. Thread-safe. */
   void tighten(QuiesceOptions terms) {
     client.eventLoop().execute(() -> quiet.tighten(terms));
   }
 
   /**
-   * Another generation is to serve this client, who keeps the connection. A new upstream connection
-   * is made first, where one is wanted; then the client is not read until nothing is in flight;
-   * then limits, addresses and upstream connection are changed, and the client is read on. The
-   * connection leaves the set of the one generation and joins that of the other.
+   * Moves this connection to another generation without disconnecting the client. Thread-safe.
    *
-   * <p>Where that is not possible (the gateway is not there any more; brokers are reached otherwise
-   * now, and the client has authenticated itself to its one, or none is reached) the connection
-   * goes on with the former generation until its turn has come to go quiet and end; its client
-   * comes back to the new one. Of a connection that ends already nothing changes. While a former
-   * switch is waited for the newer one takes its place.
+   * <p>A new upstream connection is opened first if needed. Reads are then suspended until nothing
+   * is in flight, the generation is replaced, and reads resume.
    *
-   * <p>Safe from every thread.
+   * <p>The switch is impossible if the gateway was removed, or if the upstream settings changed and
+   * the client has authenticated or no broker is reachable. The connection is then drained instead.
+   * A closing connection is not switched, and a newer switch replaces a pending one.
    *
-   * @param terms by when; their way does not matter
+   * @param terms the deadlines; the mode is ignored
    */
   void switchTo(Generation next, QuiesceOptions terms) {
     client.eventLoop().execute(() -> quiet.switchTo(next, terms));
   }
 
   /**
-   * Ends at once. Safe from every thread.
+   * Closes the connection immediately. Thread-safe.
    *
-   * @return done when what that cost is told to the generation
+   * @return a future that completes once the lost requests have been reported to the generation
    */
   Future<?> force() {
     return client
@@ -231,25 +223,23 @@ final class ClientConnection {
             });
   }
 
-  /** Closes the connection if nothing has moved for too long. Safe from every thread. */
+  /** Closes the connection if an idle or partial frame timeout has expired. Thread-safe. */
   void checkIdle(long now, NetworkConfig network) {
     if (parting.mayBeIdle(now, network)) {
       client.eventLoop().execute(() -> parting.endIfIdle(now, network));
     }
   }
 
-  /** As {@link ConnectionCloser#end}. */
+  /** Closes both channels gracefully, and logs the reason unless it is null. */
   void end(DisconnectCause cause, @Nullable String why) {
     parting.end(cause, why);
   }
-
-  // ---- reading and pausing -------------------------------------------------------------------
 
   void moved(long now) {
     movedAt = now;
   }
 
-  /** When a byte last came from either side, in nanoseconds of {@link System#nanoTime}. */
+  /** Returns the {@link System#nanoTime} of the last activity on either channel. */
   long movedAt() {
     return movedAt;
   }
@@ -268,8 +258,8 @@ final class ClientConnection {
   }
 
   /**
-   * Goes on with what is parked. Whatever fails then ends this connection: who asks is often a
-   * listener (a broker was reached, an answer was written), from which nobody would hear of it.
+   * Clears a pause and processes buffered requests. A failure closes the connection, because
+   * callers are often future listeners, where an exception would be lost.
    */
   void resume(Pause pause) {
     if (isPausedFor(pause)) {
@@ -294,16 +284,16 @@ final class ClientConnection {
     }
   }
 
-  /** Reads the current frame to its end, and nothing new. */
+  /** Suspends reads after the current frame. */
   void stopReading() {
     readingOn = false;
     pause(Pause.QUIESCING);
   }
 
-  /** Reads on, beginning with what is parked. */
+  /** Resumes reads, starting with buffered requests. */
   void resumeReading() {
     readingOn = true;
-    // Not within the step that asks for it: what is parked is told anew.
+    // Deferred because buffered requests would reenter the calling state machine.
     client
         .eventLoop()
         .execute(
@@ -315,7 +305,7 @@ final class ClientConnection {
             });
   }
 
-  /** A frame that was forwarded in part is read to its end, also while quiescing. */
+  /** Applies the pauses. A partially forwarded frame is read to its end even while quiescing. */
   void updateReading() {
     int holding = pauses & ~Pause.QUIESCING.bit;
     boolean reads = isEnding() || (holding == 0 && (!isQuiescing() || requests.isWithinFrame()));
@@ -325,7 +315,6 @@ final class ClientConnection {
     client.config().setAutoRead(reads);
   }
 
-  /** A burst of reading has ended. */
   void burstRead() {
     if (isQuiescing()) {
       updateReading();
@@ -334,12 +323,10 @@ final class ClientConnection {
     parting.endIfQuiet();
   }
 
-  // ---- another generation --------------------------------------------------------------------
-
   /**
-   * The other generation is behind the connection from here on; nothing is in flight.
+   * Replaces the generation. No request may be in flight.
    *
-   * @param fresh what takes the place of the upstream connection; null keeps it
+   * @param fresh the replacement upstream channel, or null to keep the current one
    */
   void belongTo(Generation next, NodeAddressMapping gateway, @Nullable SocketChannel fresh) {
     this.generation = next;
@@ -349,13 +336,12 @@ final class ClientConnection {
     brokerSide.belongTo(next, fresh);
   }
 
-  /** Forgets that the upstream connection was full: it is another one now. */
+  /** Clears the backpressure of the previous upstream channel. */
   void upstreamReplaced() {
     pauses &= ~Pause.UPSTREAM_FULL.bit;
     updateReading();
   }
 
-  /** Allocates where the client's bytes are. */
   ByteBuf buffer(int bytes) {
     return client.alloc().buffer(bytes);
   }

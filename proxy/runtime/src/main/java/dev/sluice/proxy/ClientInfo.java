@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is at the other end of a client connection, as far as it has said so. Written on the
- * connection's event loop; some of it may be asked from elsewhere.
+ * The identity and capabilities of a client, as learned from its requests. Updated only on the
+ * connection's event loop.
  */
 final class ClientInfo {
 
@@ -24,26 +24,25 @@ final class ClientInfo {
   private boolean authenticated;
 
   /**
-   * Nobody has said anything yet.
+   * Creates the state of a client that has not sent a request yet.
    *
-   * @param node whose port it came to; empty is the bootstrap port
+   * @param node the requested node, or empty for a bootstrap connection
    */
   ClientInfo(OptionalInt node) {
     this.node = node;
   }
 
-  /** The client has said who it is, in its first request. */
+  /** Records the identity from the client's first request. */
   void introduce(String clientId, @Nullable String software) {
     this.clientId = clientId;
     this.courtesy = Courtesies.of(software);
   }
 
-  /** How the client calls itself; empty if it does not. */
+  /** Returns the client ID, or an empty string if there is none. */
   String clientId() {
     return clientId;
   }
 
-  /** A request of this API was read. */
   void asked(short apiKey) {
     if (RequestClassifier.isAboutSharedRecords(apiKey)) {
       sharing = true;
@@ -52,31 +51,29 @@ final class ClientInfo {
     }
   }
 
-  /**
-   * Whether its upstream connection holds records of a share group. May be asked from elsewhere.
-   */
+  /** Returns whether the upstream connection may hold acquired share group records. Thread-safe. */
   boolean isSharing() {
     return sharing;
   }
 
-  /** Whether its upstream connection stands for somebody: another one would not. */
+  /**
+   * Returns whether the client has sent a SASL request, which ties it to its upstream connection.
+   */
   boolean hasAuthenticated() {
     return authenticated;
   }
 
-  /** Which client's connection it is, and to which node. */
   ConnectionKey link(long id, @Nullable InetSocketAddress from) {
     var address = from == null ? "" : from.getAddress().getHostAddress();
     return new ConnectionKey(
         id, new ConnectionKey.ClientKey(clientId, address), node.orElse(ConnectionKey.BOOTSTRAP));
   }
 
-  /** What is known of its manners, and how far away it is. */
   ClientTraits describe(SocketChannel client) {
     return new ClientTraits(courtesy, roundTrip(client), sharing);
   }
 
-  /** As the kernel has measured it, in nanoseconds; 0 where it cannot be asked. */
+  /** Returns the kernel's round-trip estimate, or 0 if it is unavailable. */
   private static long roundTrip(SocketChannel client) {
     return client instanceof EpollSocketChannel epoll && epoll.isOpen()
         ? TimeUnit.MICROSECONDS.toNanos(epoll.tcpInfo().rtt())

@@ -20,13 +20,10 @@ import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
-/**
- * What the data path of one virtual cluster counts. Safe for use from every event loop. Its series
- * disappear with {@link #remove}.
- */
+/** Records the data path metrics of one virtual cluster. Thread-safe. */
 final class ClusterMetrics {
 
-  /** API keys from this on are not told apart; Kafka 4.4 has less than a hundred. */
+  /** Higher API keys share the last slot. Kafka 4.4 has fewer than 100. */
   private static final int MAX_API_KEYS = 256;
 
   private static final Duration[] LATENCY_BUCKETS = {
@@ -69,7 +66,7 @@ final class ClusterMetrics {
     add(
         ProxyMetricDefinitions.CONNECTIONS
             .newGauge(connections, IntSupplier::getAsInt, virtualCluster)
-            .strongReference(true) // Nobody else holds the supplier.
+            .strongReference(true) // Nothing else references the supplier.
             .register(registry));
     add(
         ProxyMetricDefinitions.IN_FLIGHT
@@ -104,23 +101,21 @@ final class ClusterMetrics {
     add(
         ProxyMetricDefinitions.LIMIT
             .newGauge(limits, now -> value.applyAsDouble(now.get()), virtualCluster, limit.label())
-            .strongReference(true) // Nobody else holds the supplier.
+            .strongReference(true) // Nothing else references the supplier.
             .register(registry));
   }
 
-  /** Somebody ran into a limit. */
   void reached(LimitType limit) {
     Objects.requireNonNull(reached.get(limit)).increment();
   }
 
-  /** A request was read. */
   void asked(short apiKey, long bytes) {
     asked.increment();
     requestBytes.add(bytes);
     of(apiKey).requests.increment();
   }
 
-  /** A response was handed to the client's channel, so many nanoseconds after its request came. */
+  /** Records the time from reading a request to passing its response to the client channel. */
   void answered(short apiKey, long nanos) {
     of(apiKey).latency.record(nanos, TimeUnit.NANOSECONDS);
   }
@@ -129,7 +124,7 @@ final class ClusterMetrics {
     responseBytes.add(bytes);
   }
 
-  /** So many requests are in flight no more: written, or given up with their connection. */
+  /** Records requests that completed or were lost with their connection. */
   void finished(int count) {
     finished.add(count);
   }
@@ -138,7 +133,6 @@ final class ClusterMetrics {
     Objects.requireNonNull(disconnects.get(cause)).increment();
   }
 
-  /** A connection has gone quiet. */
   void wentQuiet(QuiesceReport report) {
     report
         .outcomes()
@@ -165,7 +159,6 @@ final class ClusterMetrics {
     return add(metric.newCounter(virtualCluster, value).register(registry));
   }
 
-  /** A drain has ended. */
   void drained(Duration took) {
     drains().record(took);
   }
@@ -174,14 +167,14 @@ final class ClusterMetrics {
     return add(ProxyMetricDefinitions.DRAIN_DURATION.newTimer(virtualCluster).register(registry));
   }
 
-  /** Requests read from clients whose responses have not been written. */
+  /** Returns the number of requests whose responses have not been written. */
   int inFlight() {
-    // In this order a request that moves between the two reads is counted, never missing.
+    // Read in this order so that a concurrent update can only cause overcounting.
     long done = finished.sum();
     return (int) (asked.sum() - done);
   }
 
-  /** The series disappear. */
+  /** Removes all of the virtual cluster's meters from the registry. */
   void remove() {
     removed = true;
     registered.forEach(registry::remove);

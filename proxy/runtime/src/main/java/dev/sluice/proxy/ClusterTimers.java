@@ -7,16 +7,15 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** The timers of one virtual cluster: at most one of a kind. Belongs to the control thread. */
+/** The timers of one virtual cluster, at most one per type. Use only on the control thread. */
 final class ClusterTimers {
 
-  /** What somebody waits for. */
   enum Kind {
-    /** The end of a drain, or for who is left on a former generation. */
+    /** The deadline of a drain or generation switch. */
     DEADLINE,
-    /** The end of the time for which clients are held. */
+    /** The limit on how long new connections are queued. */
     HOLD,
-    /** The end of the time for which a door is open that was left. */
+    /** The time to close the next retired listener. */
     LINGERING,
     /** The next automatic retry. */
     RETRY
@@ -29,7 +28,7 @@ final class ClusterTimers {
     this.engine = engine;
   }
 
-  /** Sets one, in the place of a former one. */
+  /** Schedules a task, replacing any timer of the same type. */
   void set(Kind kind, Instant at, Runnable then) {
     cancel(kind);
     long millis = Math.max(0, Duration.between(engine.clock().instant(), at).toMillis());

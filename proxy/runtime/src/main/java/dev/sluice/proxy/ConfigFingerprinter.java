@@ -12,12 +12,12 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** From a configuration of a virtual cluster to what of it is compared, aspect by aspect. */
+/** Computes the per-section fingerprints that a reload uses to detect configuration changes. */
 final class ConfigFingerprinter {
 
   private ConfigFingerprinter() {}
 
-  /** Records compare by value, and are written by value: their text is equal where they are. */
+  /** Computes a fingerprint, relying on equal records having equal string representations. */
   static ConfigFingerprint of(VirtualClusterConfig spec) {
     var values = new EnumMap<ConfigSection, String>(ConfigSection.class);
     values.put(ConfigSection.DRAIN_TIMEOUT, spec.drain().toString());
@@ -34,7 +34,7 @@ final class ConfigFingerprinter {
     return new ConfigFingerprint(values, places(spec));
   }
 
-  /** Where clients arrive, and what is agreed upon with them; not with which certificates. */
+  /** Covers addresses, protocols and cipher suites, but not certificates. */
   private static String place(GatewayConfig gateway) {
     return gateway.withTls(Optional.empty()) + " " + gateway.tls().map(TlsConfig::manners);
   }
@@ -48,8 +48,8 @@ final class ConfigFingerprinter {
   }
 
   /**
-   * How brokers are spoken with, whatever is in the files: an upstream connection stays where only
-   * a file was rotated, as a client's does.
+   * Describes the upstream TLS settings without file contents, so that rotating a certificate keeps
+   * existing broker connections.
    */
   static String reach(VirtualClusterConfig spec) {
     return spec.upstreamTls()

@@ -3,9 +3,9 @@ package dev.sluice.proxy;
 import dev.sluice.lifecycle.TransitionResult;
 
 /**
- * What came of a configuration that was handed in.
+ * The result of submitting a configuration to a virtual cluster.
  *
- * @param generation its number, for what is asked for next
- * @param step what the virtual cluster did; refused: nothing of it is kept
+ * @param generation the generation number assigned to the configuration
+ * @param step the lifecycle result; if it is a rejection, the configuration was discarded
  */
 public record ConfigSubmission(int generation, TransitionResult step) {}

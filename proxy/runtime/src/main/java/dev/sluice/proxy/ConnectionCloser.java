@@ -10,9 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a connection comes to its end. Ends are passed on, never cut: bytes that were read are
- * forwarded before the other side is told of an end; how a socket is closed, {@link
- * GracefulChannelCloser} says. Belongs to the connection's event loop.
+ * Decides when a client connection closes, and closes both channels. Bytes that were already read
+ * are forwarded before EOF is propagated; see {@link GracefulChannelCloser}.
+ *
+ * <p>Not thread-safe; use only on the connection's event loop.
  */
 final class ConnectionCloser {
 
@@ -35,29 +36,23 @@ final class ConnectionCloser {
         new GracefulChannelCloser(client, connection.generation().idleTimeout(), this::leaveIfOver);
   }
 
-  /** Whether both sides are being told the end. */
   boolean isEnding() {
     return ending;
   }
 
-  /** Whether the client was told the end, after all that was handed over. */
   boolean hasSaidEnd() {
     return farewell.isSaid();
   }
 
-  /** Whether it is over, and counted. */
   boolean hasLeft() {
     return left;
   }
 
-  /** Whether the client has sent its last byte. */
   boolean clientHasEnded() {
     return clientEnded;
   }
 
-  // ---- what happens --------------------------------------------------------------------------
-
-  /** The client has sent its last byte; it may still read. */
+  /** Handles EOF from the client, which may still be reading responses. */
   void clientEnded() {
     clientEnded = true;
     note(DisconnectCause.CLIENT_CLOSED);
@@ -66,7 +61,7 @@ final class ConnectionCloser {
     endIfQuiet();
   }
 
-  /** The client's channel is closed. What was read before is still forwarded. */
+  /** Handles the closed client channel. Requests already read are still forwarded. */
   void clientClosed() {
     clientEnded = true;
     note(DisconnectCause.CLIENT_CLOSED);
@@ -77,12 +72,11 @@ final class ConnectionCloser {
     leaveIfOver();
   }
 
-  /** Whether something that was read is on its way to the broker, and not yet with its channel. */
+  /** Returns whether a request is waiting for a broker connection or a filter. */
   private boolean isForwarding() {
     return connection.brokerSide().isDialling() || connection.filtering().isAsking();
   }
 
-  /** What was read has been forwarded: that was all if the client is gone. */
   void endIfClientLeft() {
     if (!client.isOpen() && !isForwarding()) {
       connection.brokerSide().flush();
@@ -90,7 +84,7 @@ final class ConnectionCloser {
     }
   }
 
-  /** The client and its gateway could not agree upon TLS. What speaks TLS closes the channel. */
+  /** Handles a failed TLS handshake with the client. The SSL handler closes the channel. */
   void handshakeFailed(Throwable failure) {
     if (failure instanceof SslHandshakeTimeoutException) {
       connection.generation().meters().reached(LimitType.TLS_HANDSHAKE);
@@ -104,7 +98,6 @@ final class ConnectionCloser {
     }
   }
 
-  /** The client's socket, or the handling of it, failed. */
   void clientFailed(Throwable failure) {
     if (failure instanceof OutOfMemoryError want) {
       cutForWantOfMemory(want);
@@ -112,7 +105,7 @@ final class ConnectionCloser {
     }
     try {
       report(failure);
-    } finally { // Also where it cannot be told.
+    } finally { // Close even if logging throws.
       note(DisconnectCause.FAILED);
       if (failure instanceof IOException) {
         TlsChannels.cut(client);
@@ -122,7 +115,6 @@ final class ConnectionCloser {
     }
   }
 
-  /** The broker has sent its last byte. */
   void upstreamEnded() {
     var upstream = connection.brokerSide().upstream();
     if (upstream != null) {
@@ -132,13 +124,11 @@ final class ConnectionCloser {
     end(DisconnectCause.UPSTREAM_CLOSED, null);
   }
 
-  /** The upstream channel is closed. */
   void upstreamClosed() {
     end(DisconnectCause.UPSTREAM_CLOSED, null);
     leaveIfOver();
   }
 
-  /** The broker's socket, or the handling of it, failed. */
   void upstreamFailed(Throwable failure) {
     if (failure instanceof OutOfMemoryError want) {
       cutForWantOfMemory(want);
@@ -146,17 +136,14 @@ final class ConnectionCloser {
     }
     try {
       report(failure);
-    } finally { // Also where it cannot be told.
+    } finally { // Close even if logging throws.
       end(
           failure instanceof IOException ? DisconnectCause.UPSTREAM_CLOSED : DisconnectCause.FAILED,
           null);
     }
   }
 
-  /**
-   * At once: what waits to be written is memory that others want. Why is said after that: it takes
-   * memory, too, and where there is none it stays unsaid.
-   */
+  /** Force-closes first to free the queued buffers, because logging needs memory too. */
   private void cutForWantOfMemory(OutOfMemoryError failure) {
     boolean known = ending;
     note(DisconnectCause.NO_MEMORY);
@@ -172,7 +159,7 @@ final class ConnectionCloser {
               + "; raise -XX:MaxDirectMemorySize, or -Xmx, or lower limits.maxConnections",
           null);
     } catch (OutOfMemoryError _) {
-      // It is cut, and counted with its cause.
+      // The connection is closed and its cause is recorded, so the log line can be lost.
     }
   }
 
@@ -197,13 +184,10 @@ final class ConnectionCloser {
     }
   }
 
-  // ---- what follows --------------------------------------------------------------------------
-
   /**
-   * Ends the connection: what was handed to either side's channel is written, then it is told the
-   * end.
+   * Closes both channels after their pending writes complete.
    *
-   * @param why a sentence for the log; null where there is nothing remarkable
+   * @param why the message to log, or null for a routine close
    */
   void end(DisconnectCause because, @Nullable String why) {
     end(because, why, null);
@@ -221,7 +205,7 @@ final class ConnectionCloser {
         tell(because, why, failure);
       }
     } finally {
-      endBothSides(); // Also where no memory was left for the line.
+      endBothSides(); // Even if logging ran out of memory.
     }
   }
 
@@ -254,7 +238,7 @@ final class ConnectionCloser {
         .log("Closed a connection: {}", why);
   }
 
-  /** Ends at once, whatever is left. */
+  /** Closes the client channel immediately, discarding pending writes. */
   void cut() {
     try {
       end(DisconnectCause.FORCED, null);
@@ -267,13 +251,13 @@ final class ConnectionCloser {
     }
   }
 
-  /** Tells the client the end once all is written; it is read on, to its own. */
+  /** Sends EOF to the client after pending writes, and keeps reading. */
   void sayEnd() {
     note(DisconnectCause.DRAINED);
     farewell.sayEnd();
   }
 
-  /** The first cause is the one that counts. */
+  /** Records the cause unless one is already set, and returns the one in effect. */
   private DisconnectCause note(DisconnectCause because) {
     var first = cause;
     if (first != null) {
@@ -283,7 +267,7 @@ final class ConnectionCloser {
     return because;
   }
 
-  /** Ends the connection if its client has said its end and nothing is left to do for it. */
+  /** Propagates the client's EOF, or closes the connection if nothing is in flight. */
   void endIfQuiet() {
     if (!clientEnded) {
       return;
@@ -297,7 +281,7 @@ final class ConnectionCloser {
     }
   }
 
-  /** Counts it as over, once. */
+  /** Removes the connection from its registry once it has closed. Idempotent. */
   void leaveIfOver() {
     if (!left && reading().isOver()) {
       left = true;
@@ -319,9 +303,7 @@ final class ConnectionCloser {
         connection.unanswered());
   }
 
-  // ---- idle ----------------------------------------------------------------------------------
-
-  /** Safe from every thread: whether a look from its own is worth it. */
+  /** Returns whether a full timeout check on the event loop is needed. Thread-safe. */
   boolean mayBeIdle(long now, NetworkConfig network) {
     long progress = network.progressTimeout().toNanos();
     return connection.asking().isStuck(now, progress)
@@ -339,7 +321,7 @@ final class ConnectionCloser {
         network);
   }
 
-  /** Whether the client waits for an answer; not if it waits for the client to read or to send. */
+  /** Returns whether a response is outstanding and the client is not the cause of the delay. */
   private boolean isWaiting() {
     return connection.inFlight().awaitsAnswer()
         && client.isWritable()
@@ -351,8 +333,8 @@ final class ConnectionCloser {
   }
 
   /**
-   * For who has left, and most likely does not read either, an answer is not waited for so long;
-   * longer where it holds up requests that are read and were not forwarded.
+   * Limits the wait for a response after the client's EOF, since the client is probably gone. The
+   * idle timeout applies instead if buffered requests would be lost.
    */
   private boolean isLeftWaiting(long now, NetworkConfig network) {
     return clientEnded
@@ -388,7 +370,7 @@ final class ConnectionCloser {
     }
   }
 
-  /** Only who is read can be blamed for sending nothing. */
+  /** Applies the partial frame timeout, but only to a channel whose reads are enabled. */
   private void endIfStuck(long now, NetworkConfig network) {
     long limit = network.progressTimeout().toNanos();
     if (client.config().isAutoRead() && connection.asking().isStuck(now, limit)) {

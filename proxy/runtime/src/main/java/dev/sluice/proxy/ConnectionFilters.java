@@ -23,24 +23,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The filters on the way of one connection. What they want comes here whole, is decoded, and goes
- * on encoded anew. Order is kept by waiting: while a filter has a request the client is not read,
- * and while one has a response nothing that comes after it is given.
+ * Applies the filter chain to one connection. Intercepted frames are buffered, decoded, filtered
+ * and encoded again. To preserve order, later requests wait while a request is being filtered, and
+ * likewise for responses.
  *
- * <p>Messages are decoded from memory that the garbage collector owns: a filter that answers late,
- * or never, can at worst look at what nobody needs any more.
+ * <p>Messages are decoded from unpooled heap memory, so a filter that completes late can never
+ * access a recycled buffer.
  *
  * <p>Decoding, filters and encoding run on the chain's executor. All state is confined to the
  * connection's event loop.
  */
 final class ConnectionFilters implements FilterInvocation.Connection {
 
-  /** What becomes of a request that has passed the filters. */
+  /** The handling of a request after it has passed the filters. */
   enum Fate {
     FORWARDED,
-    /** The same, and it gets no answer. */
     ONE_WAY,
-    /** It is kept to be answered in the broker's place. */
+    /** The connection is quiescing, and the proxy responds instead of the broker. */
     HELD
   }
 
@@ -49,10 +48,10 @@ final class ConnectionFilters implements FilterInvocation.Connection {
   private final ClientConnection connection;
   private final InFlightRequests inFlight;
 
-  /** Of requests that filters have seen, until they are answered; as many as are in flight. */
+  /** Invocations that await a response, by request position. */
   private final Map<Long, FilterInvocation> passages = new HashMap<>();
 
-  /** A request that filters have, or will have when it is whole; {@link #NONE} if there is none. */
+  /** The position of the request being buffered or filtered, or {@link #NONE}. */
   private long undecided = NONE;
 
   // Removed from the executor on close, so that closed connections cannot accumulate in its queue.
@@ -67,27 +66,24 @@ final class ConnectionFilters implements FilterInvocation.Connection {
     this.inFlight = connection.inFlight();
   }
 
-  /** Whether some filter has a request that is not forwarded yet. */
   boolean isAsking() {
     return asking;
   }
 
-  /** Whether some filter has the response whose turn it is. */
   boolean isAnswering() {
     return answering;
   }
 
-  /** Whether filters have not said yet what becomes of a request. */
+  /** Returns whether the filters have yet to decide on the given request. */
   boolean isUndecided(long position) {
     return undecided == position;
   }
 
-  /** The request that was asked last, and gets an answer, will come here when it is whole. */
+  /** Marks the latest in-flight request as pending while its frame is being buffered. */
   void expect() {
     undecided = inFlight.nextPosition() - 1;
   }
 
-  /** Whether some filter wants the request that was just peeked. */
   boolean wantsRequest(RequestHeaderParser peek) {
     return chain().wantsRequest(peek.apiKey(), peek.apiVersion());
   }
@@ -100,12 +96,10 @@ final class ConnectionFilters implements FilterInvocation.Connection {
     return connection.generation().filters();
   }
 
-  // ---- requests ------------------------------------------------------------------------------
-
   /**
-   * Takes the request that was asked last.
+   * Filters the latest request.
    *
-   * @param frame whole, its length first; released
+   * @param frame the complete frame with its length prefix; released by this method
    */
   void request(ByteBuf frame, Fate fate) {
     var bytes = toUnpooled(frame);
@@ -173,7 +167,6 @@ final class ConnectionFilters implements FilterInvocation.Connection {
     asked();
   }
 
-  /** The filters are done with the request; the client is read on. */
   private void asked() {
     asking = false;
     requestTask = null;
@@ -183,13 +176,11 @@ final class ConnectionFilters implements FilterInvocation.Connection {
     connection.parting().endIfClientLeft();
   }
 
-  // ---- responses -----------------------------------------------------------------------------
-
   /**
-   * Takes the response whose turn it is.
+   * Filters the next response.
    *
-   * @param frame whole, its length first; released
-   * @param then gets the response as it goes to the client; nothing if the connection ends
+   * @param frame the complete frame with its length prefix; released by this method
+   * @param then receives the filtered frame; not called if the connection closes
    */
   void response(long position, ByteBuf frame, Consumer<ByteBuf> then) {
     short key = inFlight.apiKey(position);
@@ -229,8 +220,6 @@ final class ConnectionFilters implements FilterInvocation.Connection {
                               onFiltered));
             });
   }
-
-  // ---- between the event loop and the executor -----------------------------------------------
 
   @FunctionalInterface
   private interface CodecTask<T> {
@@ -338,7 +327,6 @@ final class ConnectionFilters implements FilterInvocation.Connection {
         () -> {});
   }
 
-  /** The connection ends. */
   void release() {
     if (requestTask != null) {
       chain().executor().remove(requestTask);

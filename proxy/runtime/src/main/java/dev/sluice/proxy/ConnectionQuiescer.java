@@ -19,23 +19,25 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hosts the going quiet of one connection: tells it what happens, and obeys. It is there from the
- * mark on, until the connection is closed or switched. Belongs to the connection's event loop.
+ * Runs the quiesce state machine for one connection: passes it events and executes its actions.
+ * Exists from the start of quiescing until the connection is closed or switched.
+ *
+ * <p>Not thread-safe; use only on the connection's event loop.
  */
 final class ConnectionQuiescer {
 
-  /** What becomes of a request whose header was read. */
+  /** The action to take for a request whose header has been read. */
   enum Verdict {
     FORWARD,
-    /** It is kept whole; the proxy will answer it. */
+    /** Buffer the complete request so that the proxy can respond to it. */
     HOLD,
-    /** It is read to its end and forgotten. */
+    /** Read the request and drop it. */
     DISCARD,
-    /** It stays unread. */
+    /** Leave the request unconsumed for now. */
     PARK
   }
 
-  /** What becomes of a response, in milliseconds of a pause to stamp; else one of these. */
+  /** Result of {@link #responseCame} that forwards the response unchanged. */
   static final int PASS = 0;
 
   static final int DROP = -1;
@@ -49,14 +51,13 @@ final class ConnectionQuiescer {
   private Verdict verdict = Verdict.FORWARD;
   private int throttleMillis = PASS;
 
-  /** Who served before the switch, until that is told. */
+  /** The generation before the switch, kept until the switch is reported. */
   private @Nullable Generation former;
 
   ConnectionQuiescer(ClientConnection connection) {
     this.connection = connection;
   }
 
-  /** Whether it goes quiet, and has not yet. */
   boolean isUnderWay() {
     return state instanceof QuiesceState.Quieting;
   }
@@ -66,7 +67,7 @@ final class ConnectionQuiescer {
     return telling;
   }
 
-  /** What it came to, once it is over; else what is counted so far. */
+  /** Returns the final report, or the counts so far while still quiescing. */
   QuiesceReport report() {
     return switch (state) {
       case QuiesceState.Open _ -> QuiesceReport.NONE;
@@ -76,7 +77,7 @@ final class ConnectionQuiescer {
     };
   }
 
-  /** The connection is to go quiet; if it is on its way, sooner or in a stronger way. */
+  /** Starts quiescing, or tightens the options if already in progress. */
   void mark(QuiesceOptions terms, boolean whole, boolean greeted) {
     long now = System.nanoTime();
     if (isUnderWay()) {
@@ -116,19 +117,15 @@ final class ConnectionQuiescer {
     return list;
   }
 
-  // ---- what is told --------------------------------------------------------------------------
-
-  /** The header of a request was read. */
   Verdict requestRead(RequestSummary request) {
     return judge(new QuiesceEvent.RequestRead(System.nanoTime(), request));
   }
 
-  /** The header of a request was read that gets no answer. */
   Verdict oneWayRead() {
     return judge(new QuiesceEvent.OneWayRead(System.nanoTime()));
   }
 
-  /** What was read is taken in: what follows from that may be told. */
+  /** Dispatches the events that were queued while requests were being parsed. */
   void takenIn() {
     if (!telling) {
       tellUntil(null);
@@ -143,7 +140,7 @@ final class ConnectionQuiescer {
     tell(new QuiesceEvent.OneWaysWritten(System.nanoTime(), count));
   }
 
-  /** The header of a response has come; returns milliseconds to stamp, {@link #PASS} or DROP. */
+  /** Returns the throttle time to set in milliseconds, {@link #PASS} or {@link #DROP}. */
   int responseCame(long number, short key, short version) {
     boolean carries =
         ThrottleSupport.carried(key, version) && ThrottleSupport.honoured(key, version);
@@ -172,7 +169,7 @@ final class ConnectionQuiescer {
     tell(new QuiesceEvent.UpstreamEnded(System.nanoTime()));
   }
 
-  /** An event that comes up while another one is obeyed waits for its turn. */
+  /** Dispatches an event, or queues it if another is being dispatched. */
   private void tell(QuiesceEvent event) {
     untold.add(event);
     if (!telling) {
@@ -180,7 +177,7 @@ final class ConnectionQuiescer {
     }
   }
 
-  /** What comes up while it is obeyed waits until what was read is taken in: {@link #takenIn}. */
+  /** Dispatches a request event. Follow-up events stay queued until {@link #takenIn}. */
   private Verdict judge(QuiesceEvent reading) {
     untold.add(reading);
     if (telling) {
@@ -190,7 +187,7 @@ final class ConnectionQuiescer {
     return verdict;
   }
 
-  /** Tells what is untold, this one last; all of it if there is none. */
+  /** Dispatches queued events up to and including {@code last}, or all if it is null. */
   private void tellUntil(@Nullable QuiesceEvent last) {
     telling = true;
     try {
@@ -220,8 +217,6 @@ final class ConnectionQuiescer {
     }
   }
 
-  // ---- what is obeyed ------------------------------------------------------------------------
-
   private void obey(QuiesceAction action) {
     switch (action) {
       case QuiesceAction.Forward _ -> verdict = Verdict.FORWARD;
@@ -232,7 +227,7 @@ final class ConnectionQuiescer {
       case QuiesceAction.Stamp(_, long throttle) -> throttleMillis = millis(throttle);
       case QuiesceAction.Drop _ -> throttleMillis = DROP;
       case QuiesceAction.Answer(long number, long throttle) -> {
-        // First: it may be written, and that be told, before the next line has ended.
+        // Report this first, because the write below may complete synchronously.
         answered(number);
         connection.clientSide().answerInPlace(number, millis(throttle));
       }
@@ -251,7 +246,7 @@ final class ConnectionQuiescer {
     }
   }
 
-  /** What is begun and not told yet stays where it is: from here on that counts as whole. */
+  /** Suspends reads. Buffered bytes of an unreported request no longer count as a partial frame. */
   private void stopReading() {
     connection.stopReading();
     bytesRead(connection.requests().isWhole());
@@ -277,7 +272,7 @@ final class ConnectionQuiescer {
     }
     tell(new QuiesceEvent.SwitchFailed(System.nanoTime()));
     if (renews && connection.brokerSide().isForwarded()) {
-      connection.parting().upstreamEnded(); // It was told the end for the switch.
+      connection.parting().upstreamEnded(); // Its output was shut down for the switch.
     }
   }
 

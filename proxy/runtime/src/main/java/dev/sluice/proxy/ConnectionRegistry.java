@@ -11,38 +11,36 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client connections that a generation serves: who arrives, who is switched to it from another
- * generation or from it to one, and who is over. Somebody may want to hear of those that leave.
+ * Tracks the client connections of one generation.
  *
- * <p>Connections come and go on their event loops, at any time; what is said of a generation as a
- * whole is said on the control thread. So whoever comes adds himself first and looks then whether
- * the generation is left: one of both sides sees the other.
+ * <p>Connections are added and removed on their event loops, while drains start on the control
+ * thread. A connection registers before it checks for a drain, so at least one side always sees the
+ * other.
  */
 final class ConnectionRegistry {
 
-  /** Wants to hear what becomes of the connections of a generation that is left. */
+  /** Receives the connection events of a draining generation, on the connections' event loops. */
   interface Leaving {
 
     /** A new connection was accepted, redirected or failed. Called on any event loop. */
     void onAcceptCompleted();
 
-    /** A connection came to this generation just when it was left, or was switched to it later. */
+    /** Called for a connection that was added while or after the drain started. */
     void cameLate(ClientConnection connection);
 
-    /** A connection cannot be switched: it is to end, in its turn. On its event loop. */
+    /** Called for a connection that must be drained because it cannot be switched. */
     void cannotStay(ClientConnection connection);
 
-    /** A connection has gone quiet. On the connection's event loop. */
     void wentQuiet(QuiesceReport report);
 
-    /** A connection is over, or belongs to another generation. On the connection's event loop. */
+    /** Called when a connection has closed or moved to another generation. */
     void left(ClientConnection connection);
   }
 
-  /** Wants to hear of clients that have come to a generation. */
+  /** Detects drained clients that have reconnected to a new generation. */
   interface Returns {
 
-    /** A connection has had its first answer. On its event loop. */
+    /** Called on the connection's event loop. */
     void answered(ClientConnection connection);
   }
 
@@ -52,7 +50,7 @@ final class ConnectionRegistry {
   /** Connections that count towards {@code maxConnections}; shared by a cluster's generations. */
   private final AtomicInteger admitted;
 
-  /** How many are just being taken in, or turned away. */
+  /** The number of concurrent {@link #arrived} calls. */
   private final AtomicInteger entering = new AtomicInteger();
 
   /** Set on the control thread. */
@@ -70,17 +68,15 @@ final class ConnectionRegistry {
     return here.size();
   }
 
-  /** Those that are here now. Safe from every thread. */
+  /** Returns the current connections. Thread-safe. */
   Stream<ClientConnection> stream() {
     return here.stream();
   }
 
-  // ---- coming and going ----------------------------------------------------------------------
-
   /**
-   * A client is here. On its event loop.
+   * Accepts a new connection. Must be called on its event loop.
    *
-   * @return false where this generation is left: somebody else keeps the door by now
+   * @return false if this generation is draining or released
    */
   boolean arrived(AcceptedConnection client, GatewayEndpoint entrance) {
     entering.incrementAndGet();
@@ -116,19 +112,19 @@ final class ConnectionRegistry {
     if (released) {
       var _ = connection.force();
     } else if (since != null) {
-      since.cameLate(connection); // Whoever began that may have looked before it was here.
+      since.cameLate(connection); // The drain's initial scan may have missed it.
     }
   }
 
   /**
-   * Whether nobody is here any more. Of a generation that is left it stays so: who is entering is
-   * looked for first, and is then among the connections, or was turned away.
+   * Returns whether no connection remains. Accepts in progress are checked first, so a concurrently
+   * accepted connection cannot be missed.
    */
   boolean isEmpty() {
     return entering.get() == 0 && here.isEmpty();
   }
 
-  /** A client connection is over, or was refused for want of room. */
+  /** Removes a connection that closed or was rejected by the connection limit. */
   void closed(ClientConnection connection, DisconnectCause cause) {
     if (cause != DisconnectCause.TOO_MANY_CONNECTIONS) {
       admitted.decrementAndGet();
@@ -145,7 +141,7 @@ final class ConnectionRegistry {
     }
   }
 
-  /** A connection has been switched to this generation. On the connection's event loop. */
+  /** Adds a connection switched from another generation. Called on its event loop. */
   void joined(ClientConnection connection) {
     here.add(connection);
     var now = leaving;
@@ -156,12 +152,11 @@ final class ConnectionRegistry {
     }
   }
 
-  /** A connection has been switched to another generation. On the connection's event loop. */
+  /** Removes a connection switched to another generation. Called on its event loop. */
   void left(ClientConnection connection) {
     leave(connection);
   }
 
-  /** A connection has had its first answer. */
   void answeredFirst(ClientConnection connection) {
     var now = returns;
     if (now != null) {
@@ -169,25 +164,19 @@ final class ConnectionRegistry {
     }
   }
 
-  /** Somebody wants to hear of clients that have come; null: nobody. */
   void tellReturns(@Nullable Returns listener) {
     returns = listener;
   }
 
-  // ---- being left ----------------------------------------------------------------------------
-
-  /**
-   * From now on it is left: nobody is taken in, and who is here is brought to leave by somebody;
-   * null: it is not left.
-   */
+  /** Marks the generation as draining, so that it accepts no connections. Null clears the mark. */
   void leftBy(@Nullable Leaving listener) {
     leaving = listener;
   }
 
   /**
-   * A connection cannot go on with another generation.
+   * Reports a connection that cannot be switched.
    *
-   * @return whether somebody will see to it that it ends
+   * @return whether a drain will close it
    */
   boolean cannotStay(ClientConnection connection) {
     var now = leaving;
@@ -197,7 +186,6 @@ final class ConnectionRegistry {
     return now != null;
   }
 
-  /** A connection has gone quiet. */
   void wentQuiet(QuiesceReport report) {
     generation.meters().wentQuiet(report);
     var now = leaving;
@@ -207,9 +195,9 @@ final class ConnectionRegistry {
   }
 
   /**
-   * Ends what is left of the connections, at once.
+   * Closes all connections immediately.
    *
-   * @return succeeds, on the control thread, when what that cost is reported
+   * @return a future that succeeds on the control thread once the lost requests are reported
    */
   Future<Void> cut() {
     var cut = new PromiseCombiner(generation.engine().control());
@@ -219,7 +207,7 @@ final class ConnectionRegistry {
     return all;
   }
 
-  /** Nobody is served from here on; who is here is cut. Once. */
+  /** Stops accepting and force-closes all connections. May be called only once. */
   void release() {
     if (released) {
       throw new IllegalStateException(

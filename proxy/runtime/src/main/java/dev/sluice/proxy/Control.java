@@ -7,10 +7,10 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** The way from any thread to the control thread. */
+/** Submits tasks to the control thread from any thread. */
 record Control(EventExecutor executor) {
 
-  /** What comes of it there; fails once the proxy has ended. */
+  /** Runs a task on the control thread. The stage fails if the proxy has shut down. */
   <T> CompletionStage<T> supply(Supplier<T> asked) {
     try {
       return CompletableFuture.supplyAsync(asked, executor);
@@ -20,7 +20,7 @@ record Control(EventExecutor executor) {
     }
   }
 
-  /** The same for what takes its time. */
+  /** Like {@link #supply}, for an asynchronous task. */
   <T> CompletionStage<T> compose(Supplier<CompletionStage<T>> asked) {
     return supply(asked).thenCompose(Function.identity());
   }

@@ -6,9 +6,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one thread on which the states of all virtual clusters change. It outlives a step that fails:
- * Netty's own executor for such tasks ends with the first exception, and with it every virtual
- * cluster could never be drained, reloaded or shut down again.
+ * The single thread on which all virtual cluster state changes.
+ *
+ * <p>Unlike Netty's default executor, it survives a task that throws. Otherwise one exception would
+ * prevent all later drains, reloads and shutdown.
  */
 final class ControlExecutor extends SingleThreadEventExecutor {
 

@@ -4,20 +4,20 @@ import dev.sluice.lifecycle.quiesce.ClientTraits.Courtesy;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Which client software is known to pause when it is asked to (KIP-219), and which is not. */
+/** Lists the client libraries known to honor or ignore client-side throttling (KIP-219). */
 final class Courtesies {
 
   private static final List<String> HONOUR = List.of("apache-kafka-java", "kgo", "sarama");
 
-  /** librdkafka under its own name, and as its bindings call themselves. */
+  /** Name prefixes of librdkafka and its bindings. */
   private static final List<String> IGNORE = List.of("librdkafka", "confluent-kafka", "rdkafka");
 
   private Courtesies() {}
 
   /**
-   * What is known of a client's manners.
+   * Looks up a client's throttle support.
    *
-   * @param software as it named itself; null where it did not
+   * @param software the name from the ApiVersions request, or null if there is none
    */
   static Courtesy of(@Nullable String software) {
     if (software == null) {

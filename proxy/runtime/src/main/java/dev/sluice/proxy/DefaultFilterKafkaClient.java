@@ -36,18 +36,18 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one filter asks the Kafka cluster on its own account: over one connection, made when there
- * is something to ask, in order. Everything but {@link #ask} is done on one event loop. What is not
- * answered in time ends the connection: what was asked after it would be late, too.
+ * Sends a filter's own requests to the upstream cluster, in order, over one lazily opened
+ * connection. A timeout closes the connection, because later responses would be late too.
+ *
+ * <p>Requests may be submitted from any thread; all I/O runs on one event loop.
  */
 final class DefaultFilterKafkaClient implements FilterKafkaClient {
 
-  /** Bound on an answer, in bytes. */
   static final int MAX_ANSWER_BYTES = 16 * 1024 * 1024;
 
   private static final ByteBufAllocator HEAP = new UnpooledByteBufAllocator(false);
 
-  /** Behind the length, the API's key and its version. */
+  /** The correlation ID follows the length, API key and API version. */
   static final int CORRELATION_ID_AT = FrameValidator.LENGTH_BYTES + 2 * Short.BYTES;
 
   private final FilterConfig filter;
@@ -56,10 +56,10 @@ final class DefaultFilterKafkaClient implements FilterKafkaClient {
 
   private final AtomicInteger open = new AtomicInteger();
 
-  /** The same as futures, for an event loop that takes nothing more. */
+  /** Allows failing the outstanding calls after the event loop has shut down. */
   private final Set<CompletableFuture<ApiMessage>> unanswered = ConcurrentHashMap.newKeySet();
 
-  /** In the order of asking; at most as many as may be open. */
+  /** Outstanding calls in request order. */
   private final Queue<Question> questions = new ArrayDeque<>();
 
   private @Nullable Channel channel;
@@ -74,7 +74,7 @@ final class DefaultFilterKafkaClient implements FilterKafkaClient {
   }
 
   @Override
-  @SuppressWarnings("UndefinedEquals") // Each is itself, and that is what is meant.
+  @SuppressWarnings("UndefinedEquals") // Futures are compared by identity on purpose.
   public CompletionStage<ApiMessage> ask(ApiMessage request, short version) {
     var answer = new CompletableFuture<ApiMessage>();
     int now = open.incrementAndGet();
@@ -105,7 +105,7 @@ final class DefaultFilterKafkaClient implements FilterKafkaClient {
     return "sluice-filter-" + filter.name();
   }
 
-  /** Written in memory that nobody has to release; the correlation id comes later. */
+  /** Encodes a request into a buffer that needs no release. The caller sets the correlation ID. */
   static ByteBuf frame(String clientId, ApiMessage request, short version) {
     if (request instanceof ProduceRequestData produce && produce.acks() == 0) {
       throw new IllegalArgumentException("expected a request with an answer, found acks=0");
@@ -129,7 +129,6 @@ final class DefaultFilterKafkaClient implements FilterKafkaClient {
     }
   }
 
-  /** One question that is open. */
   private static final class Question {
     final short key;
     final short version;
@@ -156,8 +155,6 @@ final class DefaultFilterKafkaClient implements FilterKafkaClient {
       }
     }
   }
-
-  // ---- on the event loop ---------------------------------------------------------------------
 
   private void take(Question question) {
     if (closed) {
@@ -228,7 +225,7 @@ final class DefaultFilterKafkaClient implements FilterKafkaClient {
     return new IOException("filter '" + filter.name() + "' asks the Kafka cluster: " + why);
   }
 
-  /** Nothing is answered any more. Safe from every thread. */
+  /** Fails all outstanding calls and closes the connection. Thread-safe. */
   void close() {
     try {
       loop.execute(
@@ -240,12 +237,11 @@ final class DefaultFilterKafkaClient implements FilterKafkaClient {
             }
           });
     } catch (RejectedExecutionException _) {
-      // The proxy has ended, all its connections with it, and who dialled is told nothing.
+      // The event loop has shut down, so nothing else will complete these futures.
       unanswered.forEach(answer -> answer.completeExceptionally(isClosed()));
     }
   }
 
-  /** What a broker says. */
   private final class Answers extends ChannelInboundHandlerAdapter {
 
     @Override
@@ -275,7 +271,6 @@ final class DefaultFilterKafkaClient implements FilterKafkaClient {
       }
     }
 
-    /** It will not answer any more. */
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
       if (event instanceof ChannelInputShutdownEvent) {

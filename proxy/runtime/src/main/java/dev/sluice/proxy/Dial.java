@@ -24,15 +24,14 @@ import java.util.Queue;
 import java.util.StringJoiner;
 
 /**
- * One attempt to reach a broker: address after address, each within the connect time-out, until one
- * answers. Runs on the event loop that the connection will live on.
+ * Connects to a broker by trying each resolved address in turn, each with its own connect timeout.
+ * Runs on the event loop of the resulting channel.
  */
 final class Dial {
 
-  /** An address of an endpoint. */
   private record Place(Endpoint endpoint, InetSocketAddress address) {}
 
-  /** Who reads a connection is said when it is made; this leaves the pipeline by itself. */
+  /** Bootstrap requires a handler, but the caller installs its own after connecting. */
   private static final ChannelHandler NOTHING_YET =
       new ChannelInitializer<SocketChannel>() {
         @Override
@@ -49,7 +48,6 @@ final class Dial {
   private final StringJoiner failures = new StringJoiner("; ");
   private final Promise<Channel> promise;
 
-  /** Whether somebody was reached with whom TLS could not be agreed upon. */
   private boolean distrusted;
 
   private Dial(BrokerConnector way, EventLoop loop, List<Endpoint> endpoints) {
@@ -64,12 +62,12 @@ final class Dial {
   }
 
   /**
-   * Begins an attempt.
+   * Starts connecting.
    *
-   * @param endpoints in the order of trying, not empty
-   * @return a connected channel without handlers that does not read until told to; fails with a
-   *     {@link ConnectException} that names every address tried, which is a {@link
-   *     UpstreamTlsException} if TLS was in the way somewhere
+   * @param endpoints at least one endpoint, in order of preference
+   * @return a future for a connected channel with auto-read disabled; fails with a {@link
+   *     ConnectException} that lists every address tried, or an {@link UpstreamTlsException} if any
+   *     TLS negotiation failed
    */
   static Future<Channel> to(List<Endpoint> endpoints, EventLoop loop, BrokerConnector way) {
     var dial = new Dial(way, loop, endpoints);
@@ -136,7 +134,6 @@ final class Dial {
             });
   }
 
-  /** Agrees upon TLS, where it is spoken. */
   private void agree(Place place, SocketChannel channel) {
     BrokerRoute.attach(channel, place.endpoint());
     encryption.speakWith(channel, place.endpoint(), engine);
@@ -167,7 +164,7 @@ final class Dial {
             });
   }
 
-  /** What fails in a handshake is told by its future. */
+  /** Closes the channel on an error or EOF. The handshake future reports the failure. */
   private static final class Silent extends ChannelInboundHandlerAdapter {
     @Override
     public void exceptionCaught(ChannelHandlerContext channel, Throwable failure) {

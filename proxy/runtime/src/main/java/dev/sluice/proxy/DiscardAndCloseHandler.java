@@ -7,8 +7,8 @@ import io.netty.util.ReferenceCountUtil;
 import java.time.Duration;
 
 /**
- * Says the end to a client that waited and will not be served. What it has sent is read and
- * forgotten: closing over unread bytes would reset the connection.
+ * Gracefully closes a connection that will not be served. Its input is read and discarded, because
+ * closing a socket with unread bytes would reset the connection.
  */
 final class DiscardAndCloseHandler extends ChannelInboundHandlerAdapter {
 
@@ -18,13 +18,15 @@ final class DiscardAndCloseHandler extends ChannelInboundHandlerAdapter {
     this.farewell = farewell;
   }
 
-  /** On the event loop of the client; always done. */
+  /**
+   * Rejects a connection on its event loop. Always returns true, so it can serve as an acceptor.
+   */
   static boolean say(AcceptedConnection client) {
     say(client.client());
     return true;
   }
 
-  /** The same to somebody who was not at a door yet. */
+  /** Rejects a channel that has not been routed to a listener. */
   static void say(SocketChannel client) {
     var farewell =
         new GracefulChannelCloser(

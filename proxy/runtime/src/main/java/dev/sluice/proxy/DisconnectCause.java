@@ -2,40 +2,40 @@ package dev.sluice.proxy;
 
 import java.util.Locale;
 
-/** Why a client connection ended. The label of {@code sluice_disconnects_total}. */
+/** The reason a client connection closed, used as a label of {@code sluice_disconnects_total}. */
 public enum DisconnectCause {
-  /** The client closed it. */
+  /** The client closed the connection. */
   CLIENT_CLOSED,
-  /** The Kafka broker closed it. */
+  /** The broker closed the connection. */
   UPSTREAM_CLOSED,
   /** No address of the Kafka broker could be reached. */
   UPSTREAM_UNREACHABLE,
   /** The client authenticated with another broker before its own broker's address was known. */
   REROUTED,
-  /** The client sent what is no Kafka request, or one that the proxy does not know. */
+  /** The client sent a malformed or unsupported request. */
   BAD_REQUEST,
-  /** The Kafka broker sent what is no answer to what was asked. */
+  /** The broker sent a malformed or unexpected response. */
   BAD_RESPONSE,
-  /** The client and its gateway could not agree upon TLS. */
+  /** The TLS handshake with the client failed. */
   TLS_FAILED,
-  /** A filter ended it, or failed. */
+  /** A filter failed or closed the connection. */
   FILTERED,
-  /** Nothing moved for longer than the idle time-out. */
+  /** An idle timeout expired. */
   IDLE,
-  /** A request or a response had begun, and did not go on. */
+  /** A partial request or response timed out. */
   STALLED,
-  /** The virtual cluster had as many connections as it may have. */
+  /** The virtual cluster was at its connection limit. */
   TOO_MANY_CONNECTIONS,
-  /** No memory was left for its bytes. */
+  /** The proxy ran out of memory. */
   NO_MEMORY,
-  /** A drain, after everything in flight was answered. */
+  /** A drain closed the connection after all in-flight requests completed. */
   DRAINED,
-  /** A drain whose deadline passed. */
+  /** A drain force-closed the connection at its deadline. */
   FORCED,
-  /** The socket failed, or the proxy did. */
+  /** A socket error or an unexpected exception occurred. */
   FAILED;
 
-  /** As in metrics and logs. */
+  /** Returns the name used in metrics and logs. */
   public String label() {
     return name().toLowerCase(Locale.ROOT);
   }

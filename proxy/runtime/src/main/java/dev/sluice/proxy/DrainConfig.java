@@ -4,14 +4,14 @@ import dev.sluice.lifecycle.quiesce.QuiesceLimits;
 import java.time.Duration;
 
 /**
- * How a virtual cluster drains.
+ * The drain settings of a virtual cluster.
  *
- * @param timeout the longest that a drain takes; zero cuts at once
- * @param pause for how long a client is asked to send nothing, from {@link QuiesceLimits#MIN_PAUSE}
- *     to {@link QuiesceLimits#MAX_PAUSE}
- * @param reconnectWait how long a client may take to come back to one node before its connections
- *     to the next are closed, up to {@link QuiesceLimits#MAX_RECONNECT_WAIT}
- * @param manner {@link DrainStrategy#QUIET}, but for measurements
+ * @param timeout the maximum duration of a drain; zero force-closes immediately
+ * @param pause the throttle time sent to clients, from {@link QuiesceLimits#MIN_PAUSE} to {@link
+ *     QuiesceLimits#MAX_PAUSE}
+ * @param reconnectWait how long to wait for a client to reconnect to one node before draining its
+ *     connections to the next, up to {@link QuiesceLimits#MAX_RECONNECT_WAIT}
+ * @param manner {@link DrainStrategy#QUIET}, except in measurements
  */
 public record DrainConfig(
     Duration timeout, Duration pause, Duration reconnectWait, DrainStrategy manner) {
@@ -20,17 +20,17 @@ public record DrainConfig(
 
   public static final DrainConfig DEFAULT = within(DEFAULT_TIMEOUT);
 
-  /** Quietly. */
+  /** Creates a configuration with the default strategy. */
   public DrainConfig(Duration timeout, Duration pause, Duration reconnectWait) {
     this(timeout, pause, reconnectWait, DrainStrategy.QUIET);
   }
 
-  /** With the usual pause and wait. */
+  /** Returns the default configuration with the given timeout. */
   public static DrainConfig within(Duration timeout) {
     return new DrainConfig(timeout, QuiesceLimits.PAUSE, QuiesceLimits.RECONNECT_WAIT);
   }
 
-  /** The same, in another manner. */
+  /** Returns a copy with the given strategy. */
   public DrainConfig by(DrainStrategy other) {
     return new DrainConfig(timeout, pause, reconnectWait, other);
   }

@@ -13,9 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The drains and handovers of one virtual cluster, one at a time, and the report of the last one.
- * It is made when everything that was cut is counted. Belongs to the control thread, but what is
- * said to be safe from elsewhere.
+ * Runs the drains and generation switches of one virtual cluster, one at a time, and keeps the last
+ * report.
+ *
+ * <p>Use only on the control thread unless noted otherwise.
  */
 final class DrainManager {
 
@@ -25,7 +26,7 @@ final class DrainManager {
   private final NetworkContext engine;
   private final ClusterMetrics meters;
 
-  /** Succeeds when all that was cut so far is counted, and all reports are made. */
+  /** Succeeds once all force-closed connections are counted and all reports are published. */
   private Future<?> reported;
 
   private @Nullable Generation welcoming;
@@ -39,26 +40,26 @@ final class DrainManager {
     this.reported = engine.control().newSucceededFuture(null);
   }
 
-  /** How far the running one has come. Safe from every thread. */
+  /** Returns the progress of the active drain, if any. Thread-safe. */
   Optional<DrainProgress> progress() {
     return Optional.ofNullable(running).map(DrainOperation::progress);
   }
 
-  /** What the last one came to. Safe from every thread. */
+  /** Returns the report of the last completed drain, if any. Thread-safe. */
   Optional<DrainReport> last() {
     return Optional.ofNullable(last);
   }
 
   /**
-   * Connections of these generations leave, from now on. One that is running goes on as part of it.
+   * Starts a drain, which supersedes the active one.
    *
-   * @param whenQuiet is told when no connection is left
+   * @param whenQuiet called when no connection remains
    */
   void begin(DrainOperation.Leave leave, Instant deadline, Runnable whenQuiet) {
     report(running);
     var times = new DrainOperation.Times(engine.clock().instant(), deadline);
     var ears = new DrainOperation.Ears(whenQuiet, this::tellSlow);
-    // Whoever looks from elsewhere sees the one or the other, and never none.
+    // Replaced in one write, so that other threads never see a gap between the two drains.
     running = new DrainOperation(leave, times, engine.control(), ears);
   }
 
@@ -75,13 +76,12 @@ final class DrainManager {
     }
   }
 
-  /** Clients that come to this generation are who has left another one. */
+  /** Notifies the active drain of clients that reconnect to the given generation. */
   void welcomedBy(Generation next) {
     welcoming = next;
     next.connections().tellReturns(running);
   }
 
-  /** The running one has to have ended sooner. */
   void tighten(Instant deadline) {
     var now = running;
     if (now != null) {
@@ -89,7 +89,6 @@ final class DrainManager {
     }
   }
 
-  /** What is left of the connections of these generations ends, at once. */
   void cut(Collection<Generation> generations) {
     for (var generation : generations) {
       int connections = generation.connections().size();
@@ -105,7 +104,7 @@ final class DrainManager {
     }
   }
 
-  /** The running one, if there is one, is over: it is reported. */
+  /** Completes the active drain, if any, and publishes its report. */
   void end() {
     var over = running;
     running = null;
@@ -123,7 +122,7 @@ final class DrainManager {
     }
     var ended = engine.clock().instant();
     Promise<Void> made = engine.control().newPromise();
-    // By the executor: what is counted already waits there.
+    // Run after the counter updates that are already queued on the control thread.
     reported.addListener(
         _ ->
             engine
@@ -156,7 +155,7 @@ final class DrainManager {
         .log(report.way() == Way.DRAIN ? "Drained" : "Left the former generation");
   }
 
-  /** Succeeds when all reports are made, and something else has happened. */
+  /** Returns a future that completes once all reports are published and {@code other} is done. */
   Future<?> reportedAnd(Future<?> other) {
     return both(reported, other);
   }

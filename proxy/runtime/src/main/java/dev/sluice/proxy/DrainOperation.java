@@ -13,9 +13,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections of one generation, or of two, leave: for a drain, or because another generation
- * has taken over. Knows who is left and what it came to. Belongs to the control thread, but what is
- * said to be safe from elsewhere.
+ * Closes the connections of one or more generations, or switches them to a new generation, and
+ * tracks the progress.
+ *
+ * <p>Use only on the control thread, except for the listener methods and {@link #progress}.
  */
 final class DrainOperation implements ConnectionRegistry.Leaving, ConnectionRegistry.Returns {
 
@@ -33,12 +34,7 @@ final class DrainOperation implements ConnectionRegistry.Leaving, ConnectionRegi
   private volatile Instant deadline;
   private volatile QuiesceReport counted = QuiesceReport.NONE;
 
-  /**
-   * Begins: from now on connections leave.
-   *
-   * @param times when it has begun, and by when all have left or are cut
-   * @param ears whom to tell
-   */
+  /** Creates and starts the drain. */
   DrainOperation(Leave leave, Times times, EventExecutor control, Ears ears) {
     this.leave = leave;
     this.since = times.since();
@@ -59,7 +55,7 @@ final class DrainOperation implements ConnectionRegistry.Leaving, ConnectionRegi
     } else {
       connections.forEach(connection -> connection.switchTo(next, terms));
     }
-    // Not at once: whoever begins this has more to do first.
+    // Deferred so that the caller can finish its transition first.
     control.execute(this::tellIfQuiet);
   }
 
@@ -72,10 +68,10 @@ final class DrainOperation implements ConnectionRegistry.Leaving, ConnectionRegi
   }
 
   /**
-   * Who leaves, and how.
+   * The connections to drain and their destination.
    *
-   * @param left the generations that are left, oldest first
-   * @param staysWith whose the connections are afterwards; null where all have to close
+   * @param left the generations to drain, oldest first
+   * @param staysWith the generation to switch connections to, or null to close them
    */
   record Leave(Way way, List<Generation> left, @Nullable Generation staysWith) {
     Leave {
@@ -84,14 +80,13 @@ final class DrainOperation implements ConnectionRegistry.Leaving, ConnectionRegi
   }
 
   /**
-   * Who hears of it, on the control thread.
+   * Callbacks that run on the control thread.
    *
-   * @param whenQuiet no connection is left; perhaps more than once
-   * @param whenSlow it takes long, and these are some of those that are left; at most once
+   * @param whenQuiet called when no connection remains, possibly more than once
+   * @param whenSlow called at most once, with a sample of the remaining connections
    */
   record Ears(Runnable whenQuiet, Consumer<List<RemainingConnection>> whenSlow) {}
 
-  /** When a departure began and has to have ended. */
   record Times(Instant since, Instant deadline) {
 
     Duration budget() {
@@ -105,7 +100,6 @@ final class DrainOperation implements ConnectionRegistry.Leaving, ConnectionRegi
         QuiesceOptions.Way.PAUSE_AND_CLOSE, drain.pause(), System.nanoTime(), budget);
   }
 
-  /** It has to have ended sooner. */
   void tighten(Times nearer) {
     deadline = nearer.deadline();
     terms = terms(nearer.budget());
@@ -113,7 +107,7 @@ final class DrainOperation implements ConnectionRegistry.Leaving, ConnectionRegi
     leave.left().forEach(one -> one.connections().stream().forEach(each -> each.tighten(terms)));
   }
 
-  /** It is over; what is still counted belongs to its report. */
+  /** Stops scheduling and monitoring. Results that arrive later still count towards the report. */
   void end() {
     over = true;
     tours.end();
@@ -125,8 +119,6 @@ final class DrainOperation implements ConnectionRegistry.Leaving, ConnectionRegi
       tours.join(connection);
     }
   }
-
-  // ---- what happens to connections, on their event loops -------------------------------------
 
   @Override
   public void onAcceptCompleted() {
@@ -184,9 +176,7 @@ final class DrainOperation implements ConnectionRegistry.Leaving, ConnectionRegi
     return leave.left().stream().mapToInt(generation -> generation.connections().size()).sum();
   }
 
-  // ---- what can be seen ----------------------------------------------------------------------
-
-  /** How far it has come. Safe from every thread. */
+  /** Returns the current progress. Thread-safe. */
   DrainProgress progress() {
     return new DrainProgress(
         leave.way(),
@@ -198,7 +188,6 @@ final class DrainOperation implements ConnectionRegistry.Leaving, ConnectionRegi
         counted);
   }
 
-  /** What it came to. */
   DrainReport report(Instant now) {
     return new DrainReport(
         leave.way(),

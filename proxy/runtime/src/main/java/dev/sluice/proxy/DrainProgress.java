@@ -6,14 +6,12 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * How far a drain, or the leaving of a former generation, has come.
+ * The progress of a drain or generation switch.
  *
- * @param way {@code DRAIN} of every drain, whatever it is for
- * @param deadline when what is left is cut
- * @param connectionsAtFirst how many there were when it began
- * @param connectionsLeft how many there still are
- * @param waitsFor some of those, the longest waiting first; empty while it is young
- * @param counted what it came to for those who have gone
+ * @param way the switch mode; {@code DRAIN} for any drain, regardless of its purpose
+ * @param deadline when the remaining connections are force-closed
+ * @param waitsFor a sample of the remaining connections, longest wait first; initially empty
+ * @param counted the results of the connections drained so far
  */
 public record DrainProgress(
     Way way,
@@ -28,7 +26,7 @@ public record DrainProgress(
     waitsFor = List.copyOf(waitsFor);
   }
 
-  /** How many connections have gone, or gone over, so far. */
+  /** Returns the number of connections closed or switched so far. */
   public int connectionsGone() {
     return counted.outcomes().values().stream().mapToInt(Integer::intValue).sum();
   }

@@ -6,12 +6,12 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * What a drain, or the leaving of a former generation, came to.
+ * The result of a drain or generation switch.
  *
- * @param way {@code DRAIN} of every drain, whatever it was for
- * @param generation that was left
- * @param connections how many there were when it began
- * @param counted what became of them; what was cut included
+ * @param way the switch mode; {@code DRAIN} for any drain, regardless of its purpose
+ * @param generation the drained generation
+ * @param connections the number of connections at the start
+ * @param counted the results of all connections, including force-closed ones
  */
 public record DrainReport(
     Way way,

@@ -21,14 +21,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Marks connections in the order that {@link DrainOrder} decides: of one client node by node, of
- * different clients side by side. Belongs to the control thread.
+ * Quiesces connections in the order chosen by {@link DrainOrder}: one node at a time for each
+ * client, and different clients concurrently. Use only on the control thread.
  */
 final class DrainScheduler {
 
   /**
-   * For how long those are gathered that come one by one: what keeps one connection of a client
-   * from being switched mostly keeps the others, too, and together they have an order.
+   * How long individually added connections are batched. If one of a client's connections cannot be
+   * switched, the others usually cannot either, and they must be ordered together.
    */
   private static final Duration GATHERING = Duration.ofMillis(100);
 
@@ -49,7 +49,6 @@ final class DrainScheduler {
     this.control = control;
   }
 
-  /** Begins with these. */
   void begin(Collection<ClientConnection> all) {
     List<ConnectionKey> found = new ArrayList<>();
     for (var connection : all) {
@@ -73,7 +72,7 @@ final class DrainScheduler {
     return link;
   }
 
-  /** This one, too; if it has a turn already that is its turn. */
+  /** Adds a connection unless it is already scheduled. */
   void join(ClientConnection connection) {
     if (links.containsKey(connection)) {
       return;
@@ -92,7 +91,6 @@ final class DrainScheduler {
     begin(all);
   }
 
-  /** A connection is closed. */
   void closed(ClientConnection connection) {
     gathered.remove(connection);
     var link = links.remove(connection);
@@ -108,7 +106,7 @@ final class DrainScheduler {
     }
   }
 
-  /** All has to be quiet sooner; what is marked already has to be told, too. */
+  /** Moves the deadline earlier. The caller must update connections that are already quiescing. */
   void tighten(QuiesceOptions nearer) {
     terms = nearer;
     long at = System.nanoTime();
@@ -120,7 +118,7 @@ final class DrainScheduler {
     }
   }
 
-  /** A client has come back and was answered: the next node's turn need not wait for it. */
+  /** Lets a client's next node proceed, because its new connection has received a response. */
   void returned(ConnectionKey link) {
     var tour = tours.get(link.client());
     if (tour != null && !tour.isDone()) {
@@ -129,12 +127,11 @@ final class DrainScheduler {
     }
   }
 
-  /** How often a client had not come back to a node before the next one. */
+  /** Returns how often a client did not reconnect before its next node was drained. */
   int waitsRanOut() {
     return tours.values().stream().mapToInt(ClientDrainState::waitsRanOut).sum();
   }
 
-  /** Nothing more is marked. */
   void end() {
     timers.values().forEach(timer -> timer.cancel(false));
     timers.clear();

@@ -1,14 +1,14 @@
 package dev.sluice.proxy;
 
 /**
- * How connections are brought to their end. Only the first is for use; the others are there to
- * measure what it is worth.
+ * The method by which a drain closes connections. Only {@link #QUIET} is meant for production; the
+ * others are baselines for measurements.
  */
 public enum DrainStrategy {
-  /** Node by node, each asked to pause, and closed in the silence. */
+  /** Throttles connections node by node and closes each while the client is not sending. */
   QUIET,
-  /** All at once: not read any more, what is in flight is answered, then each is closed. */
+  /** Stops reading all connections and closes each when its in-flight requests complete. */
   UNREAD,
-  /** All at once, whatever is in flight. */
+  /** Closes all connections immediately. */
   AT_ONCE
 }

@@ -1,16 +1,11 @@
 package dev.sluice.proxy;
 
 /**
- * How far the two ends of a connection are, and what follows. A value.
+ * A snapshot of a connection that determines the next step in closing it.
  *
- * @param clientEnded the client has sent its last byte
- * @param clientGone its socket is closed
- * @param parked something was read and is not forwarded yet
- * @param dialling a broker is being reached
- * @param forwarded all that was read has left for the broker, or never will
- * @param quieting it goes quiet: that has the say
- * @param ending both sides are being told the end
- * @param unanswered how many requests were read and whose answers have not left
+ * @param dialling whether a request is waiting for a broker connection or a filter
+ * @param forwarded whether nothing more will be written to the broker
+ * @param quieting whether the quiesce state machine decides when to close
  */
 record EndsReading(
     boolean clientEnded,
@@ -22,16 +17,14 @@ record EndsReading(
     boolean ending,
     int unanswered) {
 
-  /** What follows. */
   enum Next {
     NOTHING,
-    /** The broker is told that nothing more comes; it has still to answer. */
+    /** Send EOF to the broker and wait for the remaining responses. */
     TELL_BROKER,
-    /** Both sides are told the end: nothing is left to do. */
+    /** Close both channels. */
     END
   }
 
-  /** What was read and waits for a broker to be reached is left to do. */
   Next next() {
     if (!clientEnded || parked || dialling || quieting || ending) {
       return Next.NOTHING;
@@ -39,7 +32,7 @@ record EndsReading(
     return unanswered == 0 ? Next.END : Next.TELL_BROKER;
   }
 
-  /** What a client that is gone has sent is still worth a drain's patience. */
+  /** Returns whether the client is gone and its requests are forwarded. A drain waits for both. */
   boolean isOver() {
     return clientGone && forwarded;
   }

@@ -11,12 +11,11 @@ import io.netty.channel.epoll.EpollIoOps;
 import io.netty.util.concurrent.ThreadAwareExecutor;
 
 /**
- * Native epoll that keeps a socket registered while nothing is wanted of it.
+ * An epoll transport that keeps a socket registered while its interest set is empty.
  *
- * <p>Netty 4.2.13 to 4.2.20 take a socket out of the epoll set when no event of it is wanted, and
- * fail (ENOENT) when some is again. That is the life of every connection that is paused while its
- * peer says its end: the connection was cut when it was resumed. An error is always reported,
- * wanted or not, so wanting errors in place of nothing changes nothing else.
+ * <p>Netty 4.2.13 to 4.2.20 remove such a socket from the epoll set and fail with ENOENT when
+ * interest is restored. This breaks any connection whose peer half-closes while reads are paused.
+ * Substituting EPOLLERR for the empty set is harmless, because epoll always reports errors.
  */
 final class EpollRegistrationWorkaround implements IoHandlerFactory {
 

@@ -11,14 +11,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The filters of one generation, in the order in which requests pass them. What none of them wants
- * costs the look at a bit. Safe from every thread.
+ * The filters of one generation, in request order. A message that no filter intercepts costs only a
+ * bit test. Thread-safe.
  */
 final class FilterChain {
 
   private static final Logger LOG = LoggerFactory.getLogger(FilterChain.class);
 
-  /** One filter, what it wants, and what it asks. */
   record Link(
       FilterConfig spec, Filter filter, ApiSelector wanted, DefaultFilterKafkaClient inquiries) {}
 
@@ -48,7 +47,6 @@ final class FilterChain {
     this.wanted = links.stream().map(Link::wanted).reduce(ApiSelector.NOTHING, ApiSelector::or);
   }
 
-  /** A chain without filters. */
   static FilterChain empty() {
     return new FilterChain(List.of());
   }
@@ -74,7 +72,7 @@ final class FilterChain {
     return wanted.response(key, version);
   }
 
-  /** Lets go of the filters, once; on a thread of its own, since they may take their time. */
+  /** Closes the filters on a separate thread, because they may block. Idempotent. */
   void close() {
     if (!closed.getAndSet(true) && !links.isEmpty()) {
       Thread.ofVirtual().name("filter-close").start(() -> links.forEach(FilterChain::close));
@@ -85,7 +83,7 @@ final class FilterChain {
     close(link.spec(), link.filter(), link.inquiries());
   }
 
-  /** Closes a filter whatever it throws. */
+  /** Closes a filter and its Kafka client, logging any exception from the filter. */
   static void close(FilterConfig spec, Filter filter, DefaultFilterKafkaClient inquiries) {
     try {
       filter.close();

@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Makes the filters of a generation, all or none, on a thread of its own: what a filter does to
- * initialize may block.
+ * Creates either all of a generation's filters or none. Runs on a separate thread, because filter
+ * initialization may block.
  */
 final class FilterChainFactory {
 
-  /** How long the filters of one generation may take to initialize, all together. */
+  /** The timeout for all filters of a generation combined. */
   static final Duration LIMIT = Duration.ofSeconds(30);
 
   private final Generation generation;
@@ -26,9 +26,10 @@ final class FilterChainFactory {
   }
 
   /**
-   * Begins.
+   * Starts creating the chain.
    *
-   * @return fails with a {@link InitializationException}, after closing what was made
+   * @return a future that fails with {@link InitializationException}, in which case the filters
+   *     already created are closed
    */
   static Future<FilterChain> of(Generation generation) {
     var control = generation.engine().control();

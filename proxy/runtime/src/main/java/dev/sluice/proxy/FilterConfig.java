@@ -7,19 +7,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A filter that a virtual cluster uses. Equal specifications make equal filters.
+ * The configuration of one filter. Equal configurations produce equivalent filters.
  *
- * @param name of its definition
- * @param factory of its type; any instance is as good as another of its class
- * @param settings complete and checked
- * @param timeLimit how long it may take over one request or response
+ * @param name the name of the filter definition
+ * @param factory the factory of the filter type, compared by class
+ * @param settings the validated settings, including defaults
+ * @param timeLimit the maximum time to process one request or response
  */
 public record FilterConfig(
     String name, FilterFactory factory, Settings settings, Duration timeLimit) {
 
   public static final Duration DEFAULT_TIME_LIMIT = Duration.ofSeconds(5);
 
-  /** Equal for equal specifications. Of the settings, which may be secret, it tells a digest. */
+  /** Returns a string that identifies this configuration. Settings may be secret and are hashed. */
   String fingerprint() {
     return "%s %s %s %s"
         .formatted(name, factory.getClass().getName(), timeLimit, settings.digest());

@@ -177,7 +177,7 @@ final class FilterInvocation {
     }
   }
 
-  /** One call of one filter, with its time limit. */
+  /** A single filter call, subject to the filter's timeout. */
   private final class Invocation<V> {
     private final FilterConfig filter;
     private final CompletableFuture<V> result = new CompletableFuture<>();

@@ -6,16 +6,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Where clients reach a virtual cluster, and how it tells its nodes apart.
+ * The configuration of a gateway, through which clients connect to a virtual cluster.
  *
- * @param name unique within its virtual cluster
- * @param bindAddress a local address to listen on; empty: all of them
- * @param bootstrapAddress what clients are configured with; its port is listened on
- * @param nodes what stands for which node
- * @param advertisedBrokerAddressPattern the host told to clients for a node; {@code $(nodeId)} in
- *     it is replaced
- * @param tls how clients are spoken with; empty: in plain text
- * @param proxyProtocol whether who connects says for whom
+ * @param name a name that is unique within the virtual cluster
+ * @param bindAddress the local address to listen on, or empty for all addresses
+ * @param bootstrapAddress the address that clients bootstrap from; the proxy listens on its port
+ * @param nodes how a connection identifies its node
+ * @param advertisedBrokerAddressPattern the advertised broker host, in which {@code $(nodeId)} is
+ *     substituted
+ * @param tls the TLS settings, or empty for plaintext
+ * @param proxyProtocol whether connections start with a PROXY protocol header
  */
 public record GatewayConfig(
     String name,
@@ -26,7 +26,7 @@ public record GatewayConfig(
     Optional<TlsConfig> tls,
     ProxyProtocol proxyProtocol) {
 
-  /** In plain text; the port identifies the node. */
+  /** Creates a plaintext gateway with one port per node. */
   public GatewayConfig(
       String name,
       Optional<String> bindAddress,
@@ -44,15 +44,14 @@ public record GatewayConfig(
         ProxyProtocol.DISABLED);
   }
 
-  /** What stands for which node. */
+  /** The scheme that maps a connection to a node. */
   public sealed interface Nodes {
 
     /**
-     * One port to bootstrap from and one for each node: the nodes of all ranges, in order, stand on
-     * consecutive ports.
+     * Assigns consecutive ports to the nodes of all ranges, in order.
      *
      * @param startPort the port of the first node
-     * @param ranges the node ids that the gateway can present
+     * @param ranges the node IDs that the gateway exposes
      */
     record ByPort(int startPort, List<NodeIdRange> ranges) implements Nodes {
       public ByPort {
@@ -61,45 +60,44 @@ public record GatewayConfig(
     }
 
     /**
-     * The host name that a client asks for in its TLS handshake; the port of the bootstrap address
-     * is that of all nodes, and may be shared by several gateways.
+     * Identifies the node by the SNI host name. All nodes use the bootstrap port, which several
+     * gateways may share.
      *
-     * @param advertisedPort the port told to clients; another one where something in between maps
-     *     ports
+     * @param advertisedPort the port advertised to clients, which differs behind a port mapping
      */
     record ByHostName(int advertisedPort) implements Nodes {}
   }
 
-  /** Whether connections begin with a header of the PROXY protocol. */
+  /** Whether connections start with a PROXY protocol header. */
   public enum ProxyProtocol {
-    /** A header is no Kafka request. */
+    /** A header is treated as a malformed request. */
     DISABLED,
-    /** With or without. */
+    /** The header is optional. */
     ALLOWED,
-    /** Who sends none is not served. */
+    /** Connections without a header are rejected. */
     REQUIRED
   }
 
   /**
-   * A range of node ids, both ends included.
+   * An inclusive range of node IDs.
    *
-   * @param name unique within its gateway
-   * @param start the first id, from 0
-   * @param end the last id, at least {@code start}
+   * @param name a name that is unique within the gateway
+   * @param start the first ID, at least 0
+   * @param end the last ID, at least {@code start}
    */
   public record NodeIdRange(String name, int start, int end) {}
 
-  /** The port of the first node; of a gateway that goes by host names, of all. */
+  /** Returns the port of the first node, or the shared port with SNI routing. */
   public int nodeStartPort() {
     return nodes instanceof Nodes.ByPort(int startPort, _) ? startPort : bootstrapAddress.port();
   }
 
-  /** The node ids that it can present; of a gateway that goes by host names none: it can all. */
+  /** Returns the exposed node IDs. Empty with SNI routing, which exposes every node. */
   public List<NodeIdRange> nodeIdRanges() {
     return nodes instanceof Nodes.ByPort(_, var ranges) ? ranges : List.of();
   }
 
-  /** The same, spoken with in another way. */
+  /** Returns a copy with the given TLS settings. */
   public GatewayConfig withTls(Optional<TlsConfig> other) {
     return new GatewayConfig(
         name,

@@ -7,12 +7,12 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * A place where a generation wants its clients to arrive.
+ * A local address on which a generation accepts clients.
  *
- * @param at a local address and port; one socket listens there, whichever generations name it
- * @param names that clients ask for there; empty: all that arrive there are meant
- * @param gateway whose addresses clients are told who arrive here
- * @param node that the port stands for; empty: any, it is the bootstrap port, or a client says it
+ * @param at the address to bind; generations that use the same address share its socket
+ * @param names the SNI host names served here, or empty for port-based routing
+ * @param gateway the mapping whose addresses are advertised to these clients
+ * @param node the node of this port; empty for a bootstrap port and for SNI routing
  */
 record GatewayEndpoint(
     InetSocketAddress at,
@@ -20,13 +20,13 @@ record GatewayEndpoint(
     NodeAddressMapping gateway,
     OptionalInt node) {
 
-  /** What makes it the same place as another. */
+  /** Returns the key that identifies this endpoint's listener across generations. */
   ListenerKey doorway() {
     var address = at.getAddress();
     return doorway(address.isAnyLocalAddress() ? "" : address.getHostAddress());
   }
 
-  /** The place at the same port of all this machine's addresses. */
+  /** Returns the key for the same port on the wildcard address. */
   ListenerKey everywhere() {
     return doorway("");
   }
@@ -37,12 +37,12 @@ record GatewayEndpoint(
         names.map(SniHostPattern::toString).orElse(""));
   }
 
-  /** For which node somebody is here. */
+  /** Returns the node that a client requested, or empty for bootstrap. */
   OptionalInt node(AcceptedConnection client) {
     return names.isPresent() ? client.node() : node;
   }
 
-  /** What it is for, in words: {@code node 1 of gateway local}. */
+  /** Returns a description such as {@code node 1 of gateway local}. */
   String purpose() {
     return (node.isPresent() ? "node " + node.getAsInt() : "bootstrap") + " of " + gateway;
   }

@@ -15,7 +15,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Where the clients of one generation arrive, by its gateways. A value once it is there. */
+/** The endpoints of all gateways of one generation. Immutable once resolved. */
 final class GatewayEndpoints {
 
   private final List<NodeAddressMapping> gateways;
@@ -26,10 +26,10 @@ final class GatewayEndpoints {
   }
 
   /**
-   * Looks up the addresses to listen on.
+   * Resolves the bind addresses of the gateways.
    *
-   * @param gateways at least one
-   * @return on this executor; fails with {@link InitializationException}
+   * @param gateways at least one gateway
+   * @return a future on the given executor that may fail with {@link InitializationException}
    */
   static Future<GatewayEndpoints> of(List<NodeAddressMapping> gateways, EventExecutor control) {
     var entrances = new GatewayEndpoints(gateways);
@@ -76,7 +76,7 @@ final class GatewayEndpoints {
         .ports()
         .forEach(
             (port, node) -> {
-              // Without an address: all of this machine's.
+              // A null address means the wildcard address.
               var at = new InetSocketAddress(address, port);
               var entrance = new GatewayEndpoint(at, gateway.hostNames(), gateway, node);
               byDoorway.put(entrance.doorway(), entrance);
@@ -98,7 +98,6 @@ final class GatewayEndpoints {
     return byDoorway.values();
   }
 
-  /** The names of the gateways by the doors that they want. */
   SortedMap<ListenerKey, String> gatewayNames() {
     var names = new TreeMap<ListenerKey, String>();
     byDoorway.forEach((doorway, entrance) -> names.put(doorway, entrance.gateway().name()));
@@ -106,9 +105,9 @@ final class GatewayEndpoints {
   }
 
   /**
-   * What somebody meets here who arrives where another generation wanted its clients to. A place
-   * that this generation does not name stands for the same node, at the gateway of the same name or
-   * else the first: there clients are told where to go next.
+   * Maps another generation's endpoint to this generation. An endpoint that is no longer configured
+   * keeps its node and uses the gateway of the same name, or else the first gateway, so that its
+   * clients learn the new addresses.
    */
   GatewayEndpoint inPlaceOf(GatewayEndpoint other) {
     var same = byDoorway.get(other.doorway());

@@ -26,9 +26,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that one accepted configuration of a virtual cluster holds: the doors at which it
- * wants its clients, the brokers known behind it, its client {@link ConnectionRegistry}. Acquired
- * by {@link GenerationFactory} as a whole or not at all; released exactly once.
+ * The resources of one configuration of a virtual cluster: endpoints, TLS contexts, filters,
+ * upstream cluster and client connections. {@link GenerationFactory} acquires either all of them or
+ * none, and they are released exactly once.
  */
 final class Generation {
 
@@ -45,18 +45,20 @@ final class Generation {
   private @Nullable GatewayEndpoints entrances;
   private Set<ListenerKey> doors = Set.of();
 
-  /** What it speaks TLS with; made before anybody is served. */
+  /** Set before the first client is accepted. */
   private volatile TlsContexts encryption = TlsContexts.NONE;
 
-  /** Its own; made before anybody is served. */
+  /** Set before the first client is accepted. */
   private volatile FilterChain filters = FilterChain.empty();
 
-  /** Set on the control thread, before anybody is switched to it. */
+  /** Set on the control thread before any connection is switched to this generation. */
   private volatile UpstreamReconnectPolicy upstreams = UpstreamReconnectPolicy.AS_NEEDED;
 
   /**
-   * @param log of its virtual cluster, about connections that are closed
-   * @param connectionCount admitted connections of all generations of the virtual cluster
+   * Creates a generation that holds no resources yet.
+   *
+   * @param log the virtual cluster's rate limiter for disconnect messages
+   * @param connectionCount the admitted connections of all generations of the virtual cluster
    */
   Generation(
       int number,
@@ -117,12 +119,10 @@ final class Generation {
     return meters;
   }
 
-  /** Whether a line may be written about a connection that is closed for a cause. */
   LogRateLimiter<DisconnectCause> log() {
     return log;
   }
 
-  /** Who is here. */
   ConnectionRegistry connections() {
     return connections;
   }
@@ -131,9 +131,6 @@ final class Generation {
     return engine.network().idleTimeout();
   }
 
-  // ---- where clients arrive ------------------------------------------------------------------
-
-  /** It has got its keys and certificates. */
   void holds(TlsContexts way) {
     encryption = way;
     upstream.speak(way);
@@ -143,35 +140,29 @@ final class Generation {
     return encryption;
   }
 
-  /** It has got its filters. */
   void holds(FilterChain chain) {
     filters = chain;
   }
 
-  /** It has got its doors. */
   void holds(GatewayEndpoints entrances, Set<ListenerKey> doors) {
     this.entrances = entrances;
     this.doors = Set.copyOf(doors);
   }
 
-  /** The names of its gateways by the doors that they want. */
   SortedMap<ListenerKey, String> gatewayNames() {
     return entrances == null ? Collections.emptySortedMap() : entrances.gatewayNames();
   }
 
-  /** What somebody meets here who arrives where another generation wanted its clients to. */
+  /** Maps another generation's endpoint to this one; see {@link GatewayEndpoints#inPlaceOf}. */
   GatewayEndpoint entrance(GatewayEndpoint other) {
     return entrances == null ? other : entrances.inPlaceOf(other);
   }
 
-  // ---- what is behind ------------------------------------------------------------------------
-
-  /** This generation's gateway of the same name; null where there is none. */
+  /** Returns this generation's gateway with the same name, or null. */
   @Nullable NodeAddressMapping gatewayAs(NodeAddressMapping other) {
     return gateways.stream().filter(each -> each.isNamedAs(other)).findFirst().orElse(null);
   }
 
-  /** Which upstream connections are made anew for who is switched to it. */
   void makes(UpstreamReconnectPolicy which) {
     upstreams = which;
   }
@@ -180,7 +171,6 @@ final class Generation {
     return upstreams;
   }
 
-  /** Whether brokers are reached as the other generation reaches them. */
   boolean reachesAs(Generation other) {
     return spec.bootstrapServers().equals(other.spec.bootstrapServers())
         && ConfigFingerprinter.reach(spec).equals(ConfigFingerprinter.reach(other.spec));
@@ -190,16 +180,15 @@ final class Generation {
     return upstream.nodesSeen();
   }
 
-  /** Replaces the end points in responses that pass by at a gateway. */
   NodeEndpointsRewriter skim(NodeAddressMapping gateway, ByteBufAllocator allocator) {
     return new NodeEndpointsRewriter(gateway::advertised, nodesSeen(), allocator);
   }
 
   /**
-   * A response with the addresses that clients of a gateway can reach, in place of the brokers'
-   * own.
+   * Returns a copy of a response with the gateway's addresses in place of the brokers', or, for
+   * ApiVersions, limited to the versions that the proxy supports.
    *
-   * @param frame with its length; stays the caller's
+   * @param frame the frame with its length prefix; the caller keeps ownership
    */
   ByteBuf rewrite(NodeAddressMapping gateway, short key, short version, ByteBuf frame)
       throws MalformedFrameException {
@@ -212,7 +201,7 @@ final class Generation {
         : Objects.requireNonNull(addresses.get(gateway)).rewrite(key, version, body, frame.alloc());
   }
 
-  /** A connected upstream channel for a node, or for any if empty; see {@link Dial#to}. */
+  /** Connects to a broker; see {@link UpstreamCluster#dial}. */
   Future<Channel> dial(OptionalInt node, EventLoop loop) {
     return upstream.dial(node, loop);
   }
@@ -222,9 +211,9 @@ final class Generation {
   }
 
   /**
-   * Lets go of everything; once.
+   * Closes the connections and filters. May be called only once.
    *
-   * @return the doors that it named, to be forgotten
+   * @return the listeners that the caller must release
    */
   Set<ListenerKey> release() {
     connections.release();

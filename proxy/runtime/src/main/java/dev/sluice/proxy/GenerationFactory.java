@@ -8,17 +8,16 @@ import java.util.Set;
 import java.util.concurrent.CancellationException;
 
 /**
- * Acquires everything of a generation, step by step: names are looked up, keys and certificates
- * read, filters made, ports listened on, the Kafka cluster is asked who it is. On the control
- * thread.
+ * Initializes a generation: resolves host names, loads TLS material, creates filters, binds ports
+ * and discovers the brokers. Runs on the control thread.
  */
 final class GenerationFactory {
 
-  /** How long a Kafka cluster may take to tell its id while another generation serves. */
+  /** How long to wait for the cluster ID while another generation is serving. */
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
   private enum Stage {
-    /** Looks up, makes: what is acquired is released without anybody's help. */
+    /** No ports are held yet, so cancellation needs no cleanup by the caller. */
     FINDING,
     LISTENING,
     ASKING
@@ -39,10 +38,10 @@ final class GenerationFactory {
   }
 
   /**
-   * Begins.
+   * Starts the initialization.
    *
-   * @param beside whether another generation serves meanwhile, so that there is time to ask the
-   *     Kafka cluster for its id
+   * @param beside whether another generation is serving, which leaves time to wait for the cluster
+   *     ID
    */
   static GenerationFactory of(
       Generation generation, boolean beside, ListenerManager sockets, NetworkContext engine) {
@@ -57,21 +56,21 @@ final class GenerationFactory {
     return setUp;
   }
 
-  /** Fails with a {@link InitializationException}, after releasing what was acquired. */
+  /** Returns the result. A failed initialization releases what it had acquired. */
   Future<Generation> done() {
     return done;
   }
 
   /**
-   * Nobody wants it any more: it is done as soon as it can tell what it holds. It may have
-   * succeeded nevertheless, and is then to be released.
+   * Completes the initialization as soon as possible. It may still succeed, in which case the
+   * caller must release the generation.
    */
   void abandon() {
     abandoned = true;
     switch (stage) {
-      // What comes of these later is let go of there.
+      // Each pending step releases its own result.
       case FINDING -> done.tryFailure(new CancellationException("nobody wants it any more"));
-      // Moments: then it is known which ports it holds.
+      // Binding is quick; wait for it to know which ports are held.
       case LISTENING -> {}
       case ASKING -> done.trySuccess(generation);
     }
@@ -157,8 +156,8 @@ final class GenerationFactory {
   }
 
   /**
-   * Where another generation serves, brokers that cannot be trusted are no reason to leave it: what
-   * is wrong is this configuration. Where none does, the log tells why clients are not served.
+   * Fails on an upstream TLS error if another generation is serving, so that a bad configuration
+   * does not replace a working one. Otherwise the error is only logged.
    */
   private void asked(Duration patience, Set<ListenerKey> named) {
     var distrust = generation.upstream().distrust();
@@ -166,7 +165,7 @@ final class GenerationFactory {
       done.trySuccess(generation);
       return;
     }
-    stage = Stage.LISTENING; // It lets go of what it holds.
+    stage = Stage.LISTENING; // Cancellation must wait until the ports are released.
     var failure =
         new InitializationException(
             "upstream-distrusted",

@@ -20,13 +20,14 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The generations of one virtual cluster that are held or being set up, and what each was
- * configured with. A configuration is kept as long as somebody may ask for its generation. Belongs
- * to the control thread, but {@link #held()}.
+ * Tracks the active and initializing generations of one virtual cluster and their configurations. A
+ * configuration is kept for as long as the lifecycle can refer to its generation.
+ *
+ * <p>Use only on the control thread unless noted otherwise.
  */
 final class GenerationManager {
 
-  /** Hears what becomes of set-ups that are still wanted. On the control thread. */
+  /** Receives the results of initializations that were not cancelled, on the control thread. */
   interface Answers {
     void prepared(int generation, int attempt);
 
@@ -42,7 +43,7 @@ final class GenerationManager {
   private final Map<Integer, VirtualClusterConfig> specs = new HashMap<>();
   private final Map<Integer, GenerationFactory> settingUp = new HashMap<>();
 
-  /** Set-ups that nobody wants and that are not over yet. */
+  /** Cancelled initializations that have not completed yet. */
   private final Set<GenerationFactory> abandoned = new HashSet<>();
 
   private final NavigableMap<Integer, Generation> held = new ConcurrentSkipListMap<>();
@@ -60,9 +61,7 @@ final class GenerationManager {
     this.answers = answers;
   }
 
-  // ---- configurations ------------------------------------------------------------------------
-
-  /** What a generation is configured with, from before it is prepared. */
+  /** Stores a generation's configuration. Must be called before {@link #prepare}. */
   void configure(int generation, VirtualClusterConfig spec) {
     specs.put(generation, spec);
     spec.gateways().stream()
@@ -71,7 +70,7 @@ final class GenerationManager {
         .forEach(engine.sharedPorts()::know);
   }
 
-  /** The configuration was not accepted. */
+  /** Discards a rejected configuration. */
   void forget(int generation) {
     specs.remove(generation);
   }
@@ -85,12 +84,10 @@ final class GenerationManager {
     return spec;
   }
 
-  // ---- set-ups -------------------------------------------------------------------------------
-
   /**
-   * Begins to acquire a generation.
+   * Starts initializing a generation.
    *
-   * @param beside whether another one serves meanwhile
+   * @param beside whether another generation is serving meanwhile
    */
   void prepare(int generation, int attempt, boolean beside) {
     var fresh = new Generation(generation, spec(generation), engine, meters, log, connectionCount);
@@ -121,7 +118,7 @@ final class GenerationManager {
     }
   }
 
-  /** Nobody wants this set-up any more: what it has acquired, or still acquires, is released. */
+  /** Cancels an initialization and releases its resources, including any it acquires later. */
   void abandon(int generation) {
     abandonSetUp(generation);
     release(generation);
@@ -135,11 +132,14 @@ final class GenerationManager {
     }
   }
 
-  /** Completes when everything that was let go of is gone, abandoned set-ups included. */
+  /**
+   * Returns a future that completes once released and cancelled generations have closed their
+   * ports.
+   */
   Future<?> gone() {
     var over = new PromiseCombiner(engine.control());
     for (var setUp : abandoned) {
-      // What fails has let go of everything, too.
+      // A failed initialization has also released its resources.
       Promise<Void> one = engine.control().newPromise();
       over.add((Future<?>) one);
       setUp.done().addListener(_ -> one.setSuccess(null));
@@ -163,16 +163,13 @@ final class GenerationManager {
     }
   }
 
-  /** Lets go of everything but the configuration of one generation. */
+  /** Releases all generations, keeping only the configuration of the given one. */
   void releaseAllBut(int configured) {
     List.copyOf(settingUp.keySet()).forEach(this::abandonSetUp);
     List.copyOf(held.keySet()).forEach(this::letGoOf);
     specs.keySet().removeIf(generation -> generation != configured);
   }
 
-  // ---- who is held ---------------------------------------------------------------------------
-
-  /** One that is held. */
   Generation get(int generation) {
     var found = held.get(generation);
     if (found == null) {
@@ -182,34 +179,33 @@ final class GenerationManager {
     return found;
   }
 
-  /** All that are held, oldest first. Safe from every thread. */
+  /** Returns the initialized, unreleased generations, oldest first. Thread-safe. */
   Collection<Generation> held() {
     return held.values();
   }
 
-  /** How many connections there are, of all that are held. Safe from every thread. */
+  /** Returns the number of connections of all active generations. Thread-safe. */
   int connections() {
     return held.values().stream().mapToInt(one -> one.connections().size()).sum();
   }
 
-  /** The id that the Kafka cluster behind a generation has told. Safe from every thread. */
+  /** Returns the ID of a generation's upstream cluster, if known. Thread-safe. */
   Optional<String> clusterId(int generation) {
     return Optional.ofNullable(held.get(generation)).flatMap(Generation::clusterId);
   }
 
-  /** The nodes behind a generation that no gateway has room for. Safe from every thread. */
+  /** Returns the brokers that at least one gateway does not expose. Thread-safe. */
   SortedSet<Integer> leftOut(int generation) {
     var found = held.get(generation);
     return found == null ? new TreeSet<>() : new TreeSet<>(found.upstream().leftOut());
   }
 
-  /** What the gateways of a generation speak with clients. Safe from every thread. */
+  /** Returns a generation's TLS contexts by gateway name. Thread-safe. */
   SortedMap<String, ServerTlsContext> gatewayTls(int generation) {
     var found = held.get(generation);
     return found == null ? new TreeMap<>() : new TreeMap<>(found.encryption().towardsClients());
   }
 
-  /** Closes connections on which nothing has moved for too long. */
   void checkIdle() {
     long now = System.nanoTime();
     for (var generation : held.values()) {
@@ -217,7 +213,7 @@ final class GenerationManager {
     }
   }
 
-  /** Those that are held up to this one, oldest first. */
+  /** Returns the active generations up to and including the given one, oldest first. */
   List<Generation> upTo(int generation) {
     return List.copyOf(held.headMap(generation, true).values());
   }

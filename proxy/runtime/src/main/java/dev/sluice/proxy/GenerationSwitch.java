@@ -15,9 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What makes a connection go quiet, to end or to be served by another generation. There is a {@link
- * ConnectionQuiescer} only while it is wanted: a connection that nobody wants quiet costs nothing.
- * Belongs to the connection's event loop.
+ * Quiesces a connection in order to close it or switch it to another generation. The {@link
+ * ConnectionQuiescer} is created on demand, so normal traffic does not pay for it.
+ *
+ * <p>Not thread-safe; use only on the connection's event loop.
  */
 final class GenerationSwitch {
 
@@ -27,28 +28,24 @@ final class GenerationSwitch {
 
   private @Nullable ConnectionQuiescer host;
 
-  /** What it is to be switched to; of several, the newest. */
+  /** The latest switch, which waits for in-flight requests to complete. */
   private @Nullable PlannedSwitch plan;
 
-  /** The same, while its broker is being reached. */
+  /** A switch whose new upstream connection is still being opened. */
   private @Nullable PlannedSwitch dialling;
 
-  /** By when that is to be over. */
   private @Nullable QuiesceOptions dialTerms;
 
   GenerationSwitch(ClientConnection connection) {
     this.connection = connection;
   }
 
-  // ---- what is wanted ------------------------------------------------------------------------
-
-  /** It is to go quiet, and to end. */
   void mark(QuiesceOptions terms) {
     abandonSwitch();
     goQuiet(terms);
   }
 
-  /** If it is going quiet, that is to be sooner; to what end does not change. */
+  /** Moves the deadline earlier without changing whether the connection is closed or switched. */
   void tighten(QuiesceOptions terms) {
     if (dialling != null) {
       dialTerms = terms;
@@ -72,7 +69,7 @@ final class GenerationSwitch {
     }
   }
 
-  /** As {@link ClientConnection#switchTo}. */
+  /** See {@link ClientConnection#switchTo}. */
   void switchTo(Generation next, QuiesceOptions terms) {
     if (connection.isEnding() || isToEnd()) {
       return;
@@ -91,12 +88,11 @@ final class GenerationSwitch {
     }
   }
 
-  /** Whether it was told to end before. */
   private boolean isToEnd() {
     return host != null && plan == null && host.isUnderWay();
   }
 
-  /** It will not be switched, but end: when its turn has come, if somebody knows of turns. */
+  /** Closes the connection instead of switching it, in drain order if a drain is active. */
   private void giveUp(QuiesceOptions terms) {
     abandonSwitch();
     if (!connection.generation().connections().cannotStay(connection)) {
@@ -104,7 +100,7 @@ final class GenerationSwitch {
     }
   }
 
-  /** Reaches the broker before the client has to wait for anything. */
+  /** Connects before quiescing, so that the client does not wait for the new connection. */
   private void dial(PlannedSwitch wanted, QuiesceOptions terms) {
     abandonSwitch();
     dialling = wanted;
@@ -121,7 +117,7 @@ final class GenerationSwitch {
       BrokerConnection.discard(dialled);
     } else if (!PlannedSwitch.renews(connection, wanted.next())) {
       BrokerConnection.discard(
-          dialled); // It has begun to share records, or has authenticated itself.
+          dialled); // For example, the client has started SASL or a share session meanwhile.
       await(wanted.keeping(), terms);
     } else if (connection.introduction().hasAuthenticated()) {
       BrokerConnection.discard(dialled);
@@ -133,7 +129,7 @@ final class GenerationSwitch {
     }
   }
 
-  /** Whose broker is reached as before, and cannot be just now, is served by who serves it. */
+  /** Keeps the current upstream connection if the upstream settings are unchanged. */
   private void unreached(PlannedSwitch wanted, QuiesceOptions terms, Throwable cause) {
     boolean stays = wanted.next().reachesAs(connection.generation());
     LOG.atDebug()
@@ -150,7 +146,6 @@ final class GenerationSwitch {
     }
   }
 
-  /** From here on the moment is waited for. */
   private void await(PlannedSwitch wanted, QuiesceOptions terms) {
     abandonSwitch();
     plan = wanted;
@@ -165,25 +160,21 @@ final class GenerationSwitch {
     }
   }
 
-  /** What it has not done by now it will not do. */
+  /** Quiesces with an expired deadline, so that in-flight requests are reported as lost. */
   void cut() {
     long now = System.nanoTime();
     mark(new QuiesceOptions(Way.PAUSE_AND_CLOSE, QuiesceLimits.MIN_PAUSE.toNanos(), now, now));
   }
 
-  /** The connection ends. */
   void release() {
     abandonSwitch();
   }
 
-  // ---- what the host has done ----------------------------------------------------------------
-
-  /** Whether the switch that comes next puts another upstream connection behind the client. */
   boolean makesAnew() {
     return plan != null && plan.renews() && plan.isPossible();
   }
 
-  /** Makes the switch, now that nothing is in flight; returns whether it was made. */
+  /** Performs the planned switch and returns whether it was possible. Nothing may be in flight. */
   boolean makeSwitch() {
     var made = plan;
     if (made == null || !made.isPossible()) {
@@ -195,18 +186,15 @@ final class GenerationSwitch {
     return true;
   }
 
-  /** It has gone quiet and goes on with another generation. */
   void switched(Generation former, QuiesceReport report) {
     former.connections().wentQuiet(report);
     former.connections().left(connection);
   }
 
-  /** There is nothing more to host. */
   void isOpenAgain() {
     host = null;
   }
 
-  /** It is over. */
   void closed(QuiesceReport report) {
     abandonSwitch();
     connection.generation().connections().wentQuiet(report);
@@ -221,14 +209,10 @@ final class GenerationSwitch {
     }
   }
 
-  // ---- what is told --------------------------------------------------------------------------
-
-  /** Whether somebody has to be told what happens. */
   boolean isHosted() {
     return host != null;
   }
 
-  /** Whether it goes quiet, and has not yet. */
   boolean isUnderWay() {
     return host != null && host.isUnderWay();
   }
@@ -238,7 +222,6 @@ final class GenerationSwitch {
     return host != null && host.isDispatching();
   }
 
-  /** What becomes of the request that was just peeked. */
   ConnectionQuiescer.Verdict admit(
       RequestHeaderParser peek, int maxWaitMillis, boolean acknowledging) {
     short key = peek.apiKey();
@@ -255,28 +238,25 @@ final class GenerationSwitch {
         RequestClassifier.of(position, key, peek.apiVersion(), maxWaitMillis, trait));
   }
 
-  /** What was read and admitted is in flight. */
+  /** See {@link ConnectionQuiescer#takenIn}. */
   void takenIn() {
     if (host != null) {
       host.takenIn();
     }
   }
 
-  /** A burst of reading has ended. */
   void bytesRead() {
     if (host != null) {
       host.bytesRead(connection.requests().isWhole());
     }
   }
 
-  /**
-   * The header of a response has come; returns what {@link ConnectionQuiescer#responseCame} does.
-   */
+  /** See {@link ConnectionQuiescer#responseCame}. */
   int responseCame(long position, short key, short version) {
     return host == null ? ConnectionQuiescer.PASS : host.responseCame(position, key, version);
   }
 
-  /** The last byte of a response is with the client's channel. */
+  /** Called when the last byte of a response has been passed to the client channel. */
   void answered(long position) {
     if (host != null) {
       host.answered(position);

@@ -6,17 +6,15 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How one of the two sockets of a connection comes to its end: what was handed to it is written,
- * then its peer is told the end, and only when the peer's own end was read, or {@value
- * #LINGER_SECONDS} seconds have passed, is it closed. Closing a socket with unread bytes resets it,
- * and a reset destroys what the peer has not read yet.
+ * Closes a socket without losing data: flushes pending writes, shuts down the output, and closes
+ * after the peer's EOF or {@value #LINGER_SECONDS} seconds. Closing with unread bytes would send a
+ * reset, which discards data that the peer has not read.
  *
- * <p>A peer that takes no bytes for longer than the stall bound is given up. Belongs to the event
- * loop of the socket.
+ * <p>Not thread-safe; use only on the channel's event loop.
  */
 final class GracefulChannelCloser {
 
-  /** How long an end that was said waits for the peer's own. */
+  /** How long to wait for the peer's EOF after shutting down the output. */
   static final long LINGER_SECONDS = 5;
 
   private final SocketChannel channel;
@@ -29,8 +27,10 @@ final class GracefulChannelCloser {
   private boolean peerEnded;
 
   /**
-   * @param stall a peer that takes no byte for so long is given up
-   * @param whenSaid once everything has been written, or never will be
+   * Creates a closer for a channel.
+   *
+   * @param stall how long writes may make no progress before the channel is force-closed
+   * @param whenSaid called once all pending writes have completed or failed
    */
   GracefulChannelCloser(SocketChannel channel, Duration stall, Runnable whenSaid) {
     this.channel = channel;
@@ -38,7 +38,7 @@ final class GracefulChannelCloser {
     this.whenSaid = whenSaid;
   }
 
-  /** The peer is told the end after all that was handed over; what it sends is read on. */
+  /** Sends EOF after the pending writes, and keeps reading. */
   void sayEnd() {
     if (saying) {
       return;
@@ -50,7 +50,7 @@ final class GracefulChannelCloser {
     }
   }
 
-  /** The peer is told the end, and the socket is closed once the peer has said its own. */
+  /** Sends EOF after the pending writes, and closes the channel on the peer's EOF. */
   void close() {
     if (closing) {
       return;
@@ -59,12 +59,12 @@ final class GracefulChannelCloser {
     channel.config().setAutoRead(true);
     sayEnd();
     if (peerEnded && TlsChannels.isUnderWay(channel)) {
-      TlsChannels.cut(channel); // There will be no handshake after which an end could be said.
+      TlsChannels.cut(channel); // The handshake can never complete, so the flush would hang.
     }
     closeWhenSaid();
   }
 
-  /** The same, but a peer that takes nothing is not waited for much longer. */
+  /** Like {@link #close}, with a stall timeout of {@value #LINGER_SECONDS} seconds. */
   void closeSoon() {
     close();
     if (!said) {
@@ -72,7 +72,6 @@ final class GracefulChannelCloser {
     }
   }
 
-  /** The peer has said its end. */
   void peerEnded() {
     peerEnded = true;
     if (closing && said) {
@@ -82,7 +81,7 @@ final class GracefulChannelCloser {
     }
   }
 
-  /** Whether nothing more will be written. */
+  /** Returns whether nothing more will be written. */
   boolean isSaid() {
     return said || !channel.isOpen();
   }
@@ -93,13 +92,13 @@ final class GracefulChannelCloser {
       if (channel.isOpen() && !(peerEnded && closing)) {
         endOutput();
       }
-    } finally { // In TLS it takes memory to say it.
+    } finally { // Sending close_notify can run out of memory.
       closeWhenSaid();
       whenSaid.run();
     }
   }
 
-  /** In TLS the end is said twice: to who decrypts, and to who receives. */
+  /** Sends close_notify if TLS is in use, followed by a TCP FIN. */
   private void endOutput() {
     var tls = TlsChannels.of(channel);
     if (tls == null) {

@@ -1,11 +1,10 @@
 package dev.sluice.proxy;
 
 /**
- * Watches one direction of a connection for a frame that has begun and does not go on. Bytes of a
- * header are no progress of their own: it has to be whole in time. While its sender is not read
- * there is nothing to blame it for.
+ * Detects a stalled partial frame in one direction of a connection. Further bytes of an incomplete
+ * header do not count as progress, so the entire header must arrive within the timeout.
  *
- * <p>Written on the connection's event loop; {@link #isStuck} may be asked from elsewhere.
+ * <p>Updated on the connection's event loop; {@link #isStuck} is thread-safe.
  */
 final class HalfFrame {
 
@@ -14,11 +13,10 @@ final class HalfFrame {
   private boolean inHeader;
 
   /**
-   * Bytes have come and were taken.
+   * Records a read.
    *
-   * @param now in nanoseconds of {@link System#nanoTime}
-   * @param withinHeader whether the last of them belong to a header that is not whole
-   * @param withinBody whether the last of them belong to a body that is not
+   * @param withinHeader whether the bytes end in an incomplete header
+   * @param withinBody whether the bytes end in an incomplete body
    */
   void came(long now, boolean withinHeader, boolean withinBody) {
     boolean half = withinHeader || withinBody;
@@ -31,20 +29,18 @@ final class HalfFrame {
     }
   }
 
-  /** Its sender was not read, and is from now on: its time begins anew. */
+  /** Restarts the timeout, because the peer could make no progress while reads were paused. */
   void isReadAgain(long now) {
     if (begun) {
       progressedAt = now;
     }
   }
 
-  /** It is over, or comes from somebody else from here on. */
   void forget() {
     inHeader = false;
     begun = false;
   }
 
-  /** Whether a frame has begun, and has not gone on for longer than so many nanoseconds. */
   boolean isStuck(long now, long limitNanos) {
     return begun && now - progressedAt > limitNanos;
   }

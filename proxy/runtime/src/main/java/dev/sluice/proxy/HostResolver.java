@@ -12,24 +12,22 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Looks names up as the platform does (hosts file, name service switch, its cache), away from the
- * event loops: the platform's look-up blocks.
- */
+/** Resolves host names with the system resolver. Lookups block, so they run off the event loops. */
 final class HostResolver {
 
   private static final Logger LOG = LoggerFactory.getLogger(HostResolver.class);
 
-  /** The longest that a look-up is waited for: the platform itself may take minutes. */
+  /** The system resolver's own timeout can be several minutes. */
   static final Duration LOOK_UP_LIMIT = Duration.ofSeconds(10);
 
   private HostResolver() {}
 
   /**
-   * All addresses of a host, in the platform's order; at least one.
+   * Resolves all addresses of a host, in the system's order.
    *
-   * @param executor where the answer is given; once it has shut down nobody waits for one
-   * @return fails with {@link UnknownHostException}, also where there is no answer in time
+   * @param executor completes the future; the result is discarded if it has shut down
+   * @return a future for at least one address; fails with {@link UnknownHostException}, including
+   *     on timeout
    */
   static Future<List<InetAddress>> resolve(String host, EventExecutor executor) {
     Promise<List<InetAddress>> promise = executor.newPromise();

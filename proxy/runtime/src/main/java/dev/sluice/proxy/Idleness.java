@@ -1,21 +1,19 @@
 package dev.sluice.proxy;
 
-/** Whether a connection is kept though nothing moves on it. */
+/** The result of checking a connection against the idle timeouts. */
 enum Idleness {
   NONE,
-  /** Nothing moved for longer than the idle time-out. */
+  /** There was no activity within the idle timeout. */
   IDLE,
-  /** No request has been answered, and there was time enough. */
+  /** No request completed within the unauthenticated idle timeout. */
   NEVER_SERVED;
 
   /**
-   * Judges.
+   * Classifies a connection.
    *
-   * @param served whether some request was answered
-   * @param waiting whether the client waits for an answer: how long that may take is for the broker
-   *     and the client to say
-   * @param age since it was opened, in nanoseconds
-   * @param still since anything moved, in nanoseconds
+   * @param served whether any request has completed
+   * @param waiting whether a response is outstanding, in which case timeouts are left to the client
+   *     and the broker
    */
   static Idleness of(boolean served, boolean waiting, long age, long still, NetworkConfig network) {
     if (waiting) {

@@ -1,23 +1,22 @@
 package dev.sluice.proxy;
 
 /**
- * What one client has asked and not yet been answered, first in, first out. It is the only source
- * for in-flight counts, response matching, latency and drains. Belongs to one event loop.
+ * Tracks the requests of one client connection whose responses have not been written yet.
  *
- * <p>An entry passes three points: it is <i>asked</i> (read from the client), <i>answered</i> (its
- * response has been handed to the client's channel) and <i>written</i> (the last byte of the
- * response has left for the socket). It is in flight until it is written: whoever takes a handed
- * over response for done cuts off slow readers. Apart from that it is <i>due</i> until the header
- * of the broker's response has come: an entry may be answered in the broker's place before.
+ * <p>A request is <i>added</i> when it is read, <i>responded</i> when its response is passed to the
+ * client channel, and <i>written</i> when the last byte reaches the socket. It stays in flight
+ * until then, so that a drain does not disconnect slow readers. Broker responses are tracked
+ * separately, because the proxy may respond before the broker does.
  *
- * <p>Entries live in a ring of longs, so that a request costs no allocation.
+ * <p>Entries are kept in ring buffers of primitives to avoid allocation. Not thread-safe; use only
+ * on the connection's event loop.
  */
 public final class InFlightRequests {
 
-  /** What a connection that is idle most of the time has; it grows for who asks more at once. */
+  /** Small, because most connections are idle. Must be a power of two. */
   private static final int INITIAL_CAPACITY = 2;
 
-  /** A wait of -1. */
+  /** Encodes a maximum wait of -1. */
   private static final long NO_POLL = -1L << 32;
 
   private long[] requests = new long[INITIAL_CAPACITY];
@@ -25,25 +24,23 @@ public final class InFlightRequests {
   private long[] polls = new long[INITIAL_CAPACITY];
   private boolean[] ownAnswer = new boolean[INITIAL_CAPACITY];
 
-  /** Positions count up for ever; an entry stands at its position modulo the capacity. */
+  /** Positions only increase. An entry's slot is its position modulo the capacity. */
   private long asked;
 
   private long answered;
   private long written;
 
-  /**
-   * The first position whose response from the broker has not come; own answers are passed over.
-   */
+  /** The first position that awaits a broker response. Local responses are skipped. */
   private long due;
 
-  /** Nothing in flight. */
+  /** Creates an empty queue. */
   public InFlightRequests() {}
 
   /**
-   * Takes a request in.
+   * Adds a request.
    *
-   * @param ownAnswer whether the proxy answers it, not the upstream
-   * @param at nanoseconds of {@link System#nanoTime}
+   * @param ownAnswer whether the proxy responds instead of the broker
+   * @param at the current {@link System#nanoTime}
    */
   public void ask(short apiKey, short version, int correlationId, boolean ownAnswer, long at) {
     if (asked - first() == requests.length
@@ -60,22 +57,22 @@ public final class InFlightRequests {
     this.ownAnswer[slot] = ownAnswer;
   }
 
-  /** The request that was asked last is a poll: the broker may sit on it. */
+  /** Marks the latest request as a fetch, which the broker may delay. */
   public void notePoll(int maxWaitMillis, int sessionId) {
     polls[slot(asked - 1)] = ((long) maxWaitMillis << 32) | (sessionId & 0xFFFF_FFFFL);
   }
 
-  /** A request whose answer was to be the broker's gets it from a filter: it was not forwarded. */
+  /** Marks a request that a filter short-circuited, so that no broker response is expected. */
   public void answerHere(long position) {
     ownAnswer[slot(position)] = true;
   }
 
-  /** The position that the next request will have. */
+  /** Returns the position that the next request will have. */
   public long nextPosition() {
     return asked;
   }
 
-  /** Whether a response of the broker is due. */
+  /** Skips local responses and returns whether a broker response is expected. */
   public boolean awaitsResponse() {
     while (due < asked && ownAnswer[slot(due)]) {
       due++;
@@ -83,17 +80,17 @@ public final class InFlightRequests {
     return due < asked;
   }
 
-  /** The position of the request whose response of the broker comes next. */
+  /** Returns the position of the request that the broker responds to next. */
   public long duePosition() {
     return due;
   }
 
-  /** The header of the response that was due has come. */
+  /** Records that the header of the expected broker response has arrived. */
   public void receive() {
     due++;
   }
 
-  /** Who would respond has been left: nothing is in flight, and nothing is due any more. */
+  /** Stops expecting responses from a replaced upstream connection. Nothing may be in flight. */
   public void leaveDue() {
     if (!isEmpty()) {
       throw new IllegalStateException("expected nothing in flight, found " + size());
@@ -101,7 +98,7 @@ public final class InFlightRequests {
     due = asked;
   }
 
-  /** Whether the client has its answer already, so that the broker's is of no use. */
+  /** Returns whether the response has already been passed to the client channel. */
   public boolean isAnswered(long position) {
     return position < answered;
   }
@@ -122,37 +119,37 @@ public final class InFlightRequests {
     return askedAt[slot(position)];
   }
 
-  /** How long the broker may sit on it, in milliseconds; negative if it is no poll. */
+  /** Returns the maximum wait of a fetch, or a negative value for other requests. */
   public int maxWaitMillis(long position) {
     return (int) (polls[slot(position)] >> 32);
   }
 
-  /** The fetch session of a poll. */
+  /** Returns the fetch session ID. */
   public int sessionId(long position) {
     return (int) polls[slot(position)];
   }
 
-  /** The first position that has not been written. */
+  /** Returns the first position whose response has not been written. */
   public long writtenPosition() {
     return written;
   }
 
-  /** What is asked of a position is kept until it is written and its response has come. */
+  /** An entry is kept until its response is written and the broker's response has arrived. */
   private long first() {
     return Math.min(written, due);
   }
 
-  /** Whether some request waits for its answer. */
+  /** Returns whether any response has yet to be passed to the client channel. */
   public boolean awaitsAnswer() {
     return answered < asked;
   }
 
-  /** Whether the request whose turn it is gets its answer from the proxy itself. */
+  /** Returns whether the next response comes from the proxy. */
   public boolean ownAnswerIsNext() {
     return awaitsAnswer() && ownAnswer[slot(answered)];
   }
 
-  /** The request whose turn it is has its answer in the client's channel. */
+  /** Records that the next response has been passed to the client channel. */
   public void answer() {
     if (!awaitsAnswer()) {
       throw new IllegalStateException("expected a request in flight, found none");
@@ -160,14 +157,12 @@ public final class InFlightRequests {
     answered++;
   }
 
-  /**
-   * Where answering stands, to be given to {@link #writtenUpTo} once the channel has written it.
-   */
+  /** Returns the first position without a response, for a later call to {@link #writtenUpTo}. */
   public long answeredPosition() {
     return answered;
   }
 
-  /** Everything answered before this position has been written to the socket. */
+  /** Records that all responses before the given position have been written to the socket. */
   public void writtenUpTo(long position) {
     if (position > answered) {
       throw new IllegalStateException(
@@ -176,12 +171,12 @@ public final class InFlightRequests {
     written = Math.max(written, position);
   }
 
-  /** How many requests have been read and whose responses have not left. */
+  /** Returns the number of requests whose responses have not been written. */
   public int size() {
     return (int) (asked - written);
   }
 
-  /** Whether nothing is in flight. */
+  /** Returns whether no request is in flight. */
   public boolean isEmpty() {
     return asked == written;
   }

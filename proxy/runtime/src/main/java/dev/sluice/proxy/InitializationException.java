@@ -1,9 +1,6 @@
 package dev.sluice.proxy;
 
-/**
- * A generation cannot be set up, for what its configuration gets wrong here. The message is a
- * sentence: what was expected, what was found, what to do.
- */
+/** Indicates that a generation cannot be initialized. The message is shown to the operator. */
 final class InitializationException extends Exception {
 
   private static final long serialVersionUID = 1L;
@@ -12,7 +9,9 @@ final class InitializationException extends Exception {
   private final String sentence;
 
   /**
-   * @param code short and stable, for alerts: {@code port-busy}
+   * Creates an exception.
+   *
+   * @param code a stable identifier for alerts, such as {@code port-busy}
    */
   InitializationException(String code, String message) {
     super(message);
@@ -24,7 +23,7 @@ final class InitializationException extends Exception {
     return code;
   }
 
-  /** The message. */
+  /** Returns the message, which is never null. */
   String sentence() {
     return sentence;
   }

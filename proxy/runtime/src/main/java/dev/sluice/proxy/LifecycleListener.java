@@ -5,27 +5,24 @@ import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 
 /**
- * Hears what happens to virtual clusters, in order. Called on the control thread: must return at
- * once. What it throws is logged and changes nothing.
+ * Receives virtual cluster lifecycle events in order. Methods run on the control thread and must
+ * not block. Exceptions are logged and otherwise ignored.
  */
 @FunctionalInterface
 public interface LifecycleListener {
 
-  /**
-   * A virtual cluster took a step (or, if {@code step} says so, was asked for something and did
-   * not).
-   */
+  /** Called for every lifecycle event, including ignored and rejected ones. */
   void stepped(LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult step);
 
   /**
-   * A virtual cluster has failed, and the failure policy goes on from here. Not told of one that a
-   * reload has begun in vain, and takes away again.
+   * Called when a virtual cluster fails and the failure policy applies. Not called for a cluster
+   * that a reload added and is rolling back.
    */
   default void failed(LifecycleSnapshot life, Failed state) {}
 
-  /** A virtual cluster is there that was not; its life has begun. */
+  /** Called when a virtual cluster has been added. */
   default void added(String name) {}
 
-  /** A virtual cluster was removed, and is stopped: nobody knows its name any more. */
+  /** Called when a virtual cluster has stopped and been removed. */
   default void removed(String name) {}
 }

@@ -1,25 +1,22 @@
 package dev.sluice.proxy;
 
-/**
- * What holds clients and brokers in bounds, by the name that it has in a configuration. The label
- * {@code limit} of metrics.
- */
+/** A configurable limit or timeout, used as the {@code limit} label of metrics. */
 public enum LimitType {
-  /** Of a request or response. */
+  /** The size of a request or response. */
   MAX_FRAME_SIZE("maxFrameSize"),
-  /** Connections of one virtual cluster. */
+  /** The connections of one virtual cluster. */
   MAX_CONNECTIONS("maxConnections"),
-  /** Requests of one connection: it is not read on. Nothing ends. */
+  /** The in-flight requests of one connection. Reaching it only pauses reads. */
   MAX_IN_FLIGHT("maxInFlight"),
-  /** Nothing moved. */
+  /** The time without activity. */
   IDLE("idleTimeout"),
-  /** No request was answered. */
+  /** The time until the first request completes. */
   UNAUTHENTICATED("unauthenticatedIdleTimeout"),
-  /** A frame that had begun did not go on. */
+  /** The time that a partial frame makes no progress. */
   PROGRESS("progressTimeout"),
-  /** A broker's address did not answer. */
+  /** The time to connect to one broker address. */
   CONNECT("connectTimeout"),
-  /** A client or a broker did not come to the end of a TLS handshake. */
+  /** The duration of a TLS handshake with a client or broker. */
   TLS_HANDSHAKE("tlsHandshakeTimeout");
 
   private final String label;
@@ -28,7 +25,7 @@ public enum LimitType {
     this.label = label;
   }
 
-  /** As in metrics and in the configuration. */
+  /** Returns the configuration key, which is also the label value. */
   public String label() {
     return label;
   }

@@ -1,12 +1,14 @@
 package dev.sluice.proxy;
 
 /**
- * Bounds on what the clients of one virtual cluster may ask for.
+ * The resource limits of one virtual cluster.
  *
- * @param maxFrameSize of a request or response, in bytes; larger ones close the connection
- * @param maxConnections client connections at one time; further ones are closed at once
- * @param maxInFlight requests of one connection that are read and not yet answered; at the bound
- *     the connection is not read on
+ * @param maxFrameSize the maximum request or response size in bytes; a larger frame closes the
+ *     connection
+ * @param maxConnections the maximum number of client connections; further ones are closed
+ *     immediately
+ * @param maxInFlight the maximum number of in-flight requests per connection; reads pause at the
+ *     limit
  */
 public record LimitsConfig(int maxFrameSize, int maxConnections, int maxInFlight) {
 
@@ -14,7 +16,7 @@ public record LimitsConfig(int maxFrameSize, int maxConnections, int maxInFlight
   public static final int DEFAULT_MAX_CONNECTIONS = 10_000;
   public static final int DEFAULT_MAX_IN_FLIGHT = 1_024;
 
-  /** What holds where the configuration says nothing. */
+  /** The default limits. */
   public static final LimitsConfig DEFAULT =
       new LimitsConfig(DEFAULT_MAX_FRAME_SIZE, DEFAULT_MAX_CONNECTIONS, DEFAULT_MAX_IN_FLIGHT);
 }

@@ -4,10 +4,9 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Things in a sentence: the first few by name, the others by number. */
+/** Formats a list for a message, showing the first few items and a count of the rest. */
 final class ListFormat {
 
-  /** How many are named at most. */
   private static final int MAX_NAMED = 5;
 
   private ListFormat() {}
@@ -21,9 +20,9 @@ final class ListFormat {
   }
 
   /**
-   * Some of more.
+   * Formats a sample of a larger collection.
    *
-   * @param total how many there are, at least
+   * @param total the size of the full collection
    */
   static String of(List<?> things, int total) {
     return of(things, Object::toString, Math.max(total, things.size()));

@@ -23,15 +23,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sockets that a virtual cluster listens on, whichever of its generations is behind them: one
- * for each address and port that some generation names, and those that linger: {@link ListenerSet}
- * decides which are open. What two generations name is bound once, and stays bound while one hands
- * over to the other.
+ * Owns the listeners of a virtual cluster across its generations. {@link ListenerSet} decides which
+ * are open. An address that two generations use is bound once and stays bound during a handover.
  *
- * <p>Bound, a socket accepts nobody until {@link #admit}: who arrives before waits in the kernel's
- * backlog. The exception is one that is bound beside another that listens at all addresses: the
- * kernel gives it those who would have come to that, so it lets them in at once. Belongs to the
- * control thread, but what is said to be safe from elsewhere.
+ * <p>A new listener does not accept until {@link #admit}; connections wait in the kernel backlog.
+ * The exception is a specific address bound alongside a wildcard listener: it takes over that
+ * listener's traffic, so it accepts immediately.
+ *
+ * <p>Use only on the control thread unless noted otherwise.
  */
 final class ListenerManager {
 
@@ -43,10 +42,9 @@ final class ListenerManager {
   private final NavigableMap<ListenerKey, PortListener> open = new TreeMap<>();
   private volatile ListenerSet doors = ListenerSet.NONE;
 
-  /** Who serves whoever arrives; null: nobody. */
+  /** The generation that receives new connections, or null while accepting is paused. */
   private @Nullable Generation admitted;
 
-  /** Succeeds when every socket that was given up so far is closed. */
   private Future<?> closed;
 
   ListenerManager(String virtualCluster, NetworkContext engine) {
@@ -57,8 +55,8 @@ final class ListenerManager {
   }
 
   /**
-   * Ports that are open only for clients that do not know yet where else to go, and until when.
-   * Safe from every thread.
+   * Returns the ports kept open only for clients with stale metadata, with their closing times.
+   * Thread-safe.
    */
   SortedMap<Integer, Instant> lingeringPorts() {
     var ports = new TreeMap<Integer, Instant>();
@@ -66,19 +64,18 @@ final class ListenerManager {
     return ports;
   }
 
-  // ---- what is listened on -------------------------------------------------------------------
-
   /**
-   * Names entrances: listens where nobody does yet. Who only lingers there leaves.
+   * Acquires a reference to the listener of each endpoint, binding it if necessary. Conflicting
+   * retired listeners are closed first.
    *
-   * @return the doors that are named, for {@link #forget}; fails with {@link PortBindException},
-   *     and then nothing is named that was not before
+   * @return the keys to pass to {@link #forget}; fails with {@link PortBindException}, in which
+   *     case nothing is acquired
    */
   Future<Set<ListenerKey>> name(Collection<GatewayEndpoint> entrances) {
     Promise<Set<ListenerKey>> named = engine.control().newPromise();
     var places = entrances.stream().map(entrance -> entrance.doorway().place()).toList();
     follow(doors.wantedByItself(places, engine.clock().instant()));
-    // A port that is being closed is still busy.
+    // A port stays in use until its close completes.
     engine
         .lingerers()
         .giveUp(places, this)
@@ -132,8 +129,8 @@ final class ListenerManager {
   }
 
   /**
-   * A set-up gives up what it named. What could not be opened is gone for all who named it; the
-   * next one tries again. It may be another door by now, which is none of its business.
+   * Undoes a failed acquisition. Listeners that failed to bind are removed for all generations, so
+   * that the next attempt binds again. Listeners that were replaced meanwhile are left alone.
    */
   private Future<?> abandon(Map<ListenerKey, PortListener> attempted) {
     var own = new LinkedHashMap<>(attempted);
@@ -147,13 +144,13 @@ final class ListenerManager {
     return forget(own.keySet());
   }
 
-  /** Doors that were named are so once less. */
+  /** Releases one reference to each listener. */
   Future<?> forget(Collection<ListenerKey> named) {
     follow(doors.unnamed(named, engine.clock().instant()));
     return closed;
   }
 
-  /** Somebody else wants these places: succeeds when nobody lingers there any more. */
+  /** Closes retired listeners on addresses that another virtual cluster needs. */
   Future<?> giveUp(Collection<BindAddress> wanted) {
     follow(doors.wanted(wanted, engine.clock().instant()));
     return closed;
@@ -208,12 +205,14 @@ final class ListenerManager {
     return all;
   }
 
-  /** Succeeds when every socket that was given up so far is closed. */
+  /** Returns a future that succeeds once all sockets released so far are closed. */
   Future<?> closed() {
     return closed;
   }
 
-  /** A port that is listened on at another address already is shared just while that is done. */
+  /**
+   * Binds an endpoint. If it overlaps another listener, SO_REUSEPORT is set only during the bind.
+   */
   private PortListener bind(GatewayEndpoint entrance) {
     var door = new PortListener(entrance, engine.control());
     if (entrance.names().isPresent()) {
@@ -255,7 +254,6 @@ final class ListenerManager {
         .values();
   }
 
-  /** Takes a place at a port that others may have places at, too. */
   private void take(GatewayEndpoint entrance, PortListener door) {
     engine
         .sharedPorts()
@@ -281,7 +279,7 @@ final class ListenerManager {
       bound.channel().config().setOption(engine.transport().reusePort(), false);
     }
     engine.portHolders().listens(at, virtualCluster);
-    // Whoever waits for it goes on within: it may be given up again right away.
+    // This runs callbacks synchronously, and they may release the listener again.
     door.listensOn(ListenerSocket.alone(bound.channel()));
     var now = admitted;
     if (now != null
@@ -291,9 +289,7 @@ final class ListenerManager {
     }
   }
 
-  // ---- who is behind -------------------------------------------------------------------------
-
-  /** From now on this generation serves who arrives, at whatever socket, and who has waited. */
+  /** Routes queued and new connections on all listeners to the given generation. */
   void admit(Generation generation) {
     admitted = generation;
     open.values().forEach(door -> open(door, generation));
@@ -305,19 +301,19 @@ final class ListenerManager {
     door.open(entrance, client -> generation.connections().arrived(client, entrance));
   }
 
-  /** From now on who arrives waits. */
+  /** Queues new connections until the next {@link #admit}. */
   void hold() {
     admitted = null;
     doors = doors.held();
     open.values().forEach(PortListener::hold);
   }
 
-  /** Who waits is told the end. */
+  /** Closes the queued connections. */
   void letGo() {
     open.values().forEach(PortListener::letGo);
   }
 
-  /** Listens on nothing any more, though generations name it: clients are to look elsewhere. */
+  /** Closes all listeners, even those still referenced, so that clients connect elsewhere. */
   void shut() {
     admitted = null;
     follow(doors.shut());

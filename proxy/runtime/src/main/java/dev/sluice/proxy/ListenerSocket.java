@@ -6,30 +6,29 @@ import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import java.util.Objects;
 
-/** How a door listens: on a socket of its own, or on one that others share. */
+/** The server socket of a {@link PortListener}, either dedicated or shared through SNI. */
 interface ListenerSocket {
 
-  /** Whether clients are accepted; those that are not wait in the kernel. */
+  /**
+   * Enables or disables accepting. Connections that are not accepted wait in the kernel backlog.
+   */
   void accept(boolean accept);
 
-  /** Listens no more. */
   Future<?> close();
 
-  /** Sets an option of the socket, if that is nobody else's and open. */
+  /** Sets a socket option. Has no effect on a shared or closed socket. */
   default void set(ChannelOption<Boolean> option, boolean value) {}
 
-  /** Whether nobody is accepted for a moment, since somebody could not be. */
+  /** Returns whether accepting is paused after a failure. */
   boolean isPausing();
 
-  /** The loop on which clients are accepted. */
+  /** Returns the event loop that accepts connections. */
   EventLoop accepting();
 
-  /** Who says whether a listening socket accepts. */
   static AcceptController acceptance(Channel socket) {
     return Objects.requireNonNull(socket.pipeline().get(AcceptController.class));
   }
 
-  /** A socket of its own. */
   static ListenerSocket alone(Channel socket) {
     var acceptance = acceptance(socket);
     return new ListenerSocket() {

@@ -10,11 +10,10 @@ import java.util.function.ObjLongConsumer;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Keeps lines about what clients can bring about as often as they like from filling the log: of
- * each kind one is written per interval, and the number of those that were left out is told with
- * the next one, or when the interval is over. Safe for use from every thread.
+ * Limits log messages that clients can trigger to one per key and interval. The number of
+ * suppressed messages is reported with the next message or after the interval. Thread-safe.
  *
- * @param <K> the kinds of lines; there is a bound on them, so there is one on what is written
+ * @param <K> the message keys; an enum, so that the total log rate is bounded
  */
 final class LogRateLimiter<K extends Enum<K>> {
 
@@ -22,7 +21,7 @@ final class LogRateLimiter<K extends Enum<K>> {
   private final LongSupplier nanos;
   private final Map<K, Kind> kinds;
 
-  /** What is known of one kind of line. Guarded by itself. */
+  /** The state of one key, guarded by its own monitor. */
   private static final class Kind {
     private boolean everTold;
     private long toldAt;
@@ -42,9 +41,10 @@ final class LogRateLimiter<K extends Enum<K>> {
   }
 
   /**
-   * @param kinds all that there are
-   * @param interval between two lines of one kind
-   * @param nanos a clock as {@link System#nanoTime} is one
+   * Creates a rate limiter.
+   *
+   * @param interval the minimum time between two messages with the same key
+   * @param nanos a monotonic clock such as {@link System#nanoTime}
    */
   LogRateLimiter(Class<K> kinds, Duration interval, LongSupplier nanos) {
     this.intervalNanos = interval.toNanos();
@@ -56,14 +56,15 @@ final class LogRateLimiter<K extends Enum<K>> {
   }
 
   /**
-   * Asks whether a line may be written now; the answer counts as if it was.
+   * Requests permission to log a message.
    *
-   * @return how many of its kind were left out before it; empty where it is to be left out, too
+   * @return the number of messages suppressed since the last one, or empty if this one must be
+   *     suppressed
    */
   OptionalLong turn(K of) {
     var kind = Objects.requireNonNull(kinds.get(of));
     synchronized (kind) {
-      long now = nanos.getAsLong(); // Within: it must not be before what another thread has told.
+      long now = nanos.getAsLong(); // Read under the lock so that time never goes backwards.
       if (kind.isDue(now, intervalNanos)) {
         return OptionalLong.of(kind.tellNow(now));
       }
@@ -72,7 +73,7 @@ final class LogRateLimiter<K extends Enum<K>> {
     }
   }
 
-  /** Hands over what was left out, and would be told by no further line: its interval is over. */
+  /** Reports the suppressed counts of keys whose interval has elapsed. */
   void tellLeftOut(ObjLongConsumer<K> line) {
     kinds.forEach(
         (name, kind) -> {
@@ -89,7 +90,7 @@ final class LogRateLimiter<K extends Enum<K>> {
         });
   }
 
-  /** Says with a line how many were left out before it, if any were. */
+  /** Adds the suppressed count to a log event unless it is zero. */
   static LoggingEventBuilder after(long leftOut, LoggingEventBuilder line) {
     return leftOut == 0 ? line : line.addKeyValue("leftOut", leftOut);
   }

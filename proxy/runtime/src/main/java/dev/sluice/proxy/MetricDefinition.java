@@ -13,22 +13,22 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * What a metric is, said once: meters are built from it, the reference for people is written from
- * it, and dashboards and alerts are held against it.
+ * Defines a metric. The definition is used to build meters, generate the reference documentation,
+ * and validate dashboards and alerts.
  *
- * @param name with dots between its words, and without what Prometheus appends
- * @param unit as Prometheus appends it; empty for a plain number
- * @param says what the number is
- * @param lookWhen the occasion on which a person looks at it
+ * @param name the dot-separated name, without Prometheus suffixes
+ * @param unit the Prometheus unit suffix, or empty if there is none
+ * @param says what the metric measures
+ * @param lookWhen when an operator should check it
  */
 public record MetricDefinition(
     String name, Type type, String unit, String says, String lookWhen, List<Label> labels) {
 
-  /** As Prometheus tells them apart. */
+  /** The Prometheus metric type. */
   public enum Type {
-    /** Goes up and down. */
+    /** A value that can increase and decrease. */
     GAUGE,
-    /** Goes up until the process ends. */
+    /** A value that only increases. */
     COUNTER,
     /** A count, a sum and a maximum of durations. */
     SUMMARY,
@@ -37,21 +37,21 @@ public record MetricDefinition(
   }
 
   /**
-   * What one series differs by from the next.
+   * A metric label.
    *
-   * @param values all that there are; none if they come from outside
+   * @param values all possible values, or empty if they are not known in advance
    */
   public record Label(String name, String says, List<String> values) {
     public Label {
       values = List.copyOf(values);
     }
 
-    /** Whose values come from outside, such as names. */
+    /** Creates a label whose values are not known in advance. */
     public static Label open(String name, String says) {
       return new Label(name, says, List.of());
     }
 
-    /** Whose values are known. */
+    /** Creates a label with a fixed set of values. */
     public static Label of(String name, String says, Stream<String> values) {
       return new Label(name, says, values.toList());
     }
@@ -80,19 +80,19 @@ public record MetricDefinition(
     return new MetricDefinition(name, Type.HISTOGRAM, "seconds", says, lookWhen, List.of(labels));
   }
 
-  /** The same in another unit, such as {@code bytes}. */
+  /** Returns a copy with the given unit, such as {@code bytes}. */
   public MetricDefinition in(String otherUnit) {
     return new MetricDefinition(name, type, otherUnit, says, lookWhen, labels);
   }
 
-  /** The name that Prometheus shows. */
+  /** Returns the name as exposed to Prometheus. */
   public String exposed() {
     var snake = name.replace('.', '_');
     var measured = unit.isEmpty() || snake.endsWith("_" + unit) ? snake : snake + "_" + unit;
     return type == Type.COUNTER ? measured + "_total" : measured;
   }
 
-  /** The names of its series: a histogram has several. */
+  /** Returns the names of the time series. Summaries and histograms have several. */
   public List<String> series() {
     var all = new ArrayList<String>();
     if (type == Type.SUMMARY || type == Type.HISTOGRAM) {
@@ -107,9 +107,9 @@ public record MetricDefinition(
   }
 
   /**
-   * A meter of it that is read when somebody asks.
+   * Returns a gauge builder.
    *
-   * @param values of the labels, in their order
+   * @param values one value per label, in order
    */
   public <T> Gauge.Builder<T> newGauge(T of, ToDoubleFunction<T> value, String... values) {
     var builder = Gauge.builder(name, of, value).description(says).tags(tags(values));
@@ -117,18 +117,18 @@ public record MetricDefinition(
   }
 
   /**
-   * A meter of it that is counted up.
+   * Returns a counter builder.
    *
-   * @param values of the labels, in their order
+   * @param values one value per label, in order
    */
   public Counter.Builder newCounter(String... values) {
     return Counter.builder(name).description(says).tags(tags(values));
   }
 
   /**
-   * A meter of it that counts elsewhere, and is read when somebody asks.
+   * Returns a builder for a counter that reads its value from another object.
    *
-   * @param values of the labels, in their order
+   * @param values one value per label, in order
    */
   public <T> FunctionCounter.Builder<T> newCounter(
       T of, ToDoubleFunction<T> value, String... values) {
@@ -136,9 +136,9 @@ public record MetricDefinition(
   }
 
   /**
-   * A meter of it that durations are told to.
+   * Returns a timer builder.
    *
-   * @param values of the labels, in their order
+   * @param values one value per label, in order
    */
   public Timer.Builder newTimer(String... values) {
     return Timer.builder(name).description(says).tags(tags(values));

@@ -3,19 +3,19 @@ package dev.sluice.proxy;
 import java.time.Duration;
 
 /**
- * Threads and time-outs of the whole proxy.
+ * The proxy-wide thread and timeout settings.
  *
- * @param workerThreads event loops that move bytes; 1 to 256
- * @param shutdownTimeout the longest that a graceful shutdown takes
- * @param idleTimeout a connection on which no byte moves for so long is closed
- * @param unauthenticatedIdleTimeout the same until the first request of a connection has been
- *     answered
- * @param progressTimeout a request or response that has begun, and of which no byte comes for so
- *     long, ends its connection; so does an answer that does not begin, once its client has left
- * @param connectTimeout the longest that one attempt to reach an upstream address takes
- * @param tlsHandshakeTimeout the longest that a TLS handshake takes, with a client or a broker
- * @param repeatedLogInterval of lines about connections that were closed or refused, one of each
- *     virtual cluster and cause is written in so long
+ * @param workerThreads the number of event loops, from 1 to 256
+ * @param shutdownTimeout the maximum duration of a graceful shutdown
+ * @param idleTimeout how long a connection may be inactive
+ * @param unauthenticatedIdleTimeout how long a connection may stay open without completing a
+ *     request
+ * @param progressTimeout how long a partial frame may make no progress; also limits the wait for a
+ *     response after the client's EOF
+ * @param connectTimeout the timeout for connecting to one upstream address
+ * @param tlsHandshakeTimeout the timeout for a TLS handshake with a client or broker
+ * @param repeatedLogInterval the minimum time between log messages about closed or rejected
+ *     connections, per virtual cluster and cause
  */
 public record NetworkConfig(
     int workerThreads,
@@ -32,14 +32,14 @@ public record NetworkConfig(
   public static final Duration DEFAULT_IDLE_TIMEOUT = Duration.ofMinutes(10);
   public static final Duration DEFAULT_UNAUTHENTICATED_IDLE_TIMEOUT = Duration.ofSeconds(30);
 
-  /** Twice what Kafka's clients wait for an answer: who is merely slow has given up before. */
+  /** Twice the default {@code request.timeout.ms}, so that a slow client times out first. */
   public static final Duration DEFAULT_PROGRESS_TIMEOUT = Duration.ofMinutes(1);
 
   public static final Duration DEFAULT_CONNECT_TIMEOUT = Duration.ofSeconds(10);
   public static final Duration DEFAULT_TLS_HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
   public static final Duration DEFAULT_REPEATED_LOG_INTERVAL = Duration.ofSeconds(10);
 
-  /** What holds where the configuration says nothing. */
+  /** The default settings. */
   public static final NetworkConfig DEFAULT =
       new NetworkConfig(
           DEFAULT_WORKER_THREADS,

@@ -7,16 +7,12 @@ import java.time.Clock;
 import java.util.concurrent.Executor;
 
 /**
- * What all virtual clusters share.
+ * The resources shared by all virtual clusters.
  *
- * @param loops move bytes; never blocked
- * @param closesPortsFirst whether a shutdown closes ports before connections, and not after
- * @param portHolders knows who listens on which port
- * @param tlsTasks does of TLS what takes long: it may block, and begins at once
- * @param sharedPorts that virtual clusters listen on together
- * @param meters what is counted of all together
- * @param lingerers who listens where others may want to
- * @param control the one thread on which every virtual cluster's state changes
+ * @param loops the I/O event loops, which must never block
+ * @param tlsTasks runs delegated TLS tasks, which may block, without queuing them
+ * @param control the single thread on which virtual cluster state changes
+ * @param closesPortsFirst whether a shutdown closes ports before draining connections
  */
 record NetworkContext(
     Transport transport,

@@ -11,9 +11,8 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which port or host name of a gateway stands for which node. Follows from the configuration alone,
- * so that a client that comes back to a node's address after a restart finds it, before any
- * metadata was seen.
+ * Maps node IDs to the ports or host names of a gateway. The mapping depends only on the
+ * configuration, so clients can reconnect after a restart before the proxy has seen any metadata.
  */
 final class NodeAddressMapping {
 
@@ -38,14 +37,14 @@ final class NodeAddressMapping {
     }
   }
 
-  /** What clients are told of a node; null where the ranges leave it out. */
+  /** Returns the address advertised for a node, or null if the gateway does not expose it. */
   @Nullable Endpoint advertised(int node) {
     return spec.nodes() instanceof Nodes.ByHostName(int port) && node >= 0
         ? new Endpoint(hostNames.orElseThrow().of(node), port)
         : byPort.get(node);
   }
 
-  /** Each port to listen on, with the node that it stands for; empty is the bootstrap port. */
+  /** Returns the node ID of each port to listen on. The bootstrap port maps to empty. */
   SequencedMap<Integer, OptionalInt> ports() {
     var ports = new LinkedHashMap<Integer, OptionalInt>();
     ports.put(spec.bootstrapAddress().port(), OptionalInt.empty());
@@ -55,7 +54,7 @@ final class NodeAddressMapping {
     return ports;
   }
 
-  /** The names that clients ask for here; empty: it does not go by host names. */
+  /** Returns the SNI host names, or empty for port-based routing. */
   Optional<SniHostPattern> hostNames() {
     return hostNames;
   }
@@ -64,17 +63,16 @@ final class NodeAddressMapping {
     return spec.proxyProtocol();
   }
 
-  /** The local address to listen on; empty: all of them. */
+  /** Returns the local address to listen on, or empty for all addresses. */
   Optional<String> bindAddress() {
     return spec.bindAddress();
   }
 
-  /** Unique within its virtual cluster. */
+  /** Returns the gateway's name, which identifies it across generations. */
   String name() {
     return spec.name();
   }
 
-  /** Whether it is the other's next version. */
   boolean isNamedAs(NodeAddressMapping other) {
     return spec.name().equals(other.spec.name());
   }

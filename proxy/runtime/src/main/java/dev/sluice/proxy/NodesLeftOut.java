@@ -8,13 +8,11 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The brokers that some gateway has no address for. Its clients are not told of them and wait for
- * their partitions without an error, so that somebody has to say so. Safe for use from every
- * thread.
+ * Tracks brokers that at least one gateway does not expose. Clients wait for the partitions of such
+ * brokers without an error, so the proxy has to warn about them. Thread-safe.
  */
 final class NodesLeftOut {
 
-  /** Nodes that are told at most; who leaves out more has seen enough of it. */
   static final int MOST_TOLD = 20;
 
   private final List<NodeAddressMapping> gateways;
@@ -24,12 +22,14 @@ final class NodesLeftOut {
     this.gateways = List.copyOf(gateways);
   }
 
-  /** Those that were told. */
   SortedSet<Integer> seen() {
     return new TreeSet<>(told);
   }
 
-  /** What to tell of a broker that was seen: a sentence, once for each that is left out. */
+  /**
+   * Returns a warning the first time an unmapped broker is seen, for up to {@value #MOST_TOLD}
+   * brokers.
+   */
   Optional<String> complaint(int node) {
     var without = gateways.stream().filter(gateway -> gateway.advertised(node) == null).toList();
     if (without.isEmpty() || told.size() >= MOST_TOLD || !told.add(node)) {

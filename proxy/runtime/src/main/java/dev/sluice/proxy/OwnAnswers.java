@@ -10,9 +10,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the proxy answers itself on one connection: answers that wait for their turn, requests that
- * were kept whole to be answered in the broker's place, and what to say there. At most as many as
- * requests are in flight. Belongs to the connection's event loop.
+ * Stores a connection's unwritten local responses and the requests needed to create them. Owns the
+ * buffers, whose number is bounded by the in-flight requests.
+ *
+ * <p>Not thread-safe; use only on the connection's event loop.
  */
 final class OwnAnswers {
 
@@ -21,7 +22,7 @@ final class OwnAnswers {
   private final Map<Long, ByteBuf> ready = new TreeMap<>();
   private final Map<Long, ByteBuf> held = new TreeMap<>();
 
-  /** What filters answer to requests whose turn is said by somebody. */
+  /** Short-circuit responses that wait to be scheduled by the quiescer. */
   private final Map<Long, ByteBuf> heldAnswers = new TreeMap<>();
 
   OwnAnswers(InFlightRequests inFlight, ByteBufAllocator allocator) {
@@ -29,36 +30,34 @@ final class OwnAnswers {
     this.allocator = allocator;
   }
 
-  /** An answer to a request. */
   void add(long position, ByteBuf answer) {
     ready.put(position, answer);
   }
 
-  /** The answer whose turn it is; null if there is none. */
+  /** Removes and returns the response that is next in request order, or null. */
   @Nullable ByteBuf next() {
     return ready.isEmpty() ? null : ready.remove(inFlight.answeredPosition());
   }
 
-  /** What a filter answers to a request that the broker will not get. */
   void holdAnswer(long position, ByteBuf answer) {
     heldAnswers.put(position, answer);
   }
 
-  /** What a filter has answered, and has passed the others; null if none has. */
+  /** Removes and returns a short-circuit response that has already been filtered, or null. */
   @Nullable ByteBuf heldAnswer(long position) {
     return heldAnswers.remove(position);
   }
 
-  /** The request that was asked last was kept whole. */
+  /** Stores the complete frame of the latest request. */
   void hold(ByteBuf frame) {
     held.put(inFlight.nextPosition() - 1, frame);
   }
 
   /**
-   * What to tell a client in the broker's place.
+   * Creates a response on behalf of the broker.
    *
-   * @param position of a request that is held, or of a poll or group wait that a broker has
-   * @return null where no answer would be taken quietly
+   * @param position a held request, or a forwarded Fetch, JoinGroup or SyncGroup request
+   * @return the response, or null if there is none that clients handle transparently
    */
   @Nullable ByteBuf inPlaceOfTheBroker(long position, int throttleMillis) {
     var frame = held.remove(position);
@@ -78,7 +77,6 @@ final class OwnAnswers {
         : NotCoordinatorResponses.answer(key, version, correlationId, throttleMillis, allocator);
   }
 
-  /** Nothing of it will be given any more. */
   void release() {
     ready.values().forEach(ByteBuf::release);
     ready.clear();

@@ -9,9 +9,10 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps what comes of a client that is held. It is not read, but epoll reads out nevertheless what
- * a client has sent that says its end, and tells that end once: whoever takes the client in has to
- * hear of both. What is kept is at most what the kernel had received.
+ * Buffers the input of a queued connection and replays it when removed.
+ *
+ * <p>Even with auto-read disabled, the epoll transport reads all input of a half-closed socket and
+ * reports EOF only once. The buffered data is bounded by the kernel's receive buffer.
  */
 final class PendingConnectionHandler extends ChannelInboundHandlerAdapter {
 
@@ -20,14 +21,14 @@ final class PendingConnectionHandler extends ChannelInboundHandlerAdapter {
 
   private PendingConnectionHandler() {}
 
-  /** From now on it is held, or still is. On its event loop. */
+  /** Adds the handler unless it is present. Must be called on the channel's event loop. */
   static void hold(SocketChannel client) {
     if (client.pipeline().get(PendingConnectionHandler.class) == null) {
       client.pipeline().addLast(new PendingConnectionHandler());
     }
   }
 
-  /** Somebody has taken it in. On its event loop. */
+  /** Passes buffered input to the next handlers. Must be called on the channel's event loop. */
   static void handOn(SocketChannel client) {
     if (client.pipeline().get(PendingConnectionHandler.class) != null) {
       client.pipeline().remove(PendingConnectionHandler.class);
@@ -41,7 +42,7 @@ final class PendingConnectionHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelReadComplete(ChannelHandlerContext channel) {
-    // Told when it is handed on.
+    // Fired when the buffered messages are replayed.
   }
 
   @Override
@@ -55,7 +56,7 @@ final class PendingConnectionHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext channel, Throwable failure) {
-    channel.close(); // It is gone, and nobody waits for it.
+    channel.close();
   }
 
   @Override

@@ -6,18 +6,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a connection is to be switched to, at a moment when nothing of it is in flight.
+ * A generation switch that is performed once the connection has no requests in flight.
  *
- * @param gateway of the next generation, where the client is
- * @param renews whether the upstream connection is another one then
- * @param fresh that one, connected; null if there is none, or none was reached
+ * @param gateway the client's gateway in the next generation
+ * @param renews whether the upstream connection is replaced
+ * @param fresh the replacement channel, or null if none is needed or connected
  */
 record PlannedSwitch(
     Generation next, NodeAddressMapping gateway, boolean renews, @Nullable SocketChannel fresh) {
 
   /**
-   * The longest that a broker may sit on a poll whose answer will not be used, where the same
-   * connection goes on: what the client asks next waits behind it.
+   * The longest fetch wait for which the upstream connection is kept. Later requests queue behind
+   * the fetch at the broker, even if the proxy has already responded to it.
    */
   private static final long LONGEST_BLOCKING_POLL_MILLIS = TimeUnit.SECONDS.toMillis(1);
 
@@ -25,22 +25,18 @@ record PlannedSwitch(
     return new PlannedSwitch(next, gateway, renews, reached);
   }
 
-  /** The same, but the upstream connection is kept. */
   PlannedSwitch keeping() {
     return new PlannedSwitch(next, gateway, false, null);
   }
 
-  /** How it comes about. */
   Way way() {
     return renews ? Way.IN_PLACE : Way.BETWEEN;
   }
 
-  /** Whether it can be made now. */
   boolean isPossible() {
     return !renews || (fresh != null && fresh.isActive() && !fresh.isInputShutdown());
   }
 
-  /** It will not be made. */
   void abandon() {
     if (fresh != null) {
       fresh.close();
@@ -48,9 +44,9 @@ record PlannedSwitch(
   }
 
   /**
-   * Whether this connection gets another upstream connection to be served by that generation. It
-   * never does where the broker would take back the records that a share consumer holds: it is the
-   * same Kafka cluster, so who is there may stay there.
+   * Returns whether the switch needs a new upstream connection. A share consumer always keeps its
+   * connection, because the broker would otherwise release its acquired records. This is safe
+   * because the Kafka cluster is the same.
    */
   static boolean renews(ClientConnection connection, Generation next) {
     var introduction = connection.introduction();

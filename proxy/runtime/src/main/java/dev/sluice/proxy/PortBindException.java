@@ -4,15 +4,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Some ports could not be listened on, so none is. */
+/** Indicates that at least one of a generation's ports could not be bound. */
 final class PortBindException extends Exception {
 
   private static final long serialVersionUID = 1L;
 
   /**
-   * One of them.
+   * The failure of one port.
    *
-   * @param purpose what it was for, as in {@code node 1 of gateway local}
+   * @param purpose the port's role, such as {@code node 1 of gateway local}
    */
   record Refused(int port, String purpose, Throwable cause) {
 
@@ -20,7 +20,7 @@ final class PortBindException extends Exception {
       return new Refused(entrance.at().getPort(), entrance.purpose(), cause);
     }
 
-    /** The system says so in one wording for every socket, whatever the transport. */
+    /** Checks the message, which unlike the exception type is the same for all transports. */
     boolean isBusy() {
       var message = cause.getMessage();
       return message != null && message.contains("already in use");
@@ -44,15 +44,14 @@ final class PortBindException extends Exception {
     this.refused = List.copyOf(refused);
   }
 
-  /** Those that somebody else listens on. */
   List<Integer> busy() {
     return refused.stream().filter(Refused::isBusy).map(Refused::port).toList();
   }
 
   /**
-   * What to tell people.
+   * Creates the error shown to the operator.
    *
-   * @param holders in words, by port, as far as they are known
+   * @param holders descriptions of the known port owners, by port
    */
   InitializationException explained(Map<Integer, String> holders) {
     var ports = ListFormat.of(refused, one -> one.inWords(holders));

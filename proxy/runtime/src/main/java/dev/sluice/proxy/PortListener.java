@@ -15,46 +15,45 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A port that is listened on. Who arrives is taken in by whoever keeps the door; while nobody does,
- * who arrives waits, unread: most of them in the kernel's backlog, a few accepted already.
+ * Listens on a port and passes new connections to the current acceptor. While no acceptor is set,
+ * connections are queued, mostly in the kernel backlog. The acceptor is replaced atomically.
  *
- * <p>The keeper is changed by one write: no client sees anything between the former and the next.
- * Belongs to the control thread, but {@link #accepted} and {@link #arrived}.
+ * <p>Use only on the control thread unless noted otherwise.
  */
 final class PortListener {
 
-  /** Takes in clients. */
+  /** Takes ownership of new connections. */
   interface Keeper {
 
     /**
-     * A client is here. On its event loop.
+     * Accepts a connection on its event loop.
      *
-     * @return false where somebody else keeps the door by now
+     * @return false if this acceptor has been replaced
      */
     boolean arrived(AcceptedConnection client);
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(PortListener.class);
 
-  /** For how long nobody must have arrived before a backlog counts as empty. */
+  /** The backlog is considered empty if no connection arrives for this long. */
   private static final long QUIET_MILLIS = 10;
 
-  /** How often that is looked at, at most: clients may arrive faster than that for ever. */
+  /** Bounds the wait for an empty backlog when clients connect continuously. */
   private static final int MOST_LOOKS = 50;
 
-  /** Who comes when so many are held is told the end. */
+  /** Further connections are rejected. */
   private static final int MOST_HELD = 10_000;
 
   private final EventExecutor control;
 
-  /** How many the kernel has handed over, and how many of them have reached their event loop. */
+  /** Exceeds the dispatched count while connections are on the way to their event loops. */
   private final AtomicLong accepted = new AtomicLong();
 
   private final AtomicLong arrived = new AtomicLong();
 
   /**
-   * Accepted while nobody kept the door. At most what one round of accepting takes, and on a port
-   * that is shared {@value #MOST_HELD}.
+   * Connections accepted while no acceptor was set: at most one accept batch, or {@value
+   * #MOST_HELD} on an SNI port.
    */
   private final Set<AcceptedConnection> held = ConcurrentHashMap.newKeySet();
 
@@ -64,10 +63,9 @@ final class PortListener {
   private volatile GatewayEndpoint standsFor;
   private volatile boolean lingers;
 
-  /** How many sockets are just being bound beside this one. */
+  /** The number of binds in progress that need SO_REUSEPORT on this socket. */
   private int besides;
 
-  /** Whether the keeper only says goodbye, for a moment. */
   private boolean lettingGo;
 
   PortListener(GatewayEndpoint standsFor, EventExecutor control) {
@@ -76,17 +74,16 @@ final class PortListener {
     this.bound = control.newPromise();
   }
 
-  /** What it stands for, by whoever was admitted last. Safe from every thread. */
+  /** Returns the endpoint of the most recently admitted generation. Thread-safe. */
   GatewayEndpoint standsFor() {
     return standsFor;
   }
 
-  /** Succeeds once it listens; fails if it cannot. */
   Future<Void> bound() {
     return bound;
   }
 
-  /** It listens, on a channel that does not accept yet. */
+  /** Completes the bind with a socket that is not accepting yet. */
   void listensOn(ListenerSocket socket) {
     listening = socket;
     bound.setSuccess(null);
@@ -96,19 +93,19 @@ final class PortListener {
     bound.setFailure(cause);
   }
 
-  /** Whether it is open only for clients that do not know yet where else to go. */
+  /** Sets whether the listener stays open only for clients with stale metadata. */
   void lingers(boolean now) {
     lingers = now;
   }
 
-  /** Safe from every thread. */
+  /** Thread-safe. */
   boolean lingers() {
     return lingers;
   }
 
-  // ---- another address of the same port ------------------------------------------------------
-
-  /** Whether not both can listen without sharing the port: one is at all addresses. */
+  /**
+   * Returns whether the addresses differ but conflict, because one is a wildcard on the same port.
+   */
   boolean meets(InetSocketAddress other) {
     var here = standsFor.at();
     return standsFor.names().isEmpty()
@@ -117,18 +114,18 @@ final class PortListener {
         && (here.getAddress().isAnyLocalAddress() || other.getAddress().isAnyLocalAddress());
   }
 
-  /** Whether who arrives here arrives at the other from now on, since that is the nearer one. */
+  /** Returns whether the other, more specific address takes over traffic from this listener. */
   boolean givesWayTo(InetSocketAddress other) {
     return meets(other) && standsFor.at().getAddress().isAnyLocalAddress();
   }
 
-  /** While another socket of this virtual cluster is bound to its port it does not keep it. */
+  /** Enables SO_REUSEPORT while the virtual cluster binds an overlapping address. */
   void shares(ChannelOption<Boolean> reusePort) {
     besides++;
     set(reusePort, true);
   }
 
-  /** The other socket is bound, or could not be. */
+  /** Disables SO_REUSEPORT after the last overlapping bind completes. */
   void sharesNoMore(ChannelOption<Boolean> reusePort) {
     besides--;
     set(reusePort, besides > 0);
@@ -142,19 +139,17 @@ final class PortListener {
     try {
       socket.set(reusePort, shared);
     } catch (ChannelException | UnsupportedOperationException e) {
-      // The system does not share ports: binding the other socket says so.
+      // SO_REUSEPORT is unsupported; the other socket's bind will report the error.
       LOG.atDebug().setCause(e).log("A port cannot be shared");
     }
   }
 
-  // ---- who is let in -------------------------------------------------------------------------
-
-  /** The kernel has handed over a client. On the event loop that accepts. */
+  /** Counts a new connection. Called on the accepting event loop. */
   void accepted() {
     accepted.incrementAndGet();
   }
 
-  /** A client is here. On its event loop. */
+  /** Passes a connection to the acceptor, or queues it. Called on the connection's event loop. */
   void arrived(AcceptedConnection client) {
     try {
       if (!isTakenIn(client)) {
@@ -190,7 +185,7 @@ final class PortListener {
     PendingConnectionHandler.hold(client.client());
     held.add(client);
     client.client().closeFuture().addListener(_ -> held.remove(client));
-    letIn(client); // It may have been opened meanwhile.
+    letIn(client); // An acceptor may have been set meanwhile.
   }
 
   private void letIn(AcceptedConnection client) {
@@ -198,7 +193,7 @@ final class PortListener {
       return;
     }
     if (isTakenIn(client)) {
-      // First: who reads what is handed on may want to pause.
+      // Enable reads first, because handling the replayed input may pause them again.
       client.client().config().setAutoRead(true);
       PendingConnectionHandler.handOn(client.client());
     } else {
@@ -206,7 +201,7 @@ final class PortListener {
     }
   }
 
-  /** From now on this keeper takes in who arrives, who waits, and who was accepted and is held. */
+  /** Passes all queued and new connections to the given acceptor. */
   void open(GatewayEndpoint as, Keeper next) {
     standsFor = as;
     lettingGo = false;
@@ -223,14 +218,14 @@ final class PortListener {
     held.forEach(each -> each.client().eventLoop().execute(() -> letIn(each)));
   }
 
-  /** From now on who arrives waits. */
+  /** Removes the acceptor, so that new connections are queued. */
   void hold() {
     lettingGo = false;
     keeper = null;
     accept(false);
   }
 
-  /** Who waits now is told the end; who arrives later waits again. */
+  /** Closes the currently queued connections. Later connections are queued again. */
   void letGo() {
     if (keeper == null) {
       lettingGo = true;
@@ -250,11 +245,9 @@ final class PortListener {
     }
   }
 
-  // ---- the end -------------------------------------------------------------------------------
-
   /**
-   * Listens no more. Where somebody keeps the door, who waits is taken in first; else who waits is
-   * refused, and who was accepted and held is told the end.
+   * Stops listening. If an acceptor is set, it receives the backlog first; otherwise queued
+   * connections are rejected.
    */
   Future<?> close() {
     var socket = listening;
@@ -282,9 +275,8 @@ final class PortListener {
   }
 
   /**
-   * Looks on the event loop that accepts: between two looks it has asked the kernel once more, so
-   * that nobody is overlooked because that loop was busy with others. While accepting pauses it has
-   * not asked.
+   * Schedules a check on the accepting event loop. This ensures that even a busy loop polls the
+   * socket between two checks, unless accepting is paused.
    */
   private void look(ListenerSocket at, long seen, int looks, Runnable then) {
     var _ =
@@ -295,7 +287,7 @@ final class PortListener {
                   boolean pausing = at.isPausing();
                   boolean mayBeMore = now != seen || arrived.get() < now || pausing;
                   if (looks > 1 && mayBeMore) {
-                    // A pause that ends right before the next look leaves no time to ask.
+                    // Force another check, because the pause may end just before the next one.
                     look(at, pausing ? -1 : now, looks - 1, then);
                   } else {
                     control.execute(then);

@@ -14,13 +14,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Who holds ports: virtual clusters of this proxy, which are known, or other processes, which are
- * looked for. One look at a time, on a thread of its own; whoever asks while one is under way
- * shares the next with all others who do. Safe for use from every thread.
+ * Finds the virtual cluster or process that owns a port. Scans run one at a time on a separate
+ * thread, and queries that arrive meanwhile share the next scan. Thread-safe.
  */
 final class PortOwnerLookup {
 
-  /** The longest that a look takes: a machine may have very many open files. */
+  /** Bounds the scan on hosts with many open files. */
   private static final Duration LOOK_LIMIT = Duration.ofSeconds(5);
 
   private record Asked(
@@ -30,17 +29,15 @@ final class PortOwnerLookup {
   private List<Asked> waiting = new ArrayList<>();
   private boolean looking;
 
-  /** A virtual cluster listens here. */
   void listens(InetSocketAddress at, String virtualCluster) {
     ours.put(at, virtualCluster);
   }
 
-  /** It listens no more. */
   void listensNoMore(InetSocketAddress at, String virtualCluster) {
     ours.remove(at, virtualCluster);
   }
 
-  /** The holder in words, of each port that it can be told of. Completes on another thread. */
+  /** Returns descriptions of the owners that can be determined. Completes on another thread. */
   CompletionStage<SortedMap<Integer, String>> of(Collection<Integer> ports) {
     var asked = new Asked(List.copyOf(ports), new CompletableFuture<>());
     synchronized (this) {

@@ -15,9 +15,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One look at who listens on ports, as far as Linux tells this user (proc(5), net/tcp): all ports
- * at once, since a look goes through everything that every process has open. Blocks: not for event
- * loops.
+ * Finds the processes that listen on given ports by reading Linux's {@code /proc}. All ports share
+ * one scan, because it visits the file descriptors of every accessible process. Blocking.
  */
 final class ProcNetTcpReader {
 
@@ -28,7 +27,7 @@ final class ProcNetTcpReader {
   private static final int INODE = 9;
   private static final int HEXADECIMAL = 16;
 
-  /** By the name that a process knows its socket by. */
+  /** Keyed by the descriptor's link target, {@code socket:[inode]}. */
   private final Map<String, Integer> sockets = new HashMap<>();
 
   private final SortedMap<Integer, String> found = new TreeMap<>();
@@ -38,11 +37,7 @@ final class ProcNetTcpReader {
     this.end = System.nanoTime() + limit.toNanos();
   }
 
-  /**
-   * The process in words, for each port that it can be told of.
-   *
-   * @param limit what has not been found by then is not looked for any more
-   */
+  /** Returns a description of the owning process for each port found within the timeout. */
   static SortedMap<Integer, String> of(Collection<Integer> ports, Duration limit) {
     var look = new ProcNetTcpReader(limit);
     try {
@@ -50,7 +45,7 @@ final class ProcNetTcpReader {
       look.findSockets(PROC.resolve("net/tcp6"), ports);
       look.findProcesses();
     } catch (IOException | RuntimeException _) {
-      // It cannot be told.
+      // Best effort: return the owners found so far.
     }
     return look.found;
   }
@@ -89,11 +84,13 @@ final class ProcNetTcpReader {
         }
       }
     } catch (IOException | DirectoryIteratorException _) {
-      // It has ended, or belongs to another user.
+      // The process has exited or belongs to another user.
     }
   }
 
-  /** Of an open file that is a socket which is looked for; it need not be looked for again. */
+  /**
+   * Returns the port of a descriptor if it is being searched for, and removes it from the search.
+   */
   private Optional<Integer> port(Path file) {
     @Nullable Integer port;
     try {

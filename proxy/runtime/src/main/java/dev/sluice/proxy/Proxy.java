@@ -20,18 +20,13 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A running proxy: the virtual clusters and what they share. Safe for use from every thread; never
- * blocks.
- */
+/** A running proxy with its virtual clusters. Thread-safe; no method blocks. */
 public final class Proxy {
 
   private static final Logger LOG = LoggerFactory.getLogger(Proxy.class);
 
-  /** How often connections are looked for on which nothing moves. */
   private static final Duration LOOK_AROUND = Duration.ofSeconds(1);
 
-  /** The longest that the event loops take to end, once nothing is left to do. */
   private static final Duration LOOP_END = Duration.ofSeconds(2);
 
   private final NetworkContext engine;
@@ -73,10 +68,10 @@ public final class Proxy {
   }
 
   /**
-   * Starts every virtual cluster. Comes back at once; what becomes of them is seen in their lives.
+   * Starts all virtual clusters and returns without waiting for them to serve.
    *
-   * @param registry gets the metrics of the data path
-   * @param listener hears of everything from the first step on
+   * @param registry the registry for the data path metrics
+   * @param listener receives all lifecycle events, starting with the first
    */
   public static Proxy start(
       ProxyConfig spec, MeterRegistry registry, Clock clock, LifecycleListener listener) {
@@ -98,54 +93,50 @@ public final class Proxy {
     engine.sharedPorts().tellLeftOut();
   }
 
-  // ---- what can be seen ----------------------------------------------------------------------
-
   VirtualClusterManager host() {
     return host;
   }
 
-  /** All virtual clusters, in the order of the configuration. */
+  /** Returns the status of all virtual clusters, in configuration order. */
   public List<VirtualClusterStatus> virtualClusters() {
     return host.hosts().values().stream().map(VirtualCluster::view).toList();
   }
 
-  /** One of them; empty where there is none of that name. */
+  /** Returns the status of a virtual cluster, or empty if it does not exist. */
   public Optional<VirtualClusterStatus> virtualCluster(String name) {
     return host.host(name).map(VirtualCluster::view);
   }
 
-  /** The lives of all virtual clusters. */
+  /** Returns the lifecycle snapshots of all virtual clusters. */
   public List<LifecycleSnapshot> lives() {
     return host.hosts().values().stream().map(VirtualCluster::life).toList();
   }
 
-  /** What the proxy as a whole does: derived from its clusters. */
+  /** Returns the overall state, derived from the states of the virtual clusters. */
   public ProxyState state() {
     return ProxyState.of(lives());
   }
 
-  /** Adds somebody who hears of every step from now on; the result takes them out again. */
+  /** Adds a lifecycle listener. Closing the result removes it. */
   public AutoCloseable listen(LifecycleListener listener) {
     host.listeners().add(listener);
     return () -> host.listeners().remove(listener);
   }
 
-  // ---- what a person may ask for -------------------------------------------------------------
-
   /**
-   * Tries a failed virtual cluster again, now.
+   * Retries a failed virtual cluster immediately.
    *
-   * @return the step that it took, refused where there is nothing to retry; empty where there is no
-   *     cluster of that name; fails once the proxy has ended
+   * @return the result, which is a rejection if there is nothing to retry; empty if the cluster
+   *     does not exist. The stage fails if the proxy has shut down.
    */
   public Optional<CompletionStage<TransitionResult>> retry(String name) {
     return asked(name, one -> control.supply(() -> one.tell(new LifecycleEvent.RetryAsked())));
   }
 
   /**
-   * Drains a virtual cluster and stops it. It is seen in its life when that has ended.
+   * Starts to drain and stop a virtual cluster. Its lifecycle shows when the drain completes.
    *
-   * @return as {@link #retry} does; refused while it is under reload
+   * @return see {@link #retry}; rejected during a reload
    */
   public Optional<CompletionStage<TransitionResult>> drain(String name) {
     return asked(
@@ -154,21 +145,21 @@ public final class Proxy {
   }
 
   /**
-   * A stopped virtual cluster begins a new life, with the configuration that it had.
+   * Starts a stopped virtual cluster with its last configuration.
    *
-   * @return as {@link #retry} does; refused where it is not stopped
+   * @return see {@link #retry}; rejected unless the cluster is stopped
    */
   public Optional<CompletionStage<TransitionResult>> start(String name) {
     return asked(name, one -> control.supply(() -> host.add(one.spec())));
   }
 
   /**
-   * Makes everything of a virtual cluster anew, with the configuration that it has; it never leaves
-   * {@code serving}. It is under reload until the last connection has left the former generation.
+   * Replaces a virtual cluster's generation with a new one of the same configuration. The cluster
+   * keeps serving, and counts as reloading until the previous generation has no connections.
    *
-   * @param clients whether their connections are kept, or closed to be made anew, too
-   * @return the step by which the next generation took over; what was noted, if it could not be
-   *     prepared; else as {@link #retry} does, refused where it does not serve or is under reload
+   * @param clients whether client connections are kept or closed
+   * @return the result of the switch or of the failed preparation, otherwise as for {@link #retry};
+   *     rejected if the cluster is reloading or not serving
    */
   public Optional<CompletionStage<TransitionResult>> restart(String name, RestartMode clients) {
     return asked(
@@ -176,7 +167,7 @@ public final class Proxy {
         one -> control.compose(() -> new RestartOperation(one, clients, engine.clock()).begin()));
   }
 
-  /** A person waits while a reload does something to a cluster. */
+  /** Runs an operator command, or rejects it if a reload is changing the cluster. */
   private Optional<CompletionStage<TransitionResult>> asked(
       String name, Function<VirtualCluster, CompletionStage<TransitionResult>> what) {
     return host.host(name)
@@ -189,52 +180,50 @@ public final class Proxy {
                             : what.apply(one)));
   }
 
-  // ---- reloads -------------------------------------------------------------------------------
-
   /**
-   * Runs another configuration from now on. One at a time: another that is asked for meanwhile
-   * waits, and a newer one takes its place.
+   * Applies a new configuration. Reloads run one at a time, and a newer request supersedes a
+   * waiting one.
    *
-   * @return what came of it, on the control thread; fails once the proxy has ended
+   * @return the report, completed on the control thread; fails if the proxy has shut down
    */
   public CompletionStage<ReloadReport> reload(ReloadRequest request) {
     return control.compose(() -> host.reloads().reload(request));
   }
 
-  /** What {@link #reload} would do now, and why. */
+  /** Returns what {@link #reload} would do, without making changes. */
   public CompletionStage<ReloadReport> planReload(ReloadRequest request) {
     return control.supply(
         () -> ReloadReport.planned(host.reloads().plan(request), request.policy().strategy()));
   }
 
-  /** What a reload may ask for. */
+  /** Returns low-level access to the individual steps of a reload. */
   public Reconfiguration reconfiguration() {
     return reconfiguration;
   }
 
-  // ---- the end -------------------------------------------------------------------------------
-
   /**
-   * Shuts down gracefully: what is in flight gets its chance, within the shutdown time-out. Asking
-   * again changes nothing.
+   * Shuts down gracefully, waiting for in-flight requests up to the shutdown timeout. Idempotent.
    *
-   * @param why a sentence, for the log
+   * @param why the reason to log
    */
   public CompletionStage<ShutdownResult> stop(String why) {
     try {
       engine.control().execute(() -> host.shutDown(new ShutdownResult(false, why)));
     } catch (RejectedExecutionException _) {
-      // The control thread is no more: it has ended already.
+      // The proxy has already shut down.
     }
     return ended;
   }
 
-  /** Completes when everything has ended, by {@link #stop} or by policy. */
+  /**
+   * Returns a stage that completes when the proxy has shut down, by {@link #stop} or by failure
+   * policy.
+   */
   public CompletionStage<ShutdownResult> ended() {
     return ended;
   }
 
-  /** Whether it shuts down, or has. */
+  /** Returns whether shutdown has started or completed. */
   public boolean isStopping() {
     return host.ending().isPresent();
   }

@@ -4,14 +4,14 @@ import dev.sluice.lifecycle.FailurePolicy;
 import java.util.List;
 
 /**
- * Everything that the proxy is told. Whoever makes it has checked it: names are unique, ports do
- * not collide.
+ * The configuration of the proxy. The caller must ensure that names are unique and ports do not
+ * conflict.
  *
- * @param network threads and time-outs of the whole proxy
- * @param onFailure what follows when a virtual cluster fails
- * @param closePortsFirst whether a shutdown closes ports before connections, for load balancers
- *     that look at the port; clients are noisier about it
- * @param virtualClusters in the order of the configuration
+ * @param network the thread and timeout settings
+ * @param onFailure the policy for failed virtual clusters
+ * @param closePortsFirst whether a shutdown closes ports before draining; suits load balancers with
+ *     TCP health checks, but causes more client warnings
+ * @param virtualClusters the virtual clusters in configuration order
  */
 public record ProxyConfig(
     NetworkConfig network,
@@ -23,7 +23,7 @@ public record ProxyConfig(
     virtualClusters = List.copyOf(virtualClusters);
   }
 
-  /** A shutdown closes ports when the connections are gone. */
+  /** Creates a configuration that closes ports after draining on shutdown. */
   public ProxyConfig(
       NetworkConfig network, FailurePolicy onFailure, List<VirtualClusterConfig> virtualClusters) {
     this(network, onFailure, false, virtualClusters);

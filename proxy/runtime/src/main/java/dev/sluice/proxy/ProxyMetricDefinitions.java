@@ -6,10 +6,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What is measured on the data path of every virtual cluster. */
+/** Defines the metrics of the data path. */
 public final class ProxyMetricDefinitions {
 
-  /** The label that says which virtual cluster a series is about. */
+  /** The label that identifies the virtual cluster. */
   public static final Label CLUSTER = Label.open("virtual_cluster", "the name of one");
 
   private static final Label API =
@@ -191,7 +191,7 @@ public final class ProxyMetricDefinitions {
               Label.open("gateway", "the name of one of the virtual cluster"))
           .in("seconds");
 
-  /** Of every virtual cluster. */
+  /** The metrics reported for each virtual cluster. */
   public static final List<MetricDefinition> ALL =
       List.of(
           CONNECTIONS,
@@ -210,13 +210,13 @@ public final class ProxyMetricDefinitions {
           DRAIN_DURATION,
           CERTIFICATE_END);
 
-  /** Of the proxy, whichever virtual clusters it has. */
+  /** The metrics reported once for the proxy. */
   public static final List<MetricDefinition> SHARED =
       List.of(TIME_LIMIT, UNLED, ACCEPTING_PAUSES, BUFFER_MEMORY, BUFFER_MEMORY_LIMIT);
 
   private ProxyMetricDefinitions() {}
 
-  /** How a connection went quiet, as {@code sluice_drain_connections_total} names it. */
+  /** Returns an outcome's label value in {@code sluice_drain_connections_total}. */
   static String how(QuiesceOutcome outcome) {
     return switch (outcome) {
       case SWITCHED -> "in_place";

@@ -12,10 +12,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 
-/** What is counted of the proxy and belongs to no virtual cluster. Safe from every thread. */
+/** Records the metrics that do not belong to a virtual cluster. Thread-safe. */
 final class ProxyMetrics {
 
-  /** The time-outs, in the order of the documentation. */
+  /** In documentation order. */
   static final Map<LimitType, Function<NetworkConfig, Duration>> TIME_OUTS = timeOuts();
 
   private final Map<SniRejectReason, Counter> unled = new EnumMap<>(SniRejectReason.class);
@@ -26,7 +26,7 @@ final class ProxyMetrics {
         (limit, value) ->
             ProxyMetricDefinitions.TIME_LIMIT
                 .newGauge(network, now -> value.apply(now).toMillis() / 1_000.0, limit.label())
-                .strongReference(true) // It must not depend on who else holds the configuration.
+                .strongReference(true) // The gauge must keep the configuration reachable.
                 .register(registry));
     for (var reason : SniRejectReason.values()) {
       unled.put(reason, ProxyMetricDefinitions.UNLED.newCounter(reason.label()).register(registry));
@@ -53,12 +53,10 @@ final class ProxyMetrics {
     return timeOuts;
   }
 
-  /** A client was led nowhere. */
   void unled(SniRejectReason reason) {
     Objects.requireNonNull(unled.get(reason)).increment();
   }
 
-  /** Accepting pauses, for want of something. */
   void acceptingPauses() {
     acceptingPauses.increment();
   }

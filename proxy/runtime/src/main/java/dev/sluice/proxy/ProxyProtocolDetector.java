@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Reads the header of the PROXY protocol (version 1 or 2) with which a load balancer says for whom
- * a connection is, and then leaves the connection alone.
+ * Reads the client address from a PROXY protocol header (version 1 or 2), then removes itself from
+ * the pipeline.
  */
 final class ProxyProtocolDetector extends ByteToMessageDecoder {
 
@@ -35,11 +35,11 @@ final class ProxyProtocolDetector extends ByteToMessageDecoder {
   }
 
   /**
-   * Puts it behind what is in the pipeline, where there may be a header.
+   * Appends a detector to the pipeline unless the PROXY protocol is disabled.
    *
-   * @param from is told whom the connection is for; of a connection of the load balancer's own
-   *     nobody is told
-   * @param refused is told in a sentence what is wrong; nothing is read any more
+   * @param from receives the client's address; not called for the load balancer's own connections
+   * @param refused receives the error for a missing or malformed header, and must close the
+   *     connection
    */
   static void read(
       SocketChannel client,
@@ -71,7 +71,6 @@ final class ProxyProtocolDetector extends ByteToMessageDecoder {
     }
   }
 
-  /** What the header says. */
   private final class Message extends ChannelInboundHandlerAdapter {
 
     @Override

@@ -10,17 +10,17 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
 /**
- * What a reload may ask of a running proxy, virtual cluster by virtual cluster. It decides nothing:
- * whoever reloads compares configurations, chooses the way, and waits for what comes of it.
+ * Exposes the individual steps of a reload. The caller compares configurations, chooses the switch
+ * mode and waits for the results.
  *
- * <p>The usual course: {@link #accept}; {@link #until} the life is no longer preparing that
- * generation; if it is {@code Change.Ready}, {@link #upstreamClusterId} of both generations and
- * {@link #switchTo}, else the life's {@code lastFailure} says why not; {@link #until} the life is
- * no longer under reload. Then {@link VirtualClusterStatus#lastDrain} tells what it came to.
+ * <p>A typical caller invokes {@link #accept}, waits with {@link #until} for the generation to be
+ * prepared, compares the {@link #upstreamClusterId} of both generations, invokes {@link #switchTo}
+ * and waits for the reload to complete. {@link VirtualClusterStatus#lastDrain} then holds the
+ * result.
  *
- * <p>Safe for use from every thread; never blocks. Stages complete on the control thread: what
- * depends on them must return at once. Optionals are empty where there is no cluster of that name.
- * Stages fail with {@link IllegalStateException} once the proxy has ended.
+ * <p>Thread-safe and non-blocking. Stages complete on the control thread, so dependent actions must
+ * not block. They fail with {@link IllegalStateException} after shutdown. Results are empty for an
+ * unknown virtual cluster.
  */
 public final class Reconfiguration {
 
@@ -33,27 +33,23 @@ public final class Reconfiguration {
   }
 
   /**
-   * Hands in another configuration. Beside a serving generation it is prepared while that serves
-   * on; of a cluster that is being set up or has failed it is set up at once, and there is nothing
-   * to switch to.
-   *
-   * @param spec with the name of the cluster that it is for
+   * Submits a configuration to the virtual cluster that it names. A serving cluster prepares it in
+   * the background. An initializing or failed cluster applies it directly, without a switch.
    */
   public Optional<CompletionStage<ConfigSubmission>> accept(VirtualClusterConfig spec) {
     return host.host(spec.name()).map(one -> control.supply(() -> one.accept(spec)));
   }
 
-  /** Gives up a generation that was accepted and has not taken over. */
+  /** Discards a submitted generation that has not taken over. */
   public Optional<CompletionStage<TransitionResult>> cancel(String name, int generation) {
     return host.host(name)
         .map(one -> control.supply(() -> one.tell(new LifecycleEvent.ReloadCancelled(generation))));
   }
 
   /**
-   * A prepared generation takes over. The drain time-out of the generation that serves counts from
-   * now.
+   * Switches to a prepared generation and starts the serving generation's drain timeout.
    *
-   * @param fallback what to do if it cannot be installed after a drain
+   * @param fallback what to do if the generation cannot be installed after a drain
    */
   public Optional<CompletionStage<TransitionResult>> switchTo(
       String name, int generation, Way way, Fallback fallback) {
@@ -68,25 +64,24 @@ public final class Reconfiguration {
   }
 
   /**
-   * Adds a virtual cluster; one of that name that is stopped begins a new life with this
-   * configuration.
+   * Adds a virtual cluster, or starts a stopped one of the same name with this configuration.
    *
-   * @return refused where there is one that is not stopped
+   * @return a rejection if the cluster exists and is not stopped
    */
   public CompletionStage<TransitionResult> add(VirtualClusterConfig spec) {
     return control.supply(() -> host.add(spec));
   }
 
-  /** Removes a virtual cluster: it is drained, and forgotten once it is stopped. */
+  /** Drains a virtual cluster and removes it once it has stopped. */
   public Optional<CompletionStage<TransitionResult>> remove(String name) {
     return host.host(name).map(one -> control.supply(() -> host.remove(one)));
   }
 
   /**
-   * The life of a cluster as soon as it is like that; perhaps at once, perhaps never. A removed
-   * cluster is last seen stopped.
+   * Waits without a timeout for the lifecycle to satisfy a condition. The last state of a removed
+   * cluster is stopped.
    *
-   * @param wanted asked on the control thread, after every step
+   * @param wanted evaluated on the control thread after every transition
    */
   public Optional<CompletionStage<LifecycleSnapshot>> until(
       String name, Predicate<LifecycleSnapshot> wanted) {
@@ -94,9 +89,8 @@ public final class Reconfiguration {
   }
 
   /**
-   * The id that the Kafka cluster behind a generation has told, when that was prepared or later.
-   * Empty too where it was not reached, tells nothing before authentication, or where that
-   * generation is not held.
+   * Returns the ID of a generation's upstream cluster. Empty if the cluster was unreachable or
+   * requires authentication, or if the generation is not active.
    */
   public Optional<String> upstreamClusterId(String name, int generation) {
     return host.host(name).flatMap(one -> one.generations().clusterId(generation));

@@ -22,8 +22,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs reloads, one at a time: keeps the line of those that are asked for, and tells the one that
- * runs what happens to virtual clusters. Belongs to the control thread.
+ * Queues reloads, runs them one at a time, and passes lifecycle events to the active one. Use only
+ * on the control thread unless noted otherwise.
  */
 final class ReloadCoordinator implements LifecycleListener {
 
@@ -35,7 +35,6 @@ final class ReloadCoordinator implements LifecycleListener {
   private ReloadQueue line = ReloadQueue.EMPTY;
   private long numbers;
 
-  /** Read from other threads, too. */
   private volatile @Nullable ReloadOperation running;
 
   ReloadCoordinator(VirtualClusterManager host, NetworkContext engine) {
@@ -43,7 +42,7 @@ final class ReloadCoordinator implements LifecycleListener {
     this.engine = engine;
   }
 
-  /** Reloads, as soon as those before it are done. Completes on the control thread. */
+  /** Queues a reload. The stage completes on the control thread. */
   CompletionStage<ReloadReport> reload(ReloadRequest request) {
     var one = new Asked(request, new CompletableFuture<>());
     asked.put(++numbers, one);
@@ -51,7 +50,7 @@ final class ReloadCoordinator implements LifecycleListener {
     return one.answer();
   }
 
-  /** What a reload would do to every virtual cluster, now. */
+  /** Compares the request with the running virtual clusters. */
   ReloadPlan plan(ReloadRequest request) {
     SortedMap<String, ConfigFingerprint> blueprints = new TreeMap<>();
     request
@@ -67,19 +66,22 @@ final class ReloadCoordinator implements LifecycleListener {
     return ReloadPlanner.of(present, blueprints);
   }
 
-  /** Whether the reload that runs does something to it. Safe from every thread. */
+  /** Returns whether the active reload affects the virtual cluster. Thread-safe. */
   boolean concerns(String name) {
     var run = running;
     return run != null && run.concerns(name);
   }
 
-  /** Whether it was begun in vain, and is being taken away: the failure policy is not asked. */
+  /**
+   * Returns whether the reload is removing a cluster that it added; the failure policy then does
+   * not apply.
+   */
   boolean withdraws(String name) {
     var run = running;
     return run != null && run.withdraws(name);
   }
 
-  /** An automatic retry is due: the reload that runs decides when its time has come. */
+  /** Triggers an automatic retry, or lets the active reload decide when to run it. */
   void retryDue(VirtualCluster one, Instant due) {
     var run = running;
     if (run == null) {
@@ -114,7 +116,7 @@ final class ReloadCoordinator implements LifecycleListener {
     if (host.ending().isPresent()) {
       take(line.ended());
     } else {
-      // Not at once: what its last fact was read from is obeyed first.
+      // Deferred so that the actions of the current transition run first.
       engine.control().execute(() -> take(line.ended()));
     }
   }
@@ -123,7 +125,6 @@ final class ReloadCoordinator implements LifecycleListener {
     Objects.requireNonNull(asked.remove(number)).answer().complete(ReloadReport.never(verdict));
   }
 
-  /** The proxy begins to shut down. */
   void shutDown() {
     var run = running;
     if (run != null) {
@@ -131,7 +132,9 @@ final class ReloadCoordinator implements LifecycleListener {
     }
   }
 
-  /** Who hears of it is decided now: later it may have been asked for something else. */
+  /**
+   * Selects the recipient immediately, because the reload may issue other commands before delivery.
+   */
   @Override
   public void stepped(LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult step) {
     var run = running;

@@ -34,12 +34,15 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One reload: owns its state, obeys its actions. Belongs to the control thread. */
+/**
+ * Runs one reload: holds the state machine's state and executes its actions. Use only on the
+ * control thread unless noted otherwise.
+ */
 final class ReloadOperation {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReloadOperation.class);
 
-  /** When something was first done to a cluster, and when that was over; by a ticking clock. */
+  /** The interval from the first action on a virtual cluster to its outcome. */
   private static final class Times {
     private final long began = System.nanoTime();
     private long ended = began;
@@ -59,7 +62,9 @@ final class ReloadOperation {
   private boolean done;
 
   /**
-   * @param whenDone is told once, on the control thread
+   * Creates a reload that has not started yet.
+   *
+   * @param whenDone called once, on the control thread
    */
   ReloadOperation(
       VirtualClusterManager host,
@@ -82,17 +87,16 @@ final class ReloadOperation {
     follow(first);
   }
 
-  /** Whether something is done to it. Safe from every thread. */
+  /** Returns whether this reload affects the virtual cluster. Thread-safe. */
   boolean concerns(String name) {
     return state.concerns(name);
   }
 
-  /** Whether something was asked of it. */
   boolean expects(String name) {
     return state.expects(name);
   }
 
-  /** Whether it was begun in vain, and is being taken away. */
+  /** Returns whether this reload is removing a virtual cluster that it added. */
   boolean withdraws(String name) {
     return state.courses().get(name) instanceof ClusterReloadState.Withdrawing;
   }
@@ -110,14 +114,17 @@ final class ReloadOperation {
       done = true;
       host.arrange(List.copyOf(wanted.keySet()));
       if (host.ending().isPresent()) {
-        whenDone.accept(report()); // The control thread ends with what is released.
+        // Cannot wait: the control thread stops once everything is released.
+        whenDone.accept(report());
       } else {
         released(concerned.keySet()).addListener(_ -> whenDone.accept(report()));
       }
     }
   }
 
-  /** Reports of connections are made when what was released is gone. */
+  /**
+   * Returns a future that completes once released ports are closed and drain reports are published.
+   */
   private Future<Void> released(Set<String> names) {
     var all = new PromiseCombiner(engine.control());
     concerned.forEach(
@@ -147,10 +154,10 @@ final class ReloadOperation {
   private void obey(ReloadAction action) {
     switch (action) {
       case ReloadAction.Request request -> obey(request);
-      // Ports that others give up are free when these say so, and not when they have decided it.
+      // A port is free only once its socket has closed, not when its owner releases it.
       case ReloadAction.AwaitPorts(var name, var of) ->
           released(of).addListener(_ -> later(new ReloadEvent.PortsFreed(name)));
-      // Not at once: what the end was read from is obeyed first.
+      // Deferred so that the actions of the current transition run first.
       case ReloadAction.LetRetry(var name, var due) ->
           engine
               .control()
@@ -194,7 +201,7 @@ final class ReloadOperation {
     engine.control().execute(() -> hear(event));
   }
 
-  /** Of a generation that is prepared beside: whose Kafka cluster is behind it. */
+  /** Adds to a prepared event whether both generations use the same Kafka cluster. */
   private ReloadEvent identified(ReloadEvent event) {
     if (!(event instanceof ReloadEvent.Prepared(var name, _))) {
       return event;
@@ -212,7 +219,7 @@ final class ReloadOperation {
     return Objects.requireNonNull(wanted.get(name), name);
   }
 
-  /** Remembered, since one that was removed is known by nobody else any more. */
+  /** Caches the cluster, because the manager no longer knows it after removal. */
   private VirtualCluster concerned(String name) {
     return concerned.computeIfAbsent(name, _ -> host.host(name).orElseThrow());
   }
@@ -222,8 +229,6 @@ final class ReloadOperation {
         .map(time -> Duration.ofNanos(time.ended - time.began))
         .orElse(Duration.ZERO);
   }
-
-  // ---- the report ----------------------------------------------------------------------------
 
   private ReloadReport report() {
     var clusters = plan.changes().stream().map(this::report).toList();
@@ -236,7 +241,7 @@ final class ReloadOperation {
     return new ClusterReport(change, state.outcome(name), took(name), departure(name), List.of());
   }
 
-  /** Only what this reload itself came to for connections. */
+  /** Returns the last drain report if that drain started during this reload. */
   private Optional<DrainReport> departure(String name) {
     var since = engine.clock().instant().minusNanos(System.nanoTime() - began);
     return Optional.ofNullable(concerned.get(name))

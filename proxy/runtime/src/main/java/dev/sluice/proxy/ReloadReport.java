@@ -13,11 +13,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a reload came to.
+ * The result of a reload.
  *
- * @param took from its turn on; waiting for one before it is not counted
- * @param clusters all of them, those that were left alone too, sorted by name
- * @param warnings sentences for whoever asked
+ * @param took the duration, excluding time spent in the queue
+ * @param clusters all virtual clusters, including unchanged ones, sorted by name
+ * @param warnings messages for the operator
  */
 public record ReloadReport(
     Verdict verdict, Duration took, List<ClusterReport> clusters, List<String> warnings) {
@@ -27,32 +27,32 @@ public record ReloadReport(
     warnings = List.copyOf(warnings);
   }
 
-  /** A reload as a whole. */
+  /** The overall outcome of a reload. */
   public enum Verdict {
-    /** Everything runs as asked already. */
+    /** No changes were needed. */
     UNCHANGED,
-    /** Everything came to what was asked for. */
+    /** All changes were applied. */
     APPLIED,
-    /** Some clusters did, and some did not. */
+    /** Only some virtual clusters were changed as requested. */
     PARTLY,
-    /** None of the clusters that should have changed has. */
+    /** No virtual cluster was changed as requested. */
     FAILED,
-    /** It never ran: a newer one was asked for while it waited. */
+    /** A newer reload replaced this one while it was queued. */
     SUPERSEDED,
-    /** The proxy shut down before it was done. */
+    /** The proxy shut down before the reload completed. */
     CUT_SHORT,
-    /** It was only asked what would be done. */
+    /** The reload was a dry run. */
     PLANNED
   }
 
   /**
-   * What was done to one virtual cluster.
+   * The result for one virtual cluster.
    *
-   * @param change what was to be done, and why
-   * @param outcome empty where nothing was done
-   * @param took from the first action on it to its outcome
-   * @param departure what it came to for the connections of the former generation
-   * @param ways of one that was only planned: by which it may be switched, the likelier one first
+   * @param change the planned change
+   * @param outcome the outcome, or empty if nothing was done
+   * @param took the time from the first action to the outcome
+   * @param departure the result for the previous generation's connections
+   * @param ways in a dry run, the possible switch modes, most likely first
    */
   public record ClusterReport(
       ClusterChange change,
@@ -74,7 +74,7 @@ public record ReloadReport(
     }
   }
 
-  /** Nothing was done. */
+  /** Creates the report of a dry run. */
   static ReloadReport planned(ReloadPlan plan, ReloadStrategy strategy) {
     var clusters =
         plan.changes().stream().map(change -> ClusterReport.planned(change, strategy)).toList();

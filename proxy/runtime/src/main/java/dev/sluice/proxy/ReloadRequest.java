@@ -4,9 +4,10 @@ import dev.sluice.lifecycle.reload.ReloadPolicy;
 import java.util.List;
 
 /**
- * What the proxy is to run from now on. Whoever makes it has checked it, as a {@link ProxyConfig}.
+ * A request to apply a new configuration, which the caller must validate as for {@link
+ * ProxyConfig}.
  *
- * @param virtualClusters all that there should be; what is not among them is removed
+ * @param virtualClusters all desired virtual clusters; any others are removed
  */
 public record ReloadRequest(List<VirtualClusterConfig> virtualClusters, ReloadPolicy policy) {
 

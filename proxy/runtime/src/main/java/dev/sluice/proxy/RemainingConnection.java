@@ -6,15 +6,12 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * A connection that a drain, or the leaving of a former generation, waits for.
+ * A connection that a drain or generation switch is waiting for.
  *
- * @param clientId as the client calls itself, cut and made plain; empty if it has not said so
- * @param from where the client is
- * @param cause what has to happen before it can go
- * @param api of the request that it waits with; empty where no request is in flight
- * @param since for how long that has been so: since the request was read, or else since something
- *     last came from either side
- * @param requestsInFlight requests read whose responses have not been written
+ * @param clientId the sanitized and truncated client ID, or empty if unknown
+ * @param api the API of the blocking request, or empty if none is in flight
+ * @param since the time since that request was read, or else since the last activity
+ * @param requestsInFlight the number of requests whose responses have not been written
  */
 public record RemainingConnection(
     String clientId,
@@ -27,17 +24,17 @@ public record RemainingConnection(
   private static final int LONGEST_CLIENT_ID = 100;
   private static final double MILLIS = 1000.0;
 
-  /** What has to happen before it can go. */
+  /** The event that the connection is waiting for. */
   public enum Wait {
-    /** Its broker has to answer. */
+    /** The broker has not responded yet. */
     ANSWER("its broker has not answered"),
-    /** The client has to read what it was answered. */
+    /** The client has not read its response. */
     READING("the client does not read its answer"),
-    /** A broker has to be reached. */
+    /** The broker connection is being established. */
     BROKER("no broker is reached yet"),
-    /** The client has to say its end. */
+    /** The client has not closed its side. */
     CLIENT("the client does not say its end"),
-    /** Nothing is in flight: its turn, or its silence, has to come. */
+    /** Nothing is in flight, and the connection is scheduled to close. */
     TURN("nothing is in flight, its turn to go comes");
 
     private final String sentence;
@@ -46,24 +43,24 @@ public record RemainingConnection(
       this.sentence = sentence;
     }
 
-    /** The name in the API. */
+    /** Returns the name used in the management API. */
     public String label() {
       return name().toLowerCase(Locale.ROOT);
     }
 
-    /** For a person. */
+    /** Returns a human-readable description. */
     public String sentence() {
       return sentence;
     }
   }
 
-  /** The client id comes from outside: nothing of it is to look like another line of a log. */
+  /** Sanitizes the untrusted client ID to prevent log injection. */
   public RemainingConnection {
     var plain = clientId.replaceAll("\\p{Cntrl}", "?");
     clientId = plain.substring(0, Math.min(plain.length(), LONGEST_CLIENT_ID));
   }
 
-  /** Where the client is, as host and port. */
+  /** Returns the client's address as {@code host:port}. */
   public String address() {
     return from.getHostString() + ":" + from.getPort();
   }

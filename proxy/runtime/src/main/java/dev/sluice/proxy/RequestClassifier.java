@@ -10,12 +10,10 @@ import dev.sluice.protocol.RequestTrait;
 import dev.sluice.protocol.ThrottleSupport;
 import java.util.concurrent.TimeUnit;
 
-/**
- * What a request is to a connection that goes quiet: Kafka's table in the words of the decision.
- */
+/** Classifies Kafka requests for the quiesce state machine. */
 final class RequestClassifier {
 
-  // The keys of the APIs that matter here, as Kafka numbers them.
+  // Kafka API keys.
   static final short FETCH = 1;
 
   static final short SHARE_FETCH = 78;
@@ -30,27 +28,26 @@ final class RequestClassifier {
 
   private RequestClassifier() {}
 
-  /** Whether an upstream connection that was used for it may hold records of a share group. */
+  /** Returns whether a connection that uses this API may hold acquired share group records. */
   static boolean isAboutSharedRecords(short key) {
     return key == SHARE_FETCH || key == SHARE_ACKNOWLEDGE;
   }
 
-  /** Whether it says to the broker who the client is. */
   static boolean isAuthentication(short key) {
     return key == SASL_HANDSHAKE || key == SASL_AUTHENTICATE;
   }
 
-  /** A request that was forwarded before the mark. */
+  /** Classifies a request that was forwarded before quiescing started. */
   static RequestSummary of(long number, InFlightRequests inFlight) {
     int wait = inFlight.maxWaitMillis(number);
     return of(number, inFlight.apiKey(number), inFlight.version(number), wait, RequestTrait.PLAIN);
   }
 
   /**
-   * A request that was just read.
+   * Classifies a request that was just read.
    *
-   * @param maxWaitMillis how long the broker may sit on it; negative where it is no poll, or one
-   *     whose wait could not be read
+   * @param maxWaitMillis the maximum wait of a fetch; negative for other requests or if it could
+   *     not be parsed
    */
   static RequestSummary of(
       long number, short key, short version, int maxWaitMillis, RequestTrait trait) {

@@ -11,51 +11,45 @@ import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The request that a client is sending: what its header says, and what becomes of its bytes. They
- * go to the broker as they come, or are kept until filters or the proxy itself have the whole
- * request, or are dropped.
+ * Tracks the request frame that is being read from a client. Depending on its header, the frame is
+ * streamed to the broker, buffered for filters or a local response, or discarded.
  *
- * <p>One object serves all requests of a connection, one after the other. Belongs to the
+ * <p>One instance is reused for all requests of a connection. Not thread-safe; use only on the
  * connection's event loop.
  */
 final class RequestFrameReader {
 
   private static final int NO_POLL = -1;
 
-  /** What is set aside at first for a request that the proxy answers itself, in bytes. */
   private static final int FIRST_HELD_BYTES = 4 * 1024;
 
   private final ClientConnection connection;
   private RequestHeaderParser peek;
 
-  /** Made for the first poll: producers send none. */
+  /** Created lazily, because producers never fetch. */
   private @Nullable FetchRequestParser fetch;
 
-  /** Bytes that are still to come, its length included. */
+  /** The unread bytes of the current frame, including its length prefix. */
   private long left;
 
-  /** Whether it goes to the broker as it comes. */
+  /** Whether bytes are forwarded to the broker as they arrive. */
   private boolean forwarding = true;
 
-  /** Whether it gets no answer. */
   private boolean oneWay;
 
-  /** How many requests without an answer ended since bytes were last sent. */
+  /** The number of {@code acks=0} requests completed since the last write. */
   private int oneWayEnds;
 
-  /** What becomes of the request that was peeked last. */
   private ConnectionQuiescer.Verdict verdict = ConnectionQuiescer.Verdict.FORWARD;
 
-  /** Of a poll that was peeked, how long the broker may sit on it; else {@link #NO_POLL}. */
+  /** The maximum wait of the current fetch, or {@link #NO_POLL}. */
   private int maxWaitMillis = NO_POLL;
 
-  /** Whether the client has said who it is. */
   private boolean introduced;
 
-  /** What was kept of it, if filters want it or the proxy will answer it itself. */
+  /** The frame so far, if it is needed for filters or a local response. */
   private @Nullable ByteBuf held;
 
-  /** Whether filters want it. */
   private boolean filtering;
 
   RequestFrameReader(ClientConnection connection, int maxFrameSize) {
@@ -63,27 +57,25 @@ final class RequestFrameReader {
     this.peek = new RequestHeaderParser(maxFrameSize);
   }
 
-  /** Another bound holds from here on, in bytes. */
   void limit(int maxFrameSize) {
     peek = new RequestHeaderParser(maxFrameSize);
   }
 
-  /** Bytes of it that are still to come; zero between two requests. */
+  /** Returns the unread bytes of the current frame, or zero between frames. */
   long left() {
     return left;
   }
 
-  /** Whether its bytes go to the broker as they come. */
   boolean isForwarded() {
     return forwarding;
   }
 
-  /** Looks at the header that begins here. */
+  /** Parses the header at the given index without consuming it. */
   RequestHeaderParser.Outcome peek(ByteBuf in, int at) {
     return peek.peek(in, at, in.writerIndex());
   }
 
-  /** How many bytes from its beginning on a look at its header needs, as far as it is known. */
+  /** Returns how many bytes of the frame are known to be needed to parse its header. */
   int bytesNeeded() {
     return peek.bytesNeeded();
   }
@@ -96,12 +88,15 @@ final class RequestFrameReader {
     return peek.apiVersion();
   }
 
-  /** KIP-511: whatever version a client asks for, it is told which ones there are. */
+  /**
+   * Returns whether this is ApiVersions in an unknown version, which gets the supported versions in
+   * response (KIP-511).
+   */
   boolean isAnsweredHere() {
     return !ApiRegistry.known(peek.apiKey(), peek.apiVersion());
   }
 
-  /** Asks what becomes of the peeked request; false if it stays unread. */
+  /** Determines the action for the parsed request and returns false if it is deferred. */
   boolean isAdmitted(ByteBuf in, int at) {
     short key = peek.apiKey();
     maxWaitMillis = NO_POLL;
@@ -128,7 +123,7 @@ final class RequestFrameReader {
     return verdict != ConnectionQuiescer.Verdict.PARK;
   }
 
-  /** Takes the peeked request in. */
+  /** Starts consuming the admitted request. */
   void begin() {
     left = (long) peek.frameBytes() + FrameValidator.LENGTH_BYTES;
     short key = peek.apiKey();
@@ -165,7 +160,7 @@ final class RequestFrameReader {
     }
   }
 
-  /** Takes its next bytes; with the last of them it has come to its end. */
+  /** Consumes the next bytes, and completes the frame if they are its last. */
   void take(ByteBuf in, int at, int count) {
     if (held != null) {
       held.writeBytes(in, at, count);
@@ -202,14 +197,13 @@ final class RequestFrameReader {
     connection.filtering().request(whole, fate);
   }
 
-  /** Hands bytes to the broker, with which all requests end that have ended so far. */
+  /** Writes bytes to the broker. They must include the ends of all requests completed so far. */
   void send(ByteBuf bytes) {
     int ends = oneWayEnds;
     oneWayEnds = 0;
     connection.brokerSide().forward(bytes, ends);
   }
 
-  /** Forgets what was kept. */
   void release() {
     if (held != null) {
       held.release();

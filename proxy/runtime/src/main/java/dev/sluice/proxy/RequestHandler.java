@@ -12,12 +12,12 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what a client sends. There is no frame decoder: a chunk from the socket is walked from
- * header to header, and goes on to the broker as one slice, whatever number of frames or part of a
- * frame it is. Nothing is copied but the first bytes of a header that a chunk's end cut in two.
+ * Reads requests from a client without a frame decoder. Each chunk is scanned from header to header
+ * and forwarded as one slice, regardless of frame boundaries. Of a streamed request, only a header
+ * that spans two chunks is copied.
  *
- * <p>What cannot be forwarded yet is parked: at most what one read of the socket gave, since the
- * client is not read meanwhile.
+ * <p>Bytes that cannot be forwarded yet are buffered. Reads pause meanwhile, which bounds the
+ * buffer to one socket read.
  */
 final class RequestHandler extends ChannelInboundHandlerAdapter {
 
@@ -26,13 +26,12 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   private final RequestFrameReader request;
   private final Queue<ByteBuf> parked = new ArrayDeque<>(2);
 
-  /** The beginning of a header that is not complete. */
   private @Nullable ByteBuf cutHeader;
 
-  /** After a header could not be completed: whether it is for want of bytes. */
+  /** Whether {@link #completeHeader} last failed because it ran out of input. */
   private boolean headerLacksBytes;
 
-  /** Whether a chunk is being walked: a write may fail at once and end the connection within. */
+  /** Guards against reentry: a write can fail synchronously and close the connection. */
   private boolean consuming;
 
   RequestHandler(ClientConnection connection, LimitsConfig limits) {
@@ -41,7 +40,6 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     this.request = new RequestFrameReader(connection, limits.maxFrameSize());
   }
 
-  /** Other bounds hold from here on. */
   void limit(LimitsConfig bounds) {
     limits = bounds;
     request.limit(bounds.maxFrameSize());
@@ -91,21 +89,19 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     connection.parting().clientFailed(TlsChannels.cause(failure));
   }
 
-  /** Whether something was read and not yet forwarded. */
   boolean hasParked() {
     return !parked.isEmpty();
   }
 
   /**
-   * Whether all that was read is whole requests; of a connection that reads nothing new, what was
-   * not begun does not count.
+   * Returns whether no request is partially read. Unstarted requests are ignored while quiescing.
    */
   boolean isWhole() {
     return request.left() == 0
         && (connection.isQuiescing() || (cutHeader == null && parked.isEmpty()));
   }
 
-  /** Whether a frame has been forwarded in part: the rest of it must follow. */
+  /** Returns whether a frame has been consumed only in part. */
   boolean isWithinFrame() {
     return request.left() > 0;
   }
@@ -115,7 +111,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     return consuming || (isWithinFrame() && request.isForwarded());
   }
 
-  /** Goes on with what is parked, as far as it can be forwarded. */
+  /** Consumes as much of the buffered input as can be forwarded. */
   void consumeParked() {
     if (consuming) {
       return;
@@ -128,14 +124,14 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     } finally {
       consuming = false;
       if (connection.isEnding()) {
-        release(); // Also when what ended it failed once more on its way here.
+        release(); // Even if closing threw an exception.
       }
     }
     connection.asking().came(connection.movedAt(), cutHeader != null, request.left() > 0);
     connection.quiet().takenIn();
   }
 
-  /** Forgets what was not forwarded; a chunk that is just being consumed, right after that. */
+  /** Releases the buffered input. If a chunk is being consumed, this happens afterwards. */
   void release() {
     if (!consuming) {
       parked.forEach(ReferenceCountUtil::release);
@@ -145,7 +141,9 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Returns whether all of the chunk was consumed; else its reader index says how far. */
+  /**
+   * Returns whether the chunk was fully consumed. Otherwise its reader index marks the remainder.
+   */
   private boolean consume(ByteBuf chunk) {
     if (cutHeader != null && !completeHeader(cutHeader, chunk)) {
       return cutHeader != null && headerLacksBytes;
@@ -193,7 +191,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     return false;
   }
 
-  /** Adds to a header that was cut in two just what it lacks, and begins its frame. */
+  /** Appends the missing bytes to a partial header and returns whether its frame was started. */
   private boolean completeHeader(ByteBuf header, ByteBuf chunk) {
     headerLacksBytes = false;
     var outcome = request.peek(header, header.readerIndex());
@@ -227,12 +225,12 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Whether another frame may begin now. While quiescing only what has been read whole is forwarded
-   * still, so that nothing is left half way.
+   * Returns whether another frame may start. While quiescing, only fully received frames start, so
+   * that none is left partially forwarded.
    */
   private boolean mayBegin(ByteBuf in, int at) {
     if (connection.isEnding() || connection.filtering().isAsking()) {
-      return false; // It ends if a filter could not read the request before, say.
+      return false;
     }
     if (connection.inFlight().size() >= limits.maxInFlight()) {
       connection.generation().meters().reached(LimitType.MAX_IN_FLIGHT);

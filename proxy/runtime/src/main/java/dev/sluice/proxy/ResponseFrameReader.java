@@ -13,19 +13,18 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The response that a broker is sending: the answer to the request whose turn it is. That request
- * says how its bytes pass: as they come; as they come but for end points at their end; collected,
- * read and written anew; collected and shown to filters; or not at all.
+ * Tracks the response frame that is being read from a broker. The matching request determines
+ * whether the frame is streamed unchanged, streamed with its trailing endpoints rewritten, buffered
+ * for rewriting or filters, or dropped.
  *
- * <p>One object serves all responses of an upstream connection, one after the other. Belongs to the
- * connection's event loop.
+ * <p>One instance is reused for all responses of an upstream connection. Not thread-safe; use only
+ * on the connection's event loop.
  */
 final class ResponseFrameReader {
 
-  /** The length and the correlation id, in bytes: what has to be there to begin. */
+  /** The size of the length prefix and correlation ID, which are needed to start a frame. */
   static final int HEADER_BYTES = FrameValidator.LENGTH_BYTES + FrameValidator.SHORTEST_RESPONSE;
 
-  /** What is set aside at first for a response that has to be collected, in bytes. */
   private static final int FIRST_COLLECTED_BYTES = 64 * 1024;
 
   private static final long NONE = -1;
@@ -33,38 +32,36 @@ final class ResponseFrameReader {
   private final ClientConnection connection;
   private Generation generation;
 
-  /** Made for the first response that needs it: many connections never see one. */
+  /** Created lazily, because many connections never need it. */
   private @Nullable NodeEndpointsRewriter skim;
 
-  /** Where it asks the client for a pause. */
+  /** Non-null if the current response throttles the client. */
   private @Nullable ThrottleTimeWriter stamp;
 
-  /** The request that it answers. */
+  /** The position of the matching request. */
   private long position = NONE;
 
   private short key;
   private short version;
   private DecodeMode treatment = DecodeMode.OPAQUE;
 
-  /** Bytes that are still to come. */
   private long left;
 
-  /** How many of them are its length. */
+  /** The bytes of the length prefix that have not been consumed. */
   private int lengthAhead;
 
-  /** What was collected of it, its length included. */
+  /** The frame so far, including its length prefix, if it is being buffered. */
   private @Nullable ByteBuf collected;
 
-  /** What it is replaced by as a whole. */
+  /** A complete frame to send instead of the current one. */
   private @Nullable ByteBuf replacement;
 
-  /** Whether its request was answered in the broker's place before. */
+  /** Whether the client has already received a local response to this request. */
   private boolean dropping;
 
-  /** Whether filters want it. */
   private boolean filtered;
 
-  /** How many responses ended since bytes were last given to the client. */
+  /** The number of responses completed since the last write. */
   private int answers;
 
   ResponseFrameReader(ClientConnection connection, Generation generation) {
@@ -72,18 +69,18 @@ final class ResponseFrameReader {
     this.generation = generation;
   }
 
-  /** Another generation serves the client from here on; nothing that is not dropped is due. */
+  /** Replaces the generation. Only responses that will be dropped may be outstanding. */
   void serve(Generation next) {
     abandonSkim();
     generation = next;
   }
 
-  /** Bytes of it that are still to come; zero between two responses. */
+  /** Returns the unread bytes of the current frame, or zero between frames. */
   long left() {
     return left;
   }
 
-  /** Takes the response in whose header is whole; false where it is no answer to what was asked. */
+  /** Starts a frame at a complete header. Returns false if the header is invalid or unexpected. */
   boolean begin(ByteBuf in, int at) throws MalformedFrameException {
     int bodyBytes = in.getInt(at);
     var inFlight = connection.inFlight();
@@ -119,7 +116,7 @@ final class ResponseFrameReader {
     return true;
   }
 
-  /** Why {@link #begin} refused what lies here, for a person. */
+  /** Returns why {@link #begin} rejected a header, and counts an oversized frame in the metrics. */
   String unlike(ByteBuf in, int at) {
     var inFlight = connection.inFlight();
     int maxFrameSize = generation.limits().maxFrameSize();
@@ -143,8 +140,8 @@ final class ResponseFrameReader {
   }
 
   /**
-   * A response that lies here as a whole may change its length; of one that is cut through the
-   * length has left already when its end comes.
+   * Starts scanning for endpoints. A fully received frame may change its length; a streamed one may
+   * not, because its length prefix is sent first.
    */
   private void beginSkimming(ByteBuf in, int at, int bodyBytes) throws MalformedFrameException {
     boolean whole = in.writerIndex() - at >= left;
@@ -165,7 +162,7 @@ final class ResponseFrameReader {
     return skim;
   }
 
-  /** A whole response with other end points; null if it names none. */
+  /** Returns a copy of a complete response with rewritten endpoints, or null if it has none. */
   private @Nullable ByteBuf skimmed(ByteBuf in, int body, int bodyBytes)
       throws MalformedFrameException {
     var walk = skim();
@@ -187,7 +184,7 @@ final class ResponseFrameReader {
     return connection.client().alloc().buffer(firstBytes);
   }
 
-  /** Takes its next bytes; returns how many of them pass as they are. */
+  /** Consumes the next bytes and returns how many of them can be forwarded unchanged. */
   int take(ByteBuf in, int at, int count) throws MalformedFrameException {
     left -= count;
     int length = lengthAhead;
@@ -218,7 +215,7 @@ final class ResponseFrameReader {
     }
   }
 
-  /** It has come to its end. What was held back of it, or is in its place, is given. */
+  /** Completes the frame and forwards any withheld or rewritten bytes. */
   void end() throws MalformedFrameException {
     if (dropping) {
       return;
@@ -241,13 +238,13 @@ final class ResponseFrameReader {
     answers++;
   }
 
-  /** Filters see a response as clients would without them: with addresses of the proxy. */
+  /** Passes the response to the filters, after its addresses have been rewritten. */
   private void filter() throws MalformedFrameException {
     filtered = false;
     var frame = asClientsSee();
     if (key == ApiVersionsRewriter.API_KEY && ApiVersionsRewriter.isFallback(frame)) {
       ended();
-      give(frame); // In another version than was asked for.
+      give(frame); // Not in the requested version, so it cannot be decoded for filters.
       return;
     }
     connection.filtering().response(position, frame, this::giveFiltered);
@@ -281,7 +278,7 @@ final class ResponseFrameReader {
     connection.brokerSide().readOn();
   }
 
-  /** What goes to the client in place of what was held back; null if nothing was. */
+  /** Returns the replacement for the withheld bytes, or null if none were withheld. */
   private @Nullable ByteBuf instead() throws MalformedFrameException {
     var ready = replacement;
     if (ready != null) {
@@ -300,7 +297,10 @@ final class ResponseFrameReader {
     }
   }
 
-  /** All that has come is with the client's channel: what is the proxy's own may follow. */
+  /**
+   * Reports the response as passed to the client channel, and writes local responses that follow
+   * it.
+   */
   void letFollow() {
     if (position >= 0 && !dropping) {
       connection.quiet().answered(position);
@@ -309,7 +309,7 @@ final class ResponseFrameReader {
     connection.clientSide().giveOwnAnswers();
   }
 
-  /** Hands bytes to the client, with which all responses end that have ended so far. */
+  /** Writes bytes to the client. They must include the ends of all responses completed so far. */
   void give(ByteBuf bytes) {
     int ended = answers;
     answers = 0;
@@ -317,7 +317,6 @@ final class ResponseFrameReader {
     connection.clientSide().answer(bytes, ended);
   }
 
-  /** Nothing more comes of it. */
   void abandon() {
     if (collected != null) {
       collected.release();

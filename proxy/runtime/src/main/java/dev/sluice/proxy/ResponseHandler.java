@@ -9,28 +9,25 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what a broker answers. As with requests, a chunk is walked from header to header and goes
- * on as one slice. Only a response that names brokers is collected, read and written anew; it is
- * recognised by the request whose turn it is.
+ * Reads responses from a broker. Each chunk is scanned from header to header and forwarded as one
+ * slice. {@link ResponseFrameReader} decides which responses are buffered or rewritten.
  */
 final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
   private final ClientConnection connection;
   private final ResponseFrameReader response;
 
-  /** The beginning of a header that is not complete. */
   private @Nullable ByteBuf cutHeader;
 
-  /** Whether a chunk is being walked. */
   private boolean consuming;
 
-  /** What came while a filter had a response. */
+  /** Chunks received while a response was being filtered. */
   private final Deque<ByteBuf> parked = new ArrayDeque<>(0);
 
-  /** Whether the broker sent its last byte meanwhile. */
+  /** Whether EOF arrived while a response was being filtered. */
   private boolean endParked;
 
-  /** Whether another upstream connection serves the client: what comes here is not heard. */
+  /** Whether the channel was closed or replaced, so that remaining input must be ignored. */
   private boolean isLeft;
 
   ResponseHandler(ClientConnection connection, Generation generation) {
@@ -38,7 +35,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
     this.response = new ResponseFrameReader(connection, generation);
   }
 
-  /** As {@link ResponseFrameReader#serve}. */
+  /** See {@link ResponseFrameReader#serve}. */
   void serve(Generation next) {
     response.serve(next);
   }
@@ -54,12 +51,11 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
     consumeAll(chunk);
   }
 
-  /** Whether what comes has to wait for a filter that has a response. */
   private boolean isHeldUp() {
     return connection.filtering().isAnswering() && !connection.isEnding();
   }
 
-  /** The filters are done with what held the others up. */
+  /** Processes the input that was waiting for a filter. */
   void goOn() {
     while (!consuming && !parked.isEmpty() && !isHeldUp()) {
       consumeAll(parked.remove());
@@ -115,7 +111,6 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Its channel is closed, or has been left. */
   @Override
   public void handlerRemoved(ChannelHandlerContext channel) {
     isLeft = true;
@@ -197,7 +192,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Begins; the responses before one that is broken are still given. */
+  /** Starts a frame. If it is malformed, the preceding responses are still forwarded. */
   private boolean begun(ByteBuf chunk, int from, int at) throws MalformedFrameException {
     try {
       return response.begin(chunk, at);
@@ -207,7 +202,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Takes; the responses before one that is broken are still given. */
+  /** Consumes part of a frame. If it is malformed, the preceding responses are still forwarded. */
   private int taken(ByteBuf chunk, int from, int at, int count) throws MalformedFrameException {
     try {
       return response.take(chunk, at, count);
@@ -217,7 +212,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Returns whether the header, of which a chunk's end had cut off a part, is whole. */
+  /** Appends the missing bytes to a partial header and returns whether its frame was started. */
   private boolean completeHeader(ByteBuf header, ByteBuf chunk) throws MalformedFrameException {
     int lacking = ResponseFrameReader.HEADER_BYTES - header.readableBytes();
     header.writeBytes(chunk, Math.min(lacking, chunk.readableBytes()));

@@ -7,8 +7,10 @@ import io.netty.channel.socket.SocketChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of answers to one client, the broker's and the proxy's own, in the order of requests.
- * Belongs to the connection's event loop.
+ * Writes broker responses and local responses to a client in request order. Takes ownership of all
+ * buffers passed to it.
+ *
+ * <p>Not thread-safe; use only on the connection's event loop.
  */
 final class ResponseWriter {
 
@@ -16,7 +18,7 @@ final class ResponseWriter {
   private final SocketChannel client;
   private final InFlightRequests inFlight;
 
-  /** Made for the first answer of the proxy's own: most connections never get one. */
+  /** Created lazily, because most connections never get a local response. */
   private @Nullable AnswersInPlace inPlace;
 
   private volatile boolean served;
@@ -27,7 +29,7 @@ final class ResponseWriter {
     this.inFlight = connection.inFlight();
   }
 
-  /** Some request of the client was answered, or forwarded where none is due. */
+  /** Records that a response was sent or an {@code acks=0} request was forwarded. */
   void served() {
     if (!served) {
       served = true;
@@ -35,12 +37,16 @@ final class ResponseWriter {
     }
   }
 
-  /** Whether {@link #served} ever. Safe from every thread. */
+  /** Returns whether any request has completed. Thread-safe. */
   boolean wasServed() {
     return served;
   }
 
-  /** Hands bytes of a response to the client's channel; {@code answers} responses end in them. */
+  /**
+   * Writes bytes to the client channel without flushing.
+   *
+   * @param answers the number of responses that end in these bytes
+   */
   void answer(ByteBuf bytes, int answers) {
     if (answers == 0) {
       client.write(bytes, client.voidPromise());
@@ -81,16 +87,12 @@ final class ResponseWriter {
     connection.brokerSide().read(writable || connection.isEnding());
   }
 
-  // ---- answers of the proxy's own ------------------------------------------------------------
-
-  /**
-   * An answer of the proxy's own, for the request that was asked last; given when its turn comes.
-   */
+  /** Enqueues a local response to the latest request. */
   void answerItself(ByteBuf answer) {
     answerItself(inFlight.nextPosition() - 1, answer);
   }
 
-  /** An answer in the broker's place; given when its turn comes. */
+  /** Enqueues a local response, which is written after all earlier responses. */
   void answerItself(long position, ByteBuf answer) {
     if (connection.isEnding()) {
       answer.release();
@@ -101,7 +103,7 @@ final class ResponseWriter {
     client.flush();
   }
 
-  /** Gives the proxy's own answers whose turn has come. */
+  /** Writes the local responses that are next in request order. */
   void giveOwnAnswers() {
     if (inPlace == null) {
       return;
@@ -116,12 +118,12 @@ final class ResponseWriter {
     }
   }
 
-  /** Whether something of the proxy's own may have to follow the response that has just ended. */
+  /** Returns whether a local response may have to follow the response that just completed. */
   boolean hasOwnSay() {
     return connection.quiet().isHosted() || inFlight.ownAnswerIsNext();
   }
 
-  /** The request that was asked last was kept whole. */
+  /** Keeps the complete frame of the latest request in order to respond to it locally. */
   void held(ByteBuf frame) {
     if (connection.isEnding() || inFlight.isAnswered(inFlight.nextPosition() - 1)) {
       frame.release();
@@ -130,12 +132,12 @@ final class ResponseWriter {
     }
   }
 
-  /** A filter's answer to a request that was to be kept; given when it is said to be due. */
+  /** Keeps a filter's response to a held request until the quiescer schedules it. */
   void heldAnswer(long position, ByteBuf answer) {
     inPlace().answers().holdAnswer(position, answer);
   }
 
-  /** A filter's answer to a request that was to be forwarded. */
+  /** Enqueues a filter's response to a request that would otherwise have been forwarded. */
   void answerInstead(long position, ByteBuf answer) {
     inFlight.answerHere(position);
     if (inPlace().isDue(position)) {
@@ -146,19 +148,17 @@ final class ResponseWriter {
     }
   }
 
-  /** Answers the request whose turn it is in the broker's place. */
+  /** Responds to the next request on behalf of the broker. */
   void answerInPlace(long position, int throttleMillis) {
     inPlace().answer(position, throttleMillis);
   }
 
-  /** Goes on with what is to be answered in the broker's place. */
   void answerDue() {
     if (inPlace != null) {
       inPlace.goOn();
     }
   }
 
-  /** Nothing of the proxy's own is given any more. */
   void release() {
     if (inPlace != null) {
       inPlace.release();

@@ -1,9 +1,9 @@
 package dev.sluice.proxy;
 
-/** What becomes of the connections of clients when a virtual cluster is restarted. */
+/** The handling of client connections when a virtual cluster restarts. */
 public enum RestartMode {
-  /** They go on: what is behind them is made anew, and clients do not notice it. */
+  /** Connections stay open and are switched to the new generation. */
   KEPT,
-  /** They are closed quietly, node by node, and clients connect anew. */
+  /** Connections are drained node by node, and clients reconnect. */
   CLOSED
 }

@@ -12,9 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/**
- * Another generation of the same configuration takes over, and everything behind it is made anew.
- */
+/** Restarts a virtual cluster by switching to a new generation with the same configuration. */
 final class RestartOperation {
 
   private final VirtualCluster host;
@@ -28,10 +26,9 @@ final class RestartOperation {
   }
 
   /**
-   * Begins, on the control thread.
+   * Starts the restart. Must be called on the control thread.
    *
-   * @return the step by which the next generation took over, the refusal, or, if it could not be
-   *     prepared, what was noted of that
+   * @return the result of the switch, a rejection, or the result of the failed preparation
    */
   CompletionStage<TransitionResult> begin() {
     var state = host.state();

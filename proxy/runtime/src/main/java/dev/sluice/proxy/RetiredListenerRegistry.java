@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The virtual clusters that still listen where they do not want their clients any more: whoever
- * else wants such a place gets it. Belongs to the control thread.
+ * Tracks the virtual clusters that have retired listeners, so that others can claim those
+ * addresses. Use only on the control thread.
  */
 final class RetiredListenerRegistry {
 
@@ -23,7 +23,6 @@ final class RetiredListenerRegistry {
     this.control = control;
   }
 
-  /** This one does so, or does no more. */
   void note(ListenerManager one, boolean lingers) {
     if (lingers) {
       all.add(one);
@@ -32,7 +31,7 @@ final class RetiredListenerRegistry {
     }
   }
 
-  /** Succeeds when nobody else lingers at these places. */
+  /** Closes the retired listeners of other virtual clusters on the given addresses. */
   Future<?> giveUp(Collection<BindAddress> wanted, ListenerManager by) {
     var leaving = new PromiseCombiner(control);
     for (var one : List.copyOf(all)) {

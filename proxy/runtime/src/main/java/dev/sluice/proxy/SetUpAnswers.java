@@ -8,12 +8,12 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What becomes of set-ups, as a life wants to hear it. On the control thread. */
+/** Converts the results of generation initialization to lifecycle events, on the control thread. */
 final class SetUpAnswers implements GenerationManager.Answers {
 
   private static final Logger LOG = LoggerFactory.getLogger(SetUpAnswers.class);
 
-  /** Decides what follows if a set-up that failed makes the cluster fail. */
+  /** Decides whether and when to retry a failed initialization. */
   interface RecoveryDecision {
     RetryDecision decide(int attempt, Instant now);
   }

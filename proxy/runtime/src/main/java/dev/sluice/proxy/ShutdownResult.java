@@ -1,9 +1,10 @@
 package dev.sluice.proxy;
 
 /**
- * How a proxy ended.
+ * The cause of a proxy shutdown.
  *
- * @param byPolicy whether a virtual cluster failed for good and the policy is to serve nothing then
- * @param why a sentence
+ * @param byPolicy whether the failure policy stopped the proxy after a virtual cluster failed
+ *     permanently
+ * @param why a human-readable reason
  */
 public record ShutdownResult(boolean byPolicy, String why) {}

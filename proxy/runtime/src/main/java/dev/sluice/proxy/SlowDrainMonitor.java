@@ -12,21 +12,17 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Finds out whom a departure still waits for, once it takes long: asks connections on their event
- * loops now and then. Belongs to the control thread, but what is said to be safe from elsewhere.
+ * Periodically samples the remaining connections of a drain to find out what it is waiting for. Use
+ * only on the control thread unless noted otherwise.
  */
 final class SlowDrainMonitor {
 
-  /** How often it looks. */
   static final Duration LOOK_EVERY = Duration.ofSeconds(1);
 
-  /** A departure that takes longer is told of in the log, once. */
   static final Duration SLOW = Duration.ofSeconds(3);
 
-  /** How many are named: those that have waited longest. */
   static final int MOST_NAMED = 5;
 
-  /** How many connections are asked in one look. */
   static final int MOST_ASKED = 200;
 
   private static final Comparator<RemainingConnection> LONGEST_FIRST =
@@ -43,8 +39,10 @@ final class SlowDrainMonitor {
   private volatile List<RemainingConnection> named = List.of();
 
   /**
-   * @param left who is still there; safe from the control thread
-   * @param slow is told once, when it has taken longer than {@link #SLOW} and somebody is there
+   * Starts monitoring.
+   *
+   * @param left called on the control thread
+   * @param slow called once if connections remain after {@link #SLOW}
    */
   SlowDrainMonitor(
       Supplier<Stream<ClientConnection>> left,
@@ -61,7 +59,7 @@ final class SlowDrainMonitor {
             TimeUnit.MILLISECONDS);
   }
 
-  /** At most {@value #MOST_NAMED}, as of the last look. Safe from every thread. */
+  /** Returns up to {@value #MOST_NAMED} connections from the last poll. Thread-safe. */
   List<RemainingConnection> named() {
     return named;
   }
@@ -70,7 +68,7 @@ final class SlowDrainMonitor {
     timer.cancel(false);
   }
 
-  /** An event loop that does not answer holds up the next look, and no more. */
+  /** Samples connections on their event loops. An unresponsive loop only delays the next poll. */
   private void look() {
     if (awaited > 0) {
       return;

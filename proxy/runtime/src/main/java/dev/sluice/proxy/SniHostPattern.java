@@ -6,16 +6,16 @@ import java.util.OptionalInt;
 import java.util.regex.Pattern;
 
 /**
- * The host names of a gateway at which they identify the node. Case does not matter (RFC 4343).
+ * The host names of a gateway that routes by SNI. Matching is case-insensitive (RFC 4343).
  *
- * @param bootstrap the name that stands for any node
- * @param pattern the names of nodes, with {@code $(nodeId)} in it
+ * @param bootstrap the bootstrap host name
+ * @param pattern the broker host name, containing {@code $(nodeId)}
  */
 public record SniHostPattern(String bootstrap, String pattern) {
 
   static final String NODE_ID = "$(nodeId)";
 
-  /** Two patterns that have a name in common have one for some node id below this. */
+  /** Overlaps between two patterns are searched for among node IDs below this value. */
   private static final int ENOUGH_NODES = 200;
 
   private static final Pattern DIGITS = Pattern.compile("0|[1-9][0-9]{0,8}");
@@ -25,17 +25,16 @@ public record SniHostPattern(String bootstrap, String pattern) {
     pattern = pattern.replace(NODE_ID, "\0").toLowerCase(Locale.ROOT).replace("\0", NODE_ID);
   }
 
-  /**
-   * Those of a gateway.
-   *
-   * @param gateway goes by host names
-   */
+  /** Returns the host names of a gateway, which must use SNI routing. */
   public static SniHostPattern of(GatewayConfig gateway) {
     return new SniHostPattern(
         gateway.bootstrapAddress().host(), gateway.advertisedBrokerAddressPattern());
   }
 
-  /** For which node a name stands: empty for none here, empty within for any. */
+  /**
+   * Returns the node ID of a host name. The outer optional is empty if the name does not match, and
+   * the inner one for the bootstrap name.
+   */
   Optional<OptionalInt> node(String name) {
     var wanted = name.toLowerCase(Locale.ROOT);
     if (wanted.equals(bootstrap)) {
@@ -55,12 +54,12 @@ public record SniHostPattern(String bootstrap, String pattern) {
         : Optional.empty();
   }
 
-  /** The name of a node. */
+  /** Returns the host name of a node. */
   String of(int node) {
     return pattern.replace(NODE_ID, Integer.toString(node));
   }
 
-  /** A name that stands for something here and there; empty if there is none. */
+  /** Returns a host name that both patterns match, if any. */
   public Optional<String> common(SniHostPattern other) {
     if (other.node(bootstrap).isPresent()) {
       return Optional.of(bootstrap);

@@ -18,8 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One port on which several doors listen, told apart by the host names that clients ask for.
- * Accepts while any of the doors is open. Belongs to the control thread, but {@link #arrived}.
+ * A port shared by several listeners, which are selected by SNI host name. Accepts connections
+ * while any of its listeners does.
+ *
+ * <p>Registrations change on the control thread; routing runs on the clients' event loops.
  */
 final class SniPort {
 
@@ -59,7 +61,6 @@ final class SniPort {
     return at;
   }
 
-  /** Succeeds once it listens; fails if it cannot. */
   Future<Void> bound() {
     return bound;
   }
@@ -87,24 +88,22 @@ final class SniPort {
     gone.trySuccess(null);
   }
 
-  /** Whether nobody has a place any more: it will be closed. */
+  /** Returns whether no listener is registered, in which case the port is closing. */
   boolean isLeft() {
     return seats.isEmpty();
   }
 
-  /** Succeeds when it listens no more. */
   Future<Void> gone() {
     return gone;
   }
 
-  /** A place for a door. */
   Seat seat(GatewayEndpoint entrance, PortListener door) {
     var seat = new Seat(entrance.names().orElseThrow(), door);
     seats.addFirst(seat);
     return seat;
   }
 
-  /** How one of the doors listens. */
+  /** One listener's view of the shared socket. */
   final class Seat implements ListenerSocket {
     private final SniHostPattern names;
     private final PortListener door;
@@ -115,7 +114,7 @@ final class SniPort {
       this.door = door;
     }
 
-    /** The lower, the sooner who asks for one of its names is led there. */
+    /** Returns the routing precedence; the lowest value wins. */
     private int rank() {
       return (open ? 0 : 1) + (door.lingers() ? 2 : 0);
     }
@@ -156,20 +155,18 @@ final class SniPort {
     }
   }
 
-  // ---- on the event loops of clients ---------------------------------------------------------
-
-  /** A client is led nowhere; returns how many were before it, unless nothing is to be said. */
+  /** Counts a rejection and returns the result of {@link LogRateLimiter#turn}. */
   OptionalLong unled(SniRejectReason reason) {
     engine.meters().unled(reason);
     return log.turn(reason);
   }
 
-  /** A client was led nowhere that comes again by itself: nothing is to be said. */
+  /** Counts a rejection that is not logged, because the client will retry. */
   void nobodyThere() {
     engine.meters().unled(SniRejectReason.NOBODY_THERE);
   }
 
-  /** Says how many more clients were led nowhere. On the control thread. */
+  /** Logs the number of suppressed rejection messages. Called on the control thread. */
   void tellLeftOut() {
     log.tellLeftOut(
         (reason, count) ->
@@ -194,9 +191,9 @@ final class SniPort {
   }
 
   /**
-   * The door for a name: one that is open, if there is one; else the newest. A generation that is
-   * being prepared has a door, too, and nobody is to wait there for it. Whose name it was goes
-   * last.
+   * Finds the listener for a host name. Accepting listeners are preferred, so that clients do not
+   * wait for a generation that is being prepared. Retired listeners come last, and the newest wins
+   * a tie.
    */
   Optional<Led> led(String name) {
     @Nullable Led best = null;
@@ -212,18 +209,18 @@ final class SniPort {
   }
 
   /**
-   * Where a name leads to.
+   * The destination of a host name.
    *
-   * @param node that it stands for; empty: any
+   * @param node the requested node, or empty for bootstrap
    */
   record Led(PortListener door, OptionalInt node) {}
 
-  /** Whether the name is, or was, somebody's who has no door now. */
+  /** Returns whether the host name is or was configured, even if it has no listener now. */
   boolean isKnown(String name) {
     return all.isKnown(name);
   }
 
-  /** The names that lead somewhere, for a person. */
+  /** Returns the registered host patterns, for log messages. */
   List<String> names() {
     return seats.stream().map(seat -> seat.names.toString()).distinct().toList();
   }

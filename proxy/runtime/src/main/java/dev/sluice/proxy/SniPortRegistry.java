@@ -13,13 +13,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The ports that virtual clusters share: on each of them the host name that a client asks for in
- * its TLS handshake says to whose door it is led. Belongs to the control thread, but what is said
- * to be safe from elsewhere.
+ * Tracks the ports that virtual clusters share through SNI routing. Use only on the control thread
+ * unless noted otherwise.
  */
 final class SniPortRegistry {
 
-  /** Of how many gateways it is known that they are, or were, configured. */
   private static final int MOST_KNOWN = 10_000;
 
   private final EventExecutor control;
@@ -32,16 +30,16 @@ final class SniPortRegistry {
   }
 
   /**
-   * Leads clients to a door.
+   * Registers a listener, binding the port if necessary.
    *
-   * @param entrance has host names
-   * @return on the control thread; fails where the port cannot be listened on
+   * @param entrance an endpoint with SNI host names
+   * @return a future that completes on the control thread and fails if the port cannot be bound
    */
   Future<ListenerSocket> open(GatewayEndpoint entrance, PortListener door, NetworkContext engine) {
     Promise<ListenerSocket> seated = control.newPromise();
     var there = ports.get(entrance.at());
     if (there != null && there.isLeft()) {
-      // A port that is being closed is still busy.
+      // A port stays in use until its close completes.
       there
           .gone()
           .addListener(
@@ -64,7 +62,6 @@ final class SniPortRegistry {
     return seated;
   }
 
-  /** Says what no line has said of clients that were led nowhere. */
   void tellLeftOut() {
     ports.values().forEach(SniPort::tellLeftOut);
   }
@@ -74,8 +71,8 @@ final class SniPortRegistry {
   }
 
   /**
-   * Somebody is configured with these names. Who asks for them while nobody is behind is told to
-   * come again, and not that there is no such place.
+   * Remembers configured host names. While they have no listener, their clients get a plain close,
+   * which they retry, instead of a fatal TLS alert.
    */
   void know(SniHostPattern names) {
     if (known.add(names)) {
@@ -86,7 +83,7 @@ final class SniPortRegistry {
     }
   }
 
-  /** Whether the name is, or was, somebody's. Safe from every thread. */
+  /** Returns whether the host name is or was configured. Thread-safe. */
   boolean isKnown(String name) {
     return known.stream().anyMatch(one -> one.node(name).isPresent());
   }

@@ -2,22 +2,22 @@ package dev.sluice.proxy;
 
 import java.util.Locale;
 
-/** Why a client at a port that gateways share was led to no virtual cluster. */
+/** The reason a connection on an SNI port was not routed to a virtual cluster. */
 enum SniRejectReason {
-  /** It asked for a host that nobody has configured. */
+  /** The requested host name is not configured. */
   UNKNOWN_HOST,
-  /** It asked for no host at all. */
+  /** The client sent no SNI host name. */
   NO_HOST,
-  /** Its virtual cluster is stopped or has failed. */
+  /** The virtual cluster is stopped or has failed. */
   NOBODY_THERE,
-  /** It sent what is no TLS handshake. */
+  /** The client did not send a valid TLS handshake. */
   BAD_HANDSHAKE,
-  /** It sent no header of the PROXY protocol, or a broken one. */
+  /** The PROXY protocol header was missing or malformed. */
   BAD_PROXY_HEADER,
-  /** It did not say in time for which host it came. */
+  /** The ClientHello did not arrive in time. */
   TOO_SLOW;
 
-  /** As in metrics and logs. */
+  /** Returns the name used in metrics and logs. */
   String label() {
     return name().toLowerCase(Locale.ROOT);
   }

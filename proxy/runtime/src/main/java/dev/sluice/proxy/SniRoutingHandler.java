@@ -20,14 +20,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads of a client on a shared port which host it asks for (RFC 6066), and leads it to the door.
- * What was read is handed on untouched to whoever takes the client in; until then no more is read.
+ * Routes a connection on a shared port to a listener by its SNI host name (RFC 6066). Reads pause
+ * until the connection is accepted, and the bytes read so far are then passed on unchanged.
  */
 final class SniRoutingHandler extends AbstractSniHandler<Void> {
 
   private static final Logger LOG = LoggerFactory.getLogger(SniRoutingHandler.class);
 
-  /** A fatal alert, {@code unrecognized_name}, as a record of its own (RFC 5246, 7.2). */
+  /** A TLS record with the fatal alert {@code unrecognized_name} (RFC 5246, section 7.2). */
   private static final byte[] UNRECOGNIZED_NAME = {21, 3, 3, 0, 2, 2, 112};
 
   private static final int LONGEST_SHOWN = 255;
@@ -37,7 +37,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
   private final Promise<Void> entered;
   private InetSocketAddress from;
 
-  /** Whether it is decided what becomes of the client. */
+  /** Whether the connection has been routed or rejected. */
   private boolean led;
 
   private SniRoutingHandler(SocketChannel client, SniPort port) {
@@ -48,7 +48,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
     this.from = AcceptedConnection.addressOf(client);
   }
 
-  /** Begins with a client of whom nothing was read. */
+  /** Starts routing a channel from which nothing has been read. */
   static void read(SocketChannel client, ProxyProtocol mode, SniPort port, Duration limit) {
     var asked = new SniRoutingHandler(client, port);
     ProxyProtocolDetector.read(
@@ -96,7 +96,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
     if (found != null) {
       lead(found.door(), found.node());
     } else if (name != null && port.isKnown(name)) {
-      // It is configured, and stopped or failed: clients come again when they are just left.
+      // The cluster is stopped or failed. Close without an alert so that the client retries.
       port.nobodyThere();
       lead(null, OptionalInt.empty());
     } else {
@@ -122,8 +122,6 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
     channel.pipeline().remove(this);
   }
 
-  // ---- who is led nowhere --------------------------------------------------------------------
-
   private void refuseUnknown(@Nullable String name) {
     port.unled(name == null ? SniRejectReason.NO_HOST : SniRejectReason.UNKNOWN_HOST)
         .ifPresent(
@@ -140,7 +138,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
     entered.trySuccess(null);
   }
 
-  /** It comes from outside: nothing of it is to look like another line of the log. */
+  /** Sanitizes an untrusted host name to prevent log injection. */
   private static String shown(String name) {
     var plain = name.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9._-]", "?");
     return plain.substring(0, Math.min(plain.length(), LONGEST_SHOWN));
@@ -164,12 +162,12 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
                     .log("Closed a connection: {}", why));
   }
 
-  /** What speaks no TLS at all. */
+  /** Handles errors and EOF before the ClientHello is complete. */
   private final class Failures extends ChannelInboundHandlerAdapter {
     @Override
     public void userEventTriggered(ChannelHandlerContext channel, Object event) {
       if (TlsChannels.isEnd(event)) {
-        channel.close(); // It has left before it has said anything.
+        channel.close();
       }
     }
 

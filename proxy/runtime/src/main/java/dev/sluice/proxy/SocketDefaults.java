@@ -9,28 +9,26 @@ import io.netty.channel.socket.ServerSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import java.util.function.Consumer;
 
-/** What all sockets of the data path have in common. */
+/** The socket settings of the data path. */
 final class SocketDefaults {
 
-  /** What one read of a socket takes at first, and at most, in bytes. */
   static final int FIRST_READ_BYTES = 16 * 1024;
 
   static final int LARGEST_READ_BYTES = 256 * 1024;
 
-  /** Connections that wait in the kernel to be accepted. */
   private static final int BACKLOG = 1024;
 
-  /** When more than this waits to be written the other side is not read, in bytes. */
+  /** Above the high water mark, reads from the opposite channel are paused. */
   private static final WriteBufferWaterMark WATER_MARK =
       new WriteBufferWaterMark(256 * 1024, 1024 * 1024);
 
   private SocketDefaults() {}
 
   /**
-   * What listens on a port, and accepts nobody before it is told to.
+   * Creates a bootstrap for a server socket with accepting initially disabled.
    *
-   * @param accepted is told when the kernel has handed over a client, on the loop that accepts
-   * @param arrived is told of it on its own event loop
+   * @param accepted called for each connection on the accepting event loop
+   * @param arrived called for each connection on its own event loop
    */
   static ServerBootstrap bootstrap(
       NetworkContext engine, Consumer<Object> accepted, Consumer<SocketChannel> arrived) {
@@ -61,7 +59,6 @@ final class SocketDefaults {
             });
   }
 
-  /** What every connection, of a client or to a broker, reads by. */
   static AdaptiveRecvByteBufAllocator readSizes() {
     return new AdaptiveRecvByteBufAllocator(1024, FIRST_READ_BYTES, LARGEST_READ_BYTES);
   }

@@ -9,7 +9,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** Those who wait for a life to be as they want it. Belongs to the control thread. */
+/**
+ * Completes futures when a virtual cluster's lifecycle satisfies their conditions. Use only on the
+ * control thread.
+ */
 final class StateWaiters {
 
   private record Waiting(
@@ -22,7 +25,7 @@ final class StateWaiters {
     this.control = control;
   }
 
-  /** Completes, on the control thread, with the first life that is as wanted; perhaps this one. */
+  /** Returns a stage for the first matching snapshot, which may be the current one. */
   CompletionStage<LifecycleSnapshot> until(
       Predicate<LifecycleSnapshot> wanted, LifecycleSnapshot now) {
     if (wanted.test(now)) {
@@ -33,7 +36,7 @@ final class StateWaiters {
     return told;
   }
 
-  /** It has changed; who waited hears of it after what has to be done now is done. */
+  /** Checks the conditions after the current control thread task completes. */
   void look(Supplier<LifecycleSnapshot> life) {
     if (!waiting.isEmpty()) {
       control.execute(() -> tell(life.get()));

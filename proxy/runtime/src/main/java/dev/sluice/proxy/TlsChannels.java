@@ -13,29 +13,28 @@ import java.nio.channels.ClosedChannelException;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** What is to be known of TLS by who handles a connection that may or may not speak it. */
+/** Operations on channels that may or may not use TLS. */
 final class TlsChannels {
 
   private TlsChannels() {}
 
-  /** Whether the event says that the peer has sent its last byte, in TLS or below it. */
+  /** Returns whether the event is a TCP half-close or a TLS close_notify. */
   static boolean isEnd(Object event) {
     return event instanceof ChannelInputShutdownEvent
         || (event instanceof SslCloseCompletionEvent closed && closed.isSuccess());
   }
 
-  /** What speaks TLS on this connection; null: nothing, it is plain. */
+  /** Returns the channel's SSL handler, or null for plaintext. */
   static @Nullable SslHandler of(SocketChannel channel) {
     return channel.pipeline().get(SslHandler.class);
   }
 
-  /** Whether it speaks TLS, and has not agreed upon how. */
   static boolean isUnderWay(SocketChannel channel) {
     var tls = of(channel);
     return tls != null && !tls.handshakeFuture().isDone();
   }
 
-  /** Closes it at once: what waits to be written is lost, and TLS says no goodbye. */
+  /** Closes the channel immediately, without flushing or sending close_notify. */
   static void cut(SocketChannel channel) {
     var tls = channel.pipeline().context(SslHandler.class);
     if (tls == null) {
@@ -45,14 +44,14 @@ final class TlsChannels {
     }
   }
 
-  /** The failure itself, where a decoder has wrapped it. */
+  /** Unwraps an I/O exception that a decoder has wrapped. */
   static Throwable cause(Throwable failure) {
     return failure instanceof DecoderException && failure.getCause() instanceof IOException inner
         ? inner
         : failure;
   }
 
-  /** Whether the peer just left: that says nothing of keys and certificates. */
+  /** Returns whether a handshake failed only because the peer disconnected. */
   static boolean isDeparture(Throwable failure) {
     return failure instanceof ClosedChannelException
         || !(failure instanceof SSLException || failure.getCause() instanceof SSLException);
@@ -71,7 +70,10 @@ final class TlsChannels {
         && !writeFailed;
   }
 
-  /** For a person. What the peer sent is not shown: it may be a password in plain text. */
+  /**
+   * Describes a handshake failure. Omits the received bytes, which may contain a plaintext
+   * password.
+   */
   static String inWords(Throwable failure) {
     return switch (failure) {
       case NotSslRecordException _ ->

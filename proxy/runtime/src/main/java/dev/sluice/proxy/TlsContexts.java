@@ -11,34 +11,29 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a generation speaks TLS with. Handshakes begun with it go on with it, whatever comes after.
+ * The TLS contexts of one generation. A connection keeps the context of its handshake across
+ * reloads.
  *
- * @param towardsClients by the name of the gateway; those that are not there speak plain text
- * @param towardsBrokers null: plain text
+ * @param towardsClients the contexts by gateway name; plaintext gateways are absent
+ * @param towardsBrokers the context for broker connections, or null for plaintext
  */
 record TlsContexts(
     Map<String, ServerTlsContext> towardsClients, @Nullable SslContext towardsBrokers) {
 
-  /** Plain text everywhere. */
   static final TlsContexts NONE = new TlsContexts(Map.of(), null);
 
   TlsContexts {
     towardsClients = Map.copyOf(towardsClients);
   }
 
-  /** Until when the certificates are good that clients are shown, by gateway. */
+  /** Returns the certificate expiry times by gateway name. */
   Map<String, Instant> ends() {
     var ends = new TreeMap<String, Instant>();
     towardsClients.forEach((gateway, tls) -> ends.put(gateway, tls.shown().notAfter()));
     return ends;
   }
 
-  /**
-   * Speaks TLS with a client from here on, where its gateway does.
-   *
-   * @param engine does what takes long, away from the event loop, and says how long a handshake may
-   *     take
-   */
+  /** Adds an SSL handler to a client channel if its gateway uses TLS. */
   void speakWith(SocketChannel client, NodeAddressMapping gateway, NetworkContext engine) {
     var speaking = towardsClients.get(gateway.name());
     if (speaking != null) {
@@ -47,7 +42,10 @@ record TlsContexts(
     }
   }
 
-  /** The same with a broker, which has to show a certificate for this name. */
+  /**
+   * Adds an SSL handler to a broker channel if TLS is configured. The endpoint is used for host
+   * name verification.
+   */
   void speakWith(SocketChannel broker, Endpoint name, NetworkContext engine) {
     if (towardsBrokers != null) {
       var handler =

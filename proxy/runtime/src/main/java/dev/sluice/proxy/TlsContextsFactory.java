@@ -10,18 +10,18 @@ import io.netty.util.concurrent.Promise;
 import java.util.HashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Reads keys and certificates of a generation, on a thread of its own: that blocks. */
+/** Loads a generation's keys and certificates on a separate thread, because file access blocks. */
 final class TlsContextsFactory {
 
-  /** Short and stable, for alerts. */
+  /** A stable identifier for alerts. */
   static final String CODE = "tls-unusable";
 
   private TlsContextsFactory() {}
 
   /**
-   * Begins.
+   * Starts loading.
    *
-   * @return on the control thread; fails with a {@link InitializationException}
+   * @return a future on the control thread that may fail with {@link InitializationException}
    */
   static Future<TlsContexts> of(VirtualClusterConfig spec, EventExecutor control) {
     boolean plain =

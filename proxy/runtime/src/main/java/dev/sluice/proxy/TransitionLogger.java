@@ -7,10 +7,10 @@ import dev.sluice.lifecycle.VirtualClusterState;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells a person what became of virtual clusters, and why: a line for each step. */
+/** Logs each lifecycle transition of a virtual cluster with its reason. */
 final class TransitionLogger implements LifecycleListener {
 
-  /** Under the name of what people know. */
+  /** Uses the logger name that operators know. */
   private static final Logger LOG = LoggerFactory.getLogger(Proxy.class);
 
   @Override

@@ -15,13 +15,10 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.StandardSocketOptions;
 
 /**
- * How sockets are driven.
+ * A Netty transport.
  *
- * @param name as shown to people
- * @param ioHandler makes what an event loop polls with
- * @param serverSocket the class of listening sockets
- * @param socket the class of connections
- * @param reusePort lets sockets of one user share a port (socket(7), SO_REUSEPORT)
+ * @param name the name used in logs
+ * @param reusePort the transport's SO_REUSEPORT option
  */
 record Transport(
     String name,
@@ -30,7 +27,7 @@ record Transport(
     Class<? extends SocketChannel> socket,
     ChannelOption<Boolean> reusePort) {
 
-  /** Native epoll where it is there, else NIO. */
+  /** Returns native epoll if it is available, and NIO otherwise. */
   static Transport best() {
     return Epoll.isAvailable()
         ? new Transport(

@@ -15,7 +15,7 @@ import java.util.SortedSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** The Kafka cluster behind one generation, and the ways to its brokers. */
+/** The Kafka cluster behind one generation. Discovers its brokers and opens connections to them. */
 final class UpstreamCluster {
 
   private final VirtualClusterConfig spec;
@@ -24,10 +24,6 @@ final class UpstreamCluster {
   private final BrokerDiscovery discovery;
   private final BrokerConnector dialler;
 
-  /**
-   * @param gateways at which clients see its brokers
-   * @param limits hears which of them were reached on the way to a broker
-   */
   UpstreamCluster(
       VirtualClusterConfig spec,
       List<NodeAddressMapping> gateways,
@@ -40,7 +36,10 @@ final class UpstreamCluster {
     this.discovery = new BrokerDiscovery(spec.name(), engine, brokers, dialler);
   }
 
-  /** One bootstrap name that resolves is enough: an upstream that is down fails no cluster. */
+  /**
+   * Succeeds if any bootstrap host resolves. An unreachable upstream does not fail a virtual
+   * cluster.
+   */
   Future<Void> resolve() {
     Promise<Void> resolved = engine.control().newPromise();
     var servers = spec.bootstrapServers();
@@ -71,10 +70,10 @@ final class UpstreamCluster {
   }
 
   /**
-   * Asks for its brokers and its id.
+   * Fetches the broker addresses and the cluster ID.
    *
-   * @param patience the longest that an answer is waited for; zero: not at all
-   * @return succeeds, whatever was learnt
+   * @param patience how long to wait for the result; zero does not wait
+   * @return a future that succeeds even if discovery fails
    */
   Future<Void> ask(Duration patience) {
     Promise<Void> asked = engine.control().newPromise();
@@ -90,25 +89,22 @@ final class UpstreamCluster {
     return asked.addListener(_ -> timer.cancel(false));
   }
 
-  /** How brokers are spoken with, from before the first connection on. */
+  /** Must be called before the first connection is opened. */
   void speak(TlsContexts way) {
     dialler.speak(way);
   }
 
-  /**
-   * Why TLS could not be agreed upon when its brokers were asked last; empty if it could, or nobody
-   * was reached. Safe from every thread.
-   */
+  /** Returns why TLS negotiation failed in the last discovery, if it did. Thread-safe. */
   Optional<String> distrust() {
     return discovery.distrust();
   }
 
-  /** The id of the Kafka cluster; empty as long as it has not told. Safe from every thread. */
+  /** Returns the Kafka cluster ID, if known. Thread-safe. */
   Optional<String> clusterId() {
     return discovery.clusterId();
   }
 
-  /** Brokers that some gateway has no address for. Safe from every thread. */
+  /** Returns the brokers that at least one gateway does not expose. Thread-safe. */
   SortedSet<Integer> leftOut() {
     return brokers.leftOut();
   }

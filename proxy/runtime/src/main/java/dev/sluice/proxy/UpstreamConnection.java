@@ -5,7 +5,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.ReferenceCountUtil;
 
-/** One connection to a broker, who reads it, and how it ends. */
+/** A connected broker channel and its handlers. */
 record UpstreamConnection(
     SocketChannel channel,
     BrokerRoute route,
@@ -13,7 +13,7 @@ record UpstreamConnection(
     ResponseHandler responses,
     GracefulChannelCloser farewell) {
 
-  /** Puts a connected channel behind a client's connection. */
+  /** Installs the handlers that link a broker channel to a client connection. */
   static UpstreamConnection serving(ClientConnection connection, SocketChannel channel) {
     var generation = connection.generation();
     var responses = new ResponseHandler(connection, generation);
@@ -28,7 +28,7 @@ record UpstreamConnection(
             channel, generation.idleTimeout(), connection.parting()::leaveIfOver));
   }
 
-  /** Closes it politely, for another one serves the client. What it still answers is not heard. */
+  /** Gracefully closes a channel that has been replaced, discarding further responses. */
   void leave() {
     channel.pipeline().replace(responses, null, new Unheard(farewell));
     farewell.close();
@@ -55,7 +55,7 @@ record UpstreamConnection(
 
     @Override
     public void exceptionCaught(ChannelHandlerContext channel, Throwable failure) {
-      channel.close(); // A reset: the broker was told the end while it was still answering.
+      channel.close(); // A broker that receives EOF while responding may reset the connection.
     }
   }
 }

@@ -1,9 +1,9 @@
 package dev.sluice.proxy;
 
-/** Which upstream connections a switch to another generation makes anew. */
+/** Determines which upstream connections a generation switch replaces. */
 enum UpstreamReconnectPolicy {
-  /** Those that lead to where the new generation would not go. */
+  /** Replaces connections whose upstream settings changed or that are blocked by a long fetch. */
   AS_NEEDED,
-  /** All whose clients do not notice it. */
+  /** Replaces every connection that can be replaced without affecting its client. */
   ANEW
 }

@@ -2,7 +2,7 @@ package dev.sluice.proxy;
 
 import java.net.ConnectException;
 
-/** No broker was reached, and with at least one of them TLS could not be agreed upon. */
+/** Indicates that no broker connection succeeded and at least one failed in TLS negotiation. */
 final class UpstreamTlsException extends ConnectException {
 
   private static final long serialVersionUID = 1L;

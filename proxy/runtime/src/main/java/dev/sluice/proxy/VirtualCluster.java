@@ -20,22 +20,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns the life of one virtual cluster: tells it what happened, and does what it says. Everything
- * runs on the control thread, but what is said to be safe from elsewhere.
+ * Runs the lifecycle state machine of one virtual cluster: passes it events and executes its
+ * actions.
+ *
+ * <p>The accessors for state, configuration and status are thread-safe. All other methods must be
+ * called on the control thread.
  */
 final class VirtualCluster {
 
-  /** Hears of every step, on the control thread, before its actions are obeyed. */
+  /** Receives each transition on the control thread, before its actions are executed. */
   interface Listener {
     void stepped(LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult step);
 
-    /** An automatic retry of it is due: it is told so in its time. */
+    /** Called when an automatic retry is due. The listener decides when to trigger it. */
     void retryDue(VirtualCluster host, Instant due);
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(VirtualCluster.class);
 
-  /** What this life is about, at one moment. */
+  /** The lifecycle and its configuration, published together. */
   private record Seen(LifecycleSnapshot life, VirtualClusterConfig spec) {}
 
   private final NetworkContext engine;
@@ -53,7 +56,9 @@ final class VirtualCluster {
   private volatile Seen seen;
 
   /**
-   * @param begun the beginning of a life; {@link #begin} obeys it
+   * Creates a virtual cluster.
+   *
+   * @param begun the initial transition, whose actions {@link #begin} executes
    */
   VirtualCluster(
       VirtualClusterConfig spec,
@@ -85,8 +90,6 @@ final class VirtualCluster {
     generations.configure(begun.life().generation(), spec);
   }
 
-  // ---- what can be seen; safe from every thread ----------------------------------------------
-
   LifecycleSnapshot life() {
     return seen.life;
   }
@@ -99,7 +102,7 @@ final class VirtualCluster {
     return generations;
   }
 
-  /** The configuration that the state is about. */
+  /** Returns the configuration of the current generation. */
   VirtualClusterConfig spec() {
     return seen.spec;
   }
@@ -126,7 +129,7 @@ final class VirtualCluster {
         sockets.lingeringPorts());
   }
 
-  /** Closes connections on which nothing has moved for too long, and tells what nobody told. */
+  /** Closes timed-out connections and logs the counts of suppressed messages. */
   void lookAfterConnections() {
     generations.checkIdle();
     log.tellLeftOut(
@@ -138,19 +141,16 @@ final class VirtualCluster {
                 .log("Closed more connections"));
   }
 
-  // ---- what is told and asked ----------------------------------------------------------------
-
-  /** Obeys what the beginning of this life asks for. */
+  /** Executes the actions of the initial transition. */
   void begin() {
     begun.actions().forEach(this::obey);
   }
 
-  /** What the beginning of this life was. */
   TransitionResult begun() {
     return begun;
   }
 
-  /** The name of a stopped cluster begins a new life. */
+  /** Starts a stopped virtual cluster with the given configuration. */
   TransitionResult beginAgain(VirtualClusterConfig spec, Barrier barrier) {
     var before = life();
     if (!(before.state() instanceof VirtualClusterState.Stopped)) {
@@ -164,7 +164,7 @@ final class VirtualCluster {
     return follow(before, lived);
   }
 
-  /** Something happened, or is asked for. */
+  /** Applies an event to the state machine and executes the resulting actions. */
   TransitionResult tell(LifecycleEvent event) {
     var before = life();
     return follow(before, before.on(event, engine.clock().instant()));
@@ -178,7 +178,7 @@ final class VirtualCluster {
     return lived.step();
   }
 
-  /** A checked configuration is to become the next generation. */
+  /** Submits a validated configuration as the next generation. */
   ConfigSubmission accept(VirtualClusterConfig next) {
     int generation = life().nextGeneration();
     generations.configure(generation, next);
@@ -189,29 +189,28 @@ final class VirtualCluster {
     return new ConfigSubmission(generation, step);
   }
 
-  /** The life as soon as it is like that. */
+  /** Returns a stage that completes once the lifecycle satisfies the condition. */
   CompletionStage<LifecycleSnapshot> until(Predicate<LifecycleSnapshot> wanted) {
     return watch.until(wanted, life());
   }
 
-  /** Completes when everything that was released is gone, and reported. */
+  /**
+   * Returns a future that completes once released ports are closed and drain reports are published.
+   */
   Future<?> released() {
     return departures.reportedAnd(generations.gone());
   }
 
-  /** The metric series of this cluster disappear. */
   void removeMeters() {
     meters.remove();
     certificates.show(Map.of());
   }
 
-  // ---- what is obeyed ------------------------------------------------------------------------
-
   private void obey(LifecycleAction action) {
     switch (action) {
       case LifecycleAction.PrepareGeneration(int generation, int attempt) ->
           generations.prepare(generation, attempt, state() instanceof VirtualClusterState.Serving);
-      // All of it was acquired when it was prepared beside, or has been kept.
+      // In both cases, the generation already holds all its resources.
       case LifecycleAction.InstallGeneration(int generation) -> answerPrepared(generation);
       case LifecycleAction.RestoreGeneration(int generation) -> answerPrepared(generation);
       case LifecycleAction.AdmitClients(int generation) -> admit(generation);
@@ -240,11 +239,11 @@ final class VirtualCluster {
     if (state() instanceof Initializing(_, _, SetUp.AfterDrain(_, _, Instant until), _)) {
       alarms.set(ClusterTimers.Kind.HOLD, until, this::letGo);
     }
-    // Told by the executor, not at once: the actions that follow come first.
+    // Deferred so that the remaining actions of this transition run first.
     engine.control().execute(() -> tell(new LifecycleEvent.Prepared(generation, 1)));
   }
 
-  /** Nobody is held for longer than that, however long it takes until somebody serves. */
+  /** Rejects queued connections periodically, so that clients do not wait indefinitely. */
   private void letGo() {
     sockets.letGo();
     var again = engine.clock().instant().plus(SetUp.HOLD_BEYOND_DRAIN);

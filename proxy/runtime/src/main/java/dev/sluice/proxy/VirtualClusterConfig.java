@@ -7,15 +7,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One configuration of a virtual cluster.
+ * The configuration of a virtual cluster.
  *
- * @param name its identity: a DNS label, unique ignoring case
- * @param drain how long a drain may take, and how it goes on
- * @param bootstrapServers of the Kafka cluster behind it, in order of preference; at least one
- * @param gateways where clients reach it; at least one
- * @param limits bounds on what clients may ask for
- * @param filters that requests pass, in this order
- * @param upstreamTls how brokers are spoken with; empty: in plain text
+ * @param name a DNS label that is unique, ignoring case
+ * @param drain the drain settings
+ * @param bootstrapServers at least one address of the upstream cluster, in order of preference
+ * @param gateways at least one gateway
+ * @param limits the resource limits
+ * @param filters the filters in request order
+ * @param upstreamTls the TLS settings for broker connections, or empty for plaintext
  */
 public record VirtualClusterConfig(
     String name,
@@ -26,7 +26,7 @@ public record VirtualClusterConfig(
     List<FilterConfig> filters,
     Optional<TlsConfig> upstreamTls) {
 
-  /** With brokers that are spoken with in plain text. */
+  /** Creates a configuration with a plaintext upstream. */
   public VirtualClusterConfig(
       String name,
       DrainConfig drain,
@@ -37,7 +37,7 @@ public record VirtualClusterConfig(
     this(name, drain, bootstrapServers, gateways, limits, filters, Optional.empty());
   }
 
-  /** Without filters. */
+  /** Creates a configuration with a plaintext upstream and no filters. */
   public VirtualClusterConfig(
       String name,
       DrainConfig drain,
@@ -47,7 +47,7 @@ public record VirtualClusterConfig(
     this(name, drain, bootstrapServers, gateways, limits, List.of());
   }
 
-  /** With the usual pause and wait of a drain, and without filters. */
+  /** Creates a configuration with a plaintext upstream, no filters and default drain pacing. */
   public VirtualClusterConfig(
       String name,
       Duration drainTimeout,
@@ -63,30 +63,30 @@ public record VirtualClusterConfig(
     filters = List.copyOf(filters);
   }
 
-  /** The same with other filters. */
+  /** Returns a copy with the given filters. */
   public VirtualClusterConfig withFilters(List<FilterConfig> others) {
     return new VirtualClusterConfig(
         name, drain, bootstrapServers, gateways, limits, others, upstreamTls);
   }
 
-  /** The same, reached at other gateways. */
+  /** Returns a copy with the given gateways. */
   public VirtualClusterConfig withGateways(List<GatewayConfig> others) {
     return new VirtualClusterConfig(
         name, drain, bootstrapServers, others, limits, filters, upstreamTls);
   }
 
-  /** The same with other limits. */
+  /** Returns a copy with the given limits. */
   public VirtualClusterConfig withLimits(LimitsConfig others) {
     return new VirtualClusterConfig(
         name, drain, bootstrapServers, gateways, others, filters, upstreamTls);
   }
 
-  /** The same, with its brokers at these addresses, spoken with like this. */
+  /** Returns a copy with the given bootstrap servers and upstream TLS settings. */
   public VirtualClusterConfig withUpstream(List<Endpoint> servers, Optional<TlsConfig> tls) {
     return new VirtualClusterConfig(name, drain, servers, gateways, limits, filters, tls);
   }
 
-  /** The longest that a drain takes. */
+  /** Returns the maximum duration of a drain. */
   public Duration drainTimeout() {
     return drain.timeout();
   }

@@ -30,14 +30,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns the virtual clusters of a proxy: which there are, when the first client may be served, and
- * when all is over. Belongs to the control thread, but what is said to be safe from elsewhere.
+ * Owns the virtual clusters of a proxy and coordinates their startup, failure handling and
+ * shutdown.
+ *
+ * <p>The accessors are thread-safe. All other methods must be called on the control thread.
  */
 final class VirtualClusterManager {
 
   private static final Logger LOG = LoggerFactory.getLogger(Proxy.class);
 
-  /** Of how many removed virtual clusters it is known how they ended. */
+  /** The number of removed virtual clusters whose history is kept in case they are added again. */
   private static final int FORMER_LIVES = 1_000;
 
   private final ProxyConfig spec;
@@ -47,18 +49,20 @@ final class VirtualClusterManager {
   private final ReloadCoordinator reloads;
   private final Map<String, LifecycleSnapshot> formerLives = new LinkedHashMap<>();
 
-  /** Never changed: each change makes another one. */
+  /** Copy-on-write. */
   private volatile SequencedMap<String, VirtualCluster> hosts = new LinkedHashMap<>();
 
-  /** Succeeds when all that removed clusters held is gone. */
+  /** Succeeds once all removed virtual clusters have released their resources. */
   private Future<?> removed;
 
   private boolean barrierOpened;
   private volatile @Nullable ShutdownResult ending;
 
   /**
-   * @param whenOver is told once the proxy shuts down and every cluster is stopped and holds
-   *     nothing; perhaps more than once
+   * Creates the virtual clusters without starting them.
+   *
+   * @param whenOver called during shutdown, possibly more than once, when all clusters have stopped
+   *     and released their resources
    */
   VirtualClusterManager(
       ProxyConfig spec, NetworkContext engine, LifecycleListener listener, Runnable whenOver) {
@@ -77,9 +81,7 @@ final class VirtualClusterManager {
     hosts = first;
   }
 
-  // ---- safe from every thread ----------------------------------------------------------------
-
-  /** In the order of the configuration. */
+  /** Returns the virtual clusters in configuration order. */
   SequencedMap<String, VirtualCluster> hosts() {
     return Collections.unmodifiableSequencedMap(hosts);
   }
@@ -96,18 +98,16 @@ final class VirtualClusterManager {
     return reloads;
   }
 
-  /** Why it shuts down, if it does. */
+  /** Returns the cause of the shutdown, if one has started. */
   Optional<ShutdownResult> ending() {
     return Optional.ofNullable(ending);
   }
-
-  // ---- lives begin and end -------------------------------------------------------------------
 
   void begin() {
     hosts.values().forEach(VirtualCluster::begin);
   }
 
-  /** The barrier of a cluster opens, unless it is the one of the start-up that holds it. */
+  /** Opens a virtual cluster's barrier, unless the startup barrier is still closed. */
   TransitionResult admit(VirtualCluster host) {
     return barrierOpened
         ? host.tell(new LifecycleEvent.BarrierOpened())
@@ -124,17 +124,16 @@ final class VirtualClusterManager {
     return new VirtualCluster(cluster, begun, engine, this::recovery, new Lives());
   }
 
-  /** With which barrier a life begins now. */
   private Barrier barrier() {
     return barrierOpened ? Barrier.OPEN : StartupBarrier.barrier(spec.onFailure().serve());
   }
 
-  /** A virtual cluster is configured that was not, or that is stopped. */
+  /** Adds a virtual cluster, or starts a stopped one of the same name. */
   TransitionResult add(VirtualClusterConfig cluster) {
     return add(cluster, barrier());
   }
 
-  /** The same, with a barrier of its own: see {@link #admit}. */
+  /** Adds or starts a virtual cluster with the given barrier, which {@link #admit} opens. */
   TransitionResult add(VirtualClusterConfig cluster, Barrier barrier) {
     if (ending != null) {
       return CommandRejections.shuttingDown();
@@ -148,12 +147,12 @@ final class VirtualClusterManager {
     all.put(cluster.name(), added);
     hosts = all;
     tell(cluster.name(), listener -> listener.added(cluster.name()));
-    // A port that a former life of it has is still busy.
+    // A removed cluster may still hold one of the ports.
     removed.addListener(_ -> added.begin());
     return added.begun();
   }
 
-  /** A virtual cluster is configured no more: it is drained, and forgotten once it is stopped. */
+  /** Drains a virtual cluster and removes it once it has stopped. */
   TransitionResult remove(VirtualCluster host) {
     var step = host.tell(new LifecycleEvent.RemovalAsked(deadline(host)));
     if (host.state() instanceof Stopped) {
@@ -162,12 +161,12 @@ final class VirtualClusterManager {
     return step;
   }
 
-  /** By when a drain of it has to have ended that begins now. */
+  /** Returns the deadline of a drain that starts now. */
   Instant deadline(VirtualCluster host) {
     return engine.clock().instant().plus(host.spec().drainTimeout());
   }
 
-  /** From now on these come first, in this order. */
+  /** Moves the named virtual clusters to the front, in the given order. */
   void arrange(List<String> names) {
     var arranged = new LinkedHashMap<String, VirtualCluster>();
     for (var name : names) {
@@ -199,8 +198,6 @@ final class VirtualClusterManager {
     tell(name, listener -> listener.removed(name));
   }
 
-  // ---- what follows from steps ---------------------------------------------------------------
-
   private RetryDecision recovery(int attempt, Instant at) {
     return spec.onFailure().recoveryAfter(attempt, at, ThreadLocalRandom.current().nextDouble());
   }
@@ -212,7 +209,7 @@ final class VirtualClusterManager {
       tell(after.name(), listener -> listener.stepped(before, after, step));
       if (!(step instanceof TransitionResult.Stayed || step instanceof TransitionResult.Refused)) {
         var aftermath = spec.onFailure().after(step);
-        // The actions of this step come first.
+        // Deferred so that the actions of this transition run first.
         engine.control().execute(() -> follow(after, aftermath));
       }
     }
@@ -265,8 +262,6 @@ final class VirtualClusterManager {
       hosts.values().forEach(host -> host.tell(new LifecycleEvent.BarrierOpened()));
     }
   }
-
-  // ---- the end -------------------------------------------------------------------------------
 
   void shutDown(ShutdownResult how) {
     if (ending != null) {

@@ -8,20 +8,20 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 
 /**
- * What can be seen of a virtual cluster at one moment.
+ * A snapshot of the status of a virtual cluster.
  *
- * @param life its state, since when and why, its history
- * @param spec the configuration that its state is about
- * @param connections of clients that are open
- * @param requestsInFlight requests read whose responses have not been written
- * @param drain how far a running drain, or the leaving of a former generation, has come
- * @param lastDrain what the last one came to
- * @param nodesLeftOut brokers that some gateway has no address for: clients wait in vain for what
- *     they lead
- * @param gatewayTls what gateways speak with clients, by their names; those that are not there
- *     speak plain text, or are not set up
- * @param lingeringPorts which are open only for clients that do not know yet where else to go, and
- *     until when at the latest
+ * @param life the lifecycle state and history
+ * @param spec the configuration of the current generation
+ * @param connections the number of open client connections
+ * @param requestsInFlight the number of requests whose responses have not been written
+ * @param drain the progress of the active drain or generation switch
+ * @param lastDrain the report of the last completed one
+ * @param nodesLeftOut the brokers that at least one gateway does not expose; its clients cannot
+ *     reach the partitions they lead
+ * @param gatewayTls the TLS contexts by gateway name; plaintext and uninitialized gateways are
+ *     absent
+ * @param lingeringPorts the ports kept open only for clients with stale metadata, with their latest
+ *     closing times
  */
 public record VirtualClusterStatus(
     LifecycleSnapshot life,

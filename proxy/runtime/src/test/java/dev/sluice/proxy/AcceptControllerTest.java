@@ -24,13 +24,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A listening socket that could not take somebody, on a real socket with a made-up failure. */
+/** Injects accept failures into a real server socket. */
 class AcceptControllerTest {
 
-  /** After that also Netty's own bootstrap would have turned accepting on again, if it could. */
+  /** The delay after which Netty's {@code ServerBootstrap} re-enables auto-read after a failure. */
   private static final long NETTYS_PAUSE_MILLIS = 1_000;
 
-  /** Far less than what a door that closes looks for its backlog. */
+  /** Much shorter than the time for which a closing listener polls its backlog. */
   private static final long A_FEW_LOOKS_MILLIS = 50;
 
   private final Log log = new Log();
@@ -106,7 +106,7 @@ class AcceptControllerTest {
   @Test
   void nobody_else_turns_accepting_on() throws Exception {
     acceptance.want(true);
-    // As Netty's own bootstrap does a while after it could not take somebody itself.
+    // Netty's ServerBootstrap does this some time after an accept failure.
     assertThat(acceptsAfterFailureAnd(() -> socket.config().setAutoRead(true))).isFalse();
     assertThat(acceptsIn(AcceptController.PAUSE_MILLIS + 1)).isTrue();
     acceptance.want(false);
@@ -115,8 +115,8 @@ class AcceptControllerTest {
   }
 
   /**
-   * It would be turned off for good: what is wanted is said by another thread just before accepting
-   * is turned off for want of a wish.
+   * Another thread enables accepting just before auto-read is turned off. Losing that update would
+   * disable accepting permanently.
    */
   @Test
   @Timeout(value = 1, unit = TimeUnit.MINUTES)
@@ -134,7 +134,7 @@ class AcceptControllerTest {
     }
   }
 
-  /** Netty's own bootstrap pauses, too, and tells nobody. */
+  /** Netty's {@code ServerBootstrap} pauses accepting without notifying the controller. */
   @Test
   void who_waits_at_a_door_that_closes_while_nettys_own_pause_lasts_is_taken_in_first()
       throws Exception {
@@ -205,7 +205,7 @@ class AcceptControllerTest {
     acceptsAfterFailureAnd(() -> {});
   }
 
-  /** What is seen at once, before the loop has done anything else: the moment is a short one. */
+  /** Runs in one event loop task, so the short pause cannot end before the check. */
   private boolean acceptsAfterFailureAnd(Runnable next) throws Exception {
     return socket
         .eventLoop()
@@ -218,7 +218,7 @@ class AcceptControllerTest {
         .get();
   }
 
-  /** What is seen when its loop has done everything that was due by then. */
+  /** Checks on the event loop, after all tasks that are due within the delay. */
   private boolean acceptsIn(long millis) throws Exception {
     return socket
         .eventLoop()

@@ -21,14 +21,14 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.Test;
 
-/** No address of a broker reaches a client; ports of nodes lead to their brokers. */
+/** Tests that broker addresses never reach clients and that node ports route to their brokers. */
 class AddressesPassTest {
 
   private static final int FETCH = 17;
   private static final long PAUSE_NANOS = 500_000;
   private static final String SECRET = "kafka-1.upstream.internal";
 
-  /** What the broker answers, in two pieces. */
+  /** The broker writes this response in two chunks. */
   private final AtomicReference<byte[]> answer = new AtomicReference<>(new byte[0]);
 
   private final AtomicInteger cutAt = new AtomicInteger();
@@ -81,7 +81,7 @@ class AddressesPassTest {
         var proxy = ProxyUnderTest.inFrontOf(broker)) {
       for (int at = 8; at < good.length; at++) {
         if (at == endPointsTag(good)) {
-          continue; // Of another number it is a field that every client skips: nothing is broken.
+          continue; // A different tag is a valid unknown field, which clients skip.
         }
         var bad = Arrays.copyOf(good, good.length);
         bad[at] = (byte) 0x7F;
@@ -91,7 +91,7 @@ class AddressesPassTest {
     }
   }
 
-  /** Before the host: its length, the node id, the number of end points, the field's size. */
+  /** Steps back from the host over its length, the node ID, the array length and the field size. */
   private static int endPointsTag(byte[] frame) {
     return new String(frame, StandardCharsets.ISO_8859_1).indexOf(SECRET) - 1 - 4 - 1 - 1 - 1;
   }
@@ -113,7 +113,7 @@ class AddressesPassTest {
     int cut = cutAt.get();
     client.frame();
     client.write(told, 0, cut);
-    LockSupport.parkNanos(PAUSE_NANOS); // So that the second piece is a read of its own.
+    LockSupport.parkNanos(PAUSE_NANOS); // Makes the second chunk a separate read.
     client.write(told, cut, told.length);
   }
 

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.awaitility.Awaitility;
 
-/** What comes of what is asked of a proxy. */
+/** Blocking wrappers for the proxy's asynchronous operations. */
 final class Asked {
 
   private static final long PATIENCE_SECONDS = 60;
@@ -33,7 +33,6 @@ final class Asked {
     }
   }
 
-  /** Nothing of a reload is under way any more. */
   static LifecycleSnapshot untilSettled(ProxyUnderTest proxy) {
     return of(
         proxy
@@ -42,7 +41,7 @@ final class Asked {
             .until(ProxyUnderTest.NAME, life -> !life.state().isUnderReload()));
   }
 
-  /** What the last departure came to: told a moment after it has ended. */
+  /** Waits for the last drain's report, which is published shortly after the drain ends. */
   static DrainReport lastDrain(ProxyUnderTest proxy) {
     return Awaitility.await()
         .atMost(Duration.ofSeconds(PATIENCE_SECONDS))
@@ -50,7 +49,7 @@ final class Asked {
         .orElseThrow();
   }
 
-  /** This generation is prepared, or could not be. */
+  /** Waits until the generation's preparation has succeeded or failed. */
   static LifecycleSnapshot untilPrepared(ProxyUnderTest proxy, int generation) {
     return of(
         proxy
@@ -63,7 +62,7 @@ final class Asked {
                         && next == generation)));
   }
 
-  /** A configuration is accepted, prepared, and told to take over. */
+  /** Submits a configuration, waits until it is prepared, and starts the switch to it. */
   static TransitionResult switched(ProxyUnderTest proxy, VirtualClusterConfig next, Way way) {
     var accepted = of(proxy.proxy().reconfiguration().accept(next));
     untilPrepared(proxy, accepted.generation());

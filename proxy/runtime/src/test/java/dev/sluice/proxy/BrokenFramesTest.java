@@ -30,14 +30,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Frames with something wrong in them, from a client or from the broker, through a real proxy:
- * their connection comes to its end, nothing of it is left, and no other connection notices, on the
- * same virtual cluster or on another. That the proxy has no defect and leaks nothing is looked at
- * when it is closed.
+ * Sends malformed requests and responses through a proxy and checks that other connections, on the
+ * same virtual cluster or another, are unaffected. Closing the proxy checks for leaks and internal
+ * errors.
  */
 class BrokenFramesTest {
 
-  /** In the ordinary run little, and always the same; {@code -Dfuzz.seconds} says otherwise. */
+  /** Set {@code -Dfuzz.seconds} for a longer run. */
   private static final Duration DURATION = Duration.ofSeconds(Long.getLong("fuzz.seconds", 10));
 
   private static final long FIRST_CASE = Long.getLong("seed", 1);
@@ -45,31 +44,27 @@ class BrokenFramesTest {
   private static final String DECODING = "decoding";
   private static final int CORRELATION_ID = 77;
 
-  /** How many cases go by until the neighbours are looked at. */
   private static final int BETWEEN_LOOKS = 50;
 
   private static final int MOST_FRAME_BYTES = 1 << 20;
 
-  /** How many bytes a frame has of which each is changed. */
   private static final int MOST_CHANGED = 400;
 
   private static final int MOST_TRIES = 10_000;
 
-  /** The ends of a byte's range, as a signed one and as a length. */
+  /** Boundary values of signed and unsigned bytes. */
   private static final byte[] ENDS = {0, 0x7F, (byte) 0xFF};
 
-  /** What the broker answers the next request of a case with. */
+  /** The broker's response for the current case. */
   private final ConcurrentLinkedQueue<byte[]> answers = new ConcurrentLinkedQueue<>();
 
   private final AtomicInteger neighbourly = new AtomicInteger();
 
   private record Place(ApiKeys api, short version) {}
 
-  /** What the proxy does with what passes. */
   private enum Way {
-    /** As little as it can. */
     AS_IT_COMES,
-    /** It decodes everything and writes it anew, for a filter. */
+    /** A filter makes the proxy decode and re-encode every frame. */
     DECODED
   }
 
@@ -87,7 +82,7 @@ class BrokenFramesTest {
     }
   }
 
-  /** It would be counted as in flight for ever: its connection may be over already. */
+  /** The connection may already be closed, so the request would count as in flight forever. */
   @Test
   void what_follows_a_request_that_could_not_be_decoded_is_not_begun() throws Exception {
     var valid = Frames.heartbeat(1);
@@ -100,7 +95,7 @@ class BrokenFramesTest {
     }
   }
 
-  /** All bytes of a frame of every API and version, each time in a connection of its own. */
+  /** Mutates each byte of a frame of every API and version, using one connection per mutation. */
   @Test
   @Tag("acceptance")
   @Timeout(value = 2, unit = TimeUnit.HOURS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -120,7 +115,6 @@ class BrokenFramesTest {
     }
   }
 
-  /** The first that is not long: all of its bytes are changed. */
   private static byte[] brief(Supplier<byte[]> frames) {
     return Stream.generate(frames)
         .limit(MOST_TRIES)
@@ -133,7 +127,7 @@ class BrokenFramesTest {
     void with(int at, byte[] frame, Way way);
   }
 
-  /** Each of its bytes is changed to the ends of its range, and to any. */
+  /** Replaces each byte with the boundary values and with a random value. */
   private static void everyByte(byte[] frame, SplittableRandom random, Changed changed) {
     for (int at = 0; at < frame.length; at++) {
       for (byte end : ENDS) {
@@ -193,8 +187,8 @@ class BrokenFramesTest {
   }
 
   /**
-   * A proxy with two virtual clusters, on each of which somebody is well, and a third that decodes
-   * whatever passes.
+   * A proxy with two virtual clusters that each have a healthy client, and a third that decodes
+   * every frame.
    */
   private final class Stage implements AutoCloseable {
     private final StubBroker broker = new StubBroker(BrokenFramesTest.this::answerOnce);
@@ -220,7 +214,7 @@ class BrokenFramesTest {
       decoding = three.gateways().getFirst().bootstrapAddress();
       beside = Peer.connect(one.gateways().getFirst().bootstrapAddress());
       elsewhere = Peer.connect(two.gateways().getFirst().bootstrapAddress());
-      look(); // Who has never asked is not kept for long.
+      look(); // Avoids the short idle timeout for clients that have sent nothing.
     }
 
     private static VirtualClusterConfig cluster(
@@ -250,7 +244,7 @@ class BrokenFramesTest {
       }
     }
 
-    /** A reset is an end, too; that none comes is an exception, after the patience of a peer. */
+    /** Waits for EOF or a reset, and throws if the read times out. */
     private void toItsEnd(Peer client) throws IOException {
       try {
         client.readToEnd();
@@ -259,7 +253,6 @@ class BrokenFramesTest {
       }
     }
 
-    /** How connections of clients have ended so far. */
     Map<String, Long> ended() {
       var ended = new TreeMap<String, Long>();
       for (var counter : proxy.registry().get("sluice.disconnects").counters()) {
@@ -292,7 +285,7 @@ class BrokenFramesTest {
     }
   }
 
-  /** What it is to answer; who asks when there is nothing for it is well, and gets an echo. */
+  /** Sends the queued response, or echoes the request if there is none. */
   private void answerOnce(Peer client) throws IOException {
     for (var length = client.read(Integer.BYTES);
         length.length == Integer.BYTES;

@@ -13,7 +13,7 @@ import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
-/** Clients that another generation cannot take over have to come back, in an order. */
+/** Tests that connections that cannot be switched in place are closed in order. */
 class CannotBeSwitchedTest {
 
   @Test
@@ -69,7 +69,7 @@ class CannotBeSwitchedTest {
       atOne.write(Frames.heartbeat(2));
       await().until(() -> proxy.view().requestsInFlight(), inFlight -> inFlight == 1);
       Asked.switched(proxy, SwitchTest.behind(proxy, second), Way.IN_PLACE);
-      // It would be idle for long enough to be ended, if it were its turn.
+      // Long enough for the idle connection to be closed if it did not wait for the busy one.
       await().during(Duration.ofMillis(900)).until(() -> proxy.disconnects() == 0);
       mayAnswer.countDown();
       assertThat(atOne.readToEnd()).isEqualTo(Frames.echoed(Frames.heartbeat(2)));

@@ -16,7 +16,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
-/** Runs {@link ProxyInChild} with little of something, and ends it. */
+/** Runs {@link ProxyInChild} in a separate JVM with resource limits. */
 final class ChildProxy implements AutoCloseable {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -31,9 +31,9 @@ final class ChildProxy implements AutoCloseable {
   }
 
   /**
-   * Starts one.
+   * Starts the proxy and waits until it is serving.
    *
-   * @param shell what the shell does before, such as {@code ulimit -n 100}
+   * @param shell a command to run before the JVM, such as {@code ulimit -n 100}
    */
   static ChildProxy before(StubBroker broker, String shell, String... jvm) throws IOException {
     int port = FreePorts.inARow(ProxyUnderTest.NODES + 1);
@@ -44,7 +44,7 @@ final class ChildProxy implements AutoCloseable {
     return child;
   }
 
-  /** The same; all that it logs and prints goes to this file. */
+  /** Starts the proxy with all output redirected to a file. */
   static ChildProxy loggingTo(File file, StubBroker broker) throws IOException {
     int port = FreePorts.inARow(ProxyUnderTest.NODES + 1);
     var command = run(broker, port, ":").redirectOutput(Redirect.to(file));
@@ -93,7 +93,6 @@ final class ChildProxy implements AutoCloseable {
         .untilAsserted(() -> assertThat(List.copyOf(told)).anyMatch(line -> line.contains(text)));
   }
 
-  /** The most memory that it has had so far, in MiB, as the kernel counts it. */
   long mostMemory() throws IOException {
     var status = Path.of("/proc", String.valueOf(process.pid()), "status");
     var line =
@@ -101,7 +100,7 @@ final class ChildProxy implements AutoCloseable {
     return Long.parseLong(line.orElseThrow().replaceAll("\\D", "")) >> 10;
   }
 
-  /** It goes by itself, in order. */
+  /** Stops the proxy and asserts that it exits cleanly. */
   @Override
   public void close() throws IOException {
     try {

@@ -16,7 +16,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** Requests and responses pass whole and in order, wherever the network cuts them. */
+/** Tests that frames arrive intact and in order, however the network splits them. */
 class ConversationTest {
 
   private static final int METADATA_VERSION = 12;
@@ -32,7 +32,7 @@ class ConversationTest {
       for (int cut = 1; cut < conversation.length; cut++) {
         try (var client = proxy.connect()) {
           client.write(conversation, 0, cut);
-          LockSupport.parkNanos(PAUSE_NANOS); // So that the second part is a read of its own.
+          LockSupport.parkNanos(PAUSE_NANOS); // Makes the second chunk a separate read.
           client.write(conversation, cut, conversation.length);
           client.halfClose();
           assertThat(client.readToEnd()).as("cut at %d", cut).isEqualTo(frameOf(conversation));
@@ -45,7 +45,7 @@ class ConversationTest {
     client.write(frameOf(client.read(bytes)));
   }
 
-  /** The whole conversation in the answer to its first request. */
+  /** Returns a response to the first request that contains the bytes of all requests. */
   private static byte[] frameOf(byte[] conversation) {
     return Frames.joined(
         java.nio.ByteBuffer.allocate(8).putInt(4 + conversation.length).putInt(1).array(),
@@ -67,7 +67,7 @@ class ConversationTest {
                   client.read(requests.length);
                   client.write(responses, 0, cut.get());
                   if (cut.get() % 4 == 0) {
-                    LockSupport.parkNanos(PAUSE_NANOS); // As above, of the broker's.
+                    LockSupport.parkNanos(PAUSE_NANOS); // Makes the second chunk a separate read.
                   }
                   client.write(responses, cut.get(), responses.length);
                   client.readToEnd();

@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An address at which connecting takes for ever: a listener whose backlog is full, so that the
- * kernel drops every further SYN.
+ * A server on which connection attempts hang. Its backlog is full, so the kernel drops further SYN
+ * packets.
  */
 final class DeadEnd implements AutoCloseable {
 

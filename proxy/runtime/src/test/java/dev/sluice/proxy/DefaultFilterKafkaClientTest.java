@@ -29,7 +29,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.Test;
 
-/** Filters ask the Kafka cluster on their own account, and no client has to do with it. */
+/** Tests requests that filters send independently of any client connection. */
 class DefaultFilterKafkaClientTest {
 
   private static final short METADATA = 12;
@@ -46,7 +46,7 @@ class DefaultFilterKafkaClientTest {
         var proxy = ProxyUnderTest.inFrontOf(broker, asking);
         var client = proxy.connect()) {
       client.write(Frames.joined(Frames.heartbeat(1), Frames.heartbeat(2)));
-      // The client's own upstream connection says nothing yet, so that it does not count.
+      // The client's broker connection has sent nothing yet, so the stub does not count it.
       await().until(broker::served, served -> served == 1);
       assertThat(proxy.view().requestsInFlight()).isEqualTo(1);
       assertThat(proxy.view().connections()).isEqualTo(1);
@@ -127,7 +127,9 @@ class DefaultFilterKafkaClientTest {
     assertThat(failureOf(gone, PATIENCE)).contains("no broker could be reached");
   }
 
-  /** Why a cluster is not set up whose filter asks such a broker. */
+  /**
+   * Returns the failure of a virtual cluster whose filter queries the broker during initialization.
+   */
   private static String failureOf(StubBroker answers, Duration timeLimit) throws Exception {
     var asking = new ScriptedFilter(HEARTBEATS).timeLimit(timeLimit);
     asking.onInitialize(
@@ -192,7 +194,7 @@ class DefaultFilterKafkaClientTest {
     }
   }
 
-  /** Answers questions for metadata when it may, and all else at once with an echo. */
+  /** Delays Metadata responses until the latch opens and echoes other requests. */
   private static StubBroker answering(CountDownLatch mayAnswer) {
     return new StubBroker(
         client -> {
@@ -212,7 +214,6 @@ class DefaultFilterKafkaClientTest {
         });
   }
 
-  /** Answers another question than the one that was asked. */
   private static StubBroker misnumbering() {
     return new StubBroker(
         client -> {

@@ -8,10 +8,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
-/** A proxy in a JVM of its own that may open few files. */
+/** Tests a forked proxy with a low limit on open files. */
 class DescriptorLimitTest {
 
-  /** Enough for the JVM and some dozen connections. */
+  /** Enough for the JVM and a few dozen connections. */
   private static final int MOST_OPEN_FILES = 160;
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -31,7 +31,7 @@ class DescriptorLimitTest {
       for (var one : crowd) {
         one.leave();
       }
-      // Who comes while the crowd leaves may still find no descriptor for its broker.
+      // Retries, because the proxy may not have a descriptor for the broker connection yet.
       await().atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> comeAndGo(proxy));
       roundTrip(early, 4);
     } finally {

@@ -9,14 +9,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
-/** A proxy in a JVM of its own that may hold few bytes on their way. */
+/** Tests a forked proxy with little direct memory. */
 class DirectMemoryTest {
 
   private static final int LARGE = 32 << 20;
   private static final int LARGE_ID = 1_000;
   private static final int READERS = 32;
 
-  /** Of readers who do not read each would have it hold more than one of these. */
+  /** Less than the proxy would buffer for all stalled readers. */
   private static final String MOST = "-XX:MaxDirectMemorySize=16m";
 
   private static final int SMALL_BUFFER = 64 * 1024;
@@ -40,7 +40,7 @@ class DirectMemoryTest {
       for (var one : readers) {
         one.leave();
       }
-      // Who comes while they leave may still find too little.
+      // Retries, because the proxy may not have released the memory yet.
       await().atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> comeAndGo(proxy));
     } finally {
       for (var one : readers) {
@@ -49,12 +49,11 @@ class DirectMemoryTest {
     }
   }
 
-  /** Who comes when memory is short already may be cut before it has asked. */
   private static void ask(Peer reader) {
     try {
       reader.write(Frames.heartbeat(LARGE_ID));
     } catch (IOException cut) {
-      // Counts as one that asked.
+      // The proxy is already out of memory and has closed the connection.
     }
   }
 

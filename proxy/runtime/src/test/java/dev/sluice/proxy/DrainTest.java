@@ -21,18 +21,18 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Slow readers, drains and the end of the proxy. */
+/** Tests backpressure and the draining of connections during shutdown. */
 class DrainTest {
 
   private static final int LARGE = 32 * 1024 * 1024;
 
   /**
-   * Bytes. The sockets on the way hold what the kernel gives them by itself: a receive buffer of up
-   * to 32 MiB (tcp_rmem of Linux 6.18) and two send buffers of up to 4 MiB. Half of this is more.
+   * More than twice what the kernel can buffer: a receive buffer of up to 32 MiB ({@code tcp_rmem}
+   * on Linux 6.18) and two send buffers of up to 4 MiB.
    */
   private static final int LARGER_THAN_SOCKETS = 96 * 1024 * 1024;
 
-  /** For drains that end when all is said, however long that takes on a machine that is full. */
+  /** For drains that must not time out, even on an overloaded machine. */
   private static final ProxyUnderTest.Wish PATIENT =
       ProxyUnderTest.Wish.DEFAULT
           .network(Wishes.shutdown(Duration.ofMinutes(1)))
@@ -91,7 +91,6 @@ class DrainTest {
     }
   }
 
-  /** What was cut is counted by API, whoever hears of it first. */
   private static void assertThatForced(ProxyUnderTest proxy) {
     var counted = proxy.view().lastDrain().orElseThrow().counted();
     assertThat(counted.count(QuiesceOutcome.FORCED)).isEqualTo(1);

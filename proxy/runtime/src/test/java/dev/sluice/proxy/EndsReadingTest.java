@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class EndsReadingTest {
 
-  /** A client has said its end, and all is done. */
+  /** The client has closed its output and nothing is pending. */
   private static final EndsReading DONE =
       new EndsReading(true, false, false, false, false, false, false, 0);
 

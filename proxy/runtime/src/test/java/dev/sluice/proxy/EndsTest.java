@@ -17,10 +17,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Ends and resets, of either side, at every moment. */
+/** Tests closes, half-closes and resets by the client and the broker. */
 class EndsTest {
 
-  /** Where what is shown takes its time. */
   private static final Duration LONGER_THAN_AN_END_LINGERS =
       Duration.ofSeconds(GracefulChannelCloser.LINGER_SECONDS + 1);
 
@@ -93,7 +92,7 @@ class EndsTest {
     }
   }
 
-  /** More than the buffers of a kernel hold. */
+  /** Returns a request that is larger than the kernel's socket buffers. */
   private static byte[] bigOneWayRequest() {
     var head = Frames.produce(2, 0, 0);
     var all = Arrays.copyOf(head, head.length + 12 * 1024 * 1024);
@@ -160,7 +159,7 @@ class EndsTest {
         var proxy = ProxyUnderTest.inFrontOf(broker);
         var client = proxy.connect()) {
       client.write(Frames.heartbeat(1)).halfClose();
-      // What has arrived was passed on by a proxy that has read the client's end before.
+      // Once response bytes arrive, the proxy has already read the client's EOF.
       await().until(() -> client.socket().getInputStream().available() > 0);
       assertThat(client.readToEnd()).isEqualTo(answer);
       proxy.awaitDisconnect(DisconnectCause.CLIENT_CLOSED);
@@ -240,7 +239,7 @@ class EndsTest {
         client.write(Frames.joined(Frames.heartbeat(i, 2000), Frames.futureApiVersions(i)));
       }
     } catch (IOException e) {
-      return; // The connection was ended, as it should be.
+      return; // Expected: the proxy closed the connection.
     }
   }
 

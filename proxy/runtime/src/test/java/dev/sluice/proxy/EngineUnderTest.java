@@ -5,7 +5,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.time.Clock;
 
-/** What virtual clusters share, without any. */
+/** Creates a {@link NetworkContext} for tests that do not start a proxy. */
 final class EngineUnderTest {
 
   private EngineUnderTest() {}

@@ -7,7 +7,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
-/** Fails as it is told, so many times; then there is memory again. */
+/** An allocator that fails a given number of times and then succeeds. */
 final class FailingAllocator extends AbstractByteBufAllocator {
 
   private final Supplier<Error> failure;
@@ -18,7 +18,7 @@ final class FailingAllocator extends AbstractByteBufAllocator {
     this.left = new AtomicInteger(times);
   }
 
-  /** From now on the only client's connection has this one. */
+  /** Installs this allocator on the proxy's only client connection. */
   void failFor(ProxyUnderTest proxy) throws InterruptedException, ExecutionException {
     var client = proxy.onlyClient();
     client.eventLoop().submit(() -> client.config().setAllocator(this)).get();

@@ -27,9 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /**
- * What fails where nobody would hear of it (in listeners, or on the way to an end) ends its
- * connection, and nothing that it held is left over. Failures are made up; leaks are looked for
- * when a proxy is closed.
+ * Injects failures where they could be swallowed, such as in future listeners or during a close,
+ * and checks that the connection closes. Closing the proxy checks for leaks.
  */
 class FailuresTest {
 
@@ -55,7 +54,7 @@ class FailuresTest {
     resumedWith(() -> new AssertionError("made up"), DisconnectCause.FAILED);
   }
 
-  /** It takes memory to say what happened, and there is none. */
+  /** Simulates running out of memory again while the error is logged. */
   private static final class Unspeakable extends OutOfMemoryError {
     private static final long serialVersionUID = 1;
 
@@ -65,7 +64,7 @@ class FailuresTest {
     }
   }
 
-  /** A request that the proxy answers itself is parked until the one before it is answered. */
+  /** Injects the failure when a deferred request that needs a local response is resumed. */
   private static void resumedWith(Supplier<Error> failure, DisconnectCause expected)
       throws Exception {
     var parked = new CountDownLatch(1);
@@ -93,12 +92,12 @@ class FailuresTest {
     untilGone(client);
   }
 
-  /** Whatever comes before, an end or a reset; then it is gone, too. */
+  /** Reads until EOF or a reset and then closes the socket. */
   private static void untilGone(Peer peer) throws IOException {
     try {
       peer.readToEnd();
     } catch (IOException _) {
-      // A reset.
+      // Connection reset.
     }
     peer.leave();
   }
@@ -179,7 +178,7 @@ class FailuresTest {
           client.write(Frames.heartbeat(i, 10_000));
         }
       } catch (IOException _) {
-        // The proxy has told the end meanwhile.
+        // The proxy has already closed the connection.
       }
       untilGone(client);
       proxy.awaitDisconnect(DisconnectCause.UPSTREAM_CLOSED);
@@ -205,7 +204,7 @@ class FailuresTest {
     assertThat(failing.failed).isTrue();
   }
 
-  /** The first line about a connection cannot be written. */
+  /** Throws on the first log event. */
   private static final class FailingAppender extends AppenderBase<ILoggingEvent> {
     private volatile boolean failed;
 

@@ -28,16 +28,12 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * What the SPI promises and other tests of filters do not show; docs/filter-promises.md has all.
- */
+/** Tests the guarantees of the filter API that other filter tests do not cover. */
 class FilterPromisesTest {
 
   private static final int HEARTBEAT = 4;
   private static final ApiSelector REQUESTS = ApiSelector.NOTHING.andRequests(ApiKeys.HEARTBEAT);
   private static final ApiSelector RESPONSES = ApiSelector.NOTHING.andResponses(ApiKeys.HEARTBEAT);
-
-  // ---- decoded is what is wanted -------------------------------------------------------------
 
   @Test
   void what_no_filter_wants_passes_both_ways_though_nobody_could_decode_it() throws Exception {
@@ -98,16 +94,15 @@ class FilterPromisesTest {
     }
   }
 
-  /** Of an API that nobody rewrites; a body that no decoder takes. */
+  /** Returns a request with a malformed body, for an API that the proxy does not rewrite. */
   private static byte[] garbled(int correlationId) {
     var data = new EndTxnRequestData().setTransactionalId("t");
     var frame = Frames.request(ApiKeys.END_TXN, 3, correlationId, data);
-    int body = 14; // The id and its length, 8 + 2 bytes of the producer, the verdict, no tags.
+    // Transactional ID (2), producer ID (8), epoch (2), committed (1), tagged fields (1).
+    int body = 14;
     Arrays.fill(frame, frame.length - body, frame.length, (byte) 0xff);
     return frame;
   }
-
-  // ---- responses are judged as requests are --------------------------------------------------
 
   @Test
   void a_filter_that_closes_fails_or_takes_too_long_over_a_response_ends_the_connection()
@@ -152,8 +147,6 @@ class FilterPromisesTest {
       assertThat(proxy.log().aboutConnections()).singleElement().asString().contains(why);
     }
   }
-
-  // ---- a life for each cluster and generation ------------------------------------------------
 
   @Test
   void a_definition_that_two_clusters_share_makes_a_filter_for_each() throws Exception {

@@ -31,13 +31,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a drain answers in the broker's place is a whole exchange to filters, like any other. */
+/** Tests that filters see both the request and the response when a drain responds locally. */
 class FiltersInDrainsTest {
 
   private static final int FETCH = 12;
   private static final int CREATE = 7;
 
-  /** What a client has sent of a request whose header nobody can read yet: it is not quiet. */
+  /** An incomplete header keeps the connection from being quiesced. */
   private static final int BEGINNING = 6;
 
   private static final ApiSelector CREATIONS =
@@ -96,7 +96,6 @@ class FiltersInDrainsTest {
     assertThat(answering.responses).isEmpty();
   }
 
-  /** What a client hears of a request that it sends while its connection is drained. */
   private static CreatableTopicResult refused(ScriptedFilter filter) throws Exception {
     var poll = poll(1);
     var create = create(2);
@@ -186,9 +185,7 @@ class FiltersInDrainsTest {
     }
   }
 
-  // ---- fixtures ------------------------------------------------------------------------------
-
-  /** Answers a heartbeat, so that the client counts as served, and nothing after that. */
+  /** Responds only to the first request, so that the client counts as served. */
   private static StubBroker greeting() {
     return new StubBroker(
         client -> {

@@ -38,7 +38,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.Test;
 
-/** Filters see what they want, in order, whenever they answer; nothing else notices them. */
+/** Tests the ordering, results and lifecycle of filters in a running proxy. */
 class FiltersTest {
 
   private static final int HEARTBEAT = 4;
@@ -60,7 +60,7 @@ class FiltersTest {
       for (int cut = 1; cut < conversation.length; cut++) {
         try (var client = proxy.connect()) {
           client.write(conversation, 0, cut);
-          LockSupport.parkNanos(PAUSE_NANOS); // So that the second part is a read of its own.
+          LockSupport.parkNanos(PAUSE_NANOS); // Makes the second chunk a separate read.
           client.write(conversation, cut, conversation.length);
           assertThat(client.frame()).isEqualTo(Frames.echoed(Frames.produce(1, 1, 3)));
           assertThat(client.frame())
@@ -386,9 +386,7 @@ class FiltersTest {
     assertThat(sound.made).hasValue(2);
   }
 
-  // ---- fixtures ------------------------------------------------------------------------------
-
-  /** Answers heartbeats as heartbeats and all else with bytes. */
+  /** Sends opaque bytes for every third request and a Heartbeat response for the others. */
   private static StubBroker heartbeats(int count) {
     return new StubBroker(
         client -> {
@@ -400,7 +398,6 @@ class FiltersTest {
         });
   }
 
-  /** A request that no filter here wants. */
   private static byte[] other(int correlationId) {
     return Frames.request(
         ApiKeys.END_TXN, 3, correlationId, new EndTxnRequestData().setTransactionalId("t"));

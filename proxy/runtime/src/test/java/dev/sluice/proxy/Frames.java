@@ -12,7 +12,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.MessageUtil;
 
-/** Frames, their length first, as Kafka's own classes write them; and answers of any content. */
+/** Builds and parses length-prefixed Kafka frames. */
 final class Frames {
 
   private static final short HEARTBEAT_VERSION = 4;
@@ -42,7 +42,7 @@ final class Frames {
         MessageUtil.toByteBufferAccessor(body, api).buffer());
   }
 
-  /** A request whose answer is opaque to the proxy. */
+  /** Returns a Heartbeat request, whose response the proxy does not decode. */
   static byte[] heartbeat(int correlationId) {
     return heartbeat(correlationId, 0);
   }
@@ -55,7 +55,7 @@ final class Frames {
         new HeartbeatRequestData().setGroupId("g".repeat(padding)).setMemberId("m"));
   }
 
-  /** A Produce request without content but padding. */
+  /** Returns a Produce request that has padding but no records. */
   static byte[] produce(int correlationId, int acks, int padding) {
     return request(
         ApiKeys.PRODUCE,
@@ -64,7 +64,7 @@ final class Frames {
         new ProduceRequestData().setTransactionalId("t".repeat(padding)).setAcks((short) acks));
   }
 
-  /** An ApiVersions request of a version that does not exist yet. */
+  /** Returns an ApiVersions request of a version that does not exist yet. */
   static byte[] futureApiVersions(int correlationId) {
     return ByteBuffer.allocate(4 + 8 + 5)
         .putInt(8 + 5)
@@ -75,7 +75,7 @@ final class Frames {
         .array();
   }
 
-  /** An answer of so many further bytes, whose content tells their place. */
+  /** Returns a response whose body has the given size and a position-dependent pattern. */
   static byte[] answer(int correlationId, int bytes) {
     var frame = ByteBuffer.allocate(4 + 4 + bytes).putInt(4 + bytes).putInt(correlationId);
     for (int i = 0; i < bytes; i++) {
@@ -84,7 +84,7 @@ final class Frames {
     return frame.array();
   }
 
-  /** The answer of {@link StubBroker#echo}. */
+  /** Returns the response that {@link StubBroker#echo} sends for a request. */
   static byte[] echoed(byte[] request) {
     return ByteBuffer.allocate(8 + request.length)
         .putInt(4 + request.length)
@@ -101,7 +101,6 @@ final class Frames {
     return ByteBuffer.wrap(response).getInt(4);
   }
 
-  /** What follows length and header of a response. */
   static ByteBufferAccessor body(ApiKeys key, int version, byte[] response) {
     var accessor = new ByteBufferAccessor(ByteBuffer.wrap(response));
     accessor.readInt();

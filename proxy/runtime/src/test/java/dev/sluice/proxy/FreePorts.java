@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Ports that are free now, below those that outgoing connections are given; each given once. */
+/** Allocates free ports below the ephemeral range. No port is returned twice. */
 final class FreePorts {
 
   private static final int LOWEST = 15_000;
@@ -15,7 +15,7 @@ final class FreePorts {
 
   private FreePorts() {}
 
-  /** The first of so many consecutive ones. */
+  /** Allocates consecutive ports and returns the first. */
   static int inARow(int count) {
     for (int attempt = 0; attempt < 10_000; attempt++) {
       int first = ThreadLocalRandom.current().nextInt(LOWEST, AFTER_HIGHEST - count + 1);

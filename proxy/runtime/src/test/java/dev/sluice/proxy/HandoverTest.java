@@ -21,10 +21,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Another generation takes over while the former one is left. */
+/** Tests handovers, in which a new generation serves while the previous one drains. */
 class HandoverTest {
 
-  /** How often somebody arrives where somebody always does. */
   private static final Duration PERIOD = Duration.ofMillis(2);
 
   @Test

@@ -5,7 +5,10 @@ import io.netty.util.ResourceLeakDetector;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** Netty's own leak detector, which makes this of a system property; keeps what it reports. */
+/**
+ * A Netty leak detector that records leaks. Installed through the {@code
+ * io.netty.customResourceLeakDetector} system property.
+ */
 public final class LeakRecorder<T> extends ResourceLeakDetector<T> {
 
   private static final Queue<String> LEAKS = new ConcurrentLinkedQueue<>();
@@ -35,11 +38,11 @@ public final class LeakRecorder<T> extends ResourceLeakDetector<T> {
     LEAKS.add(resourceType);
   }
 
-  /** Fails if some buffer was collected that had not been released. */
+  /** Fails if a buffer was garbage-collected without being released. */
   static void assertNothingLeaked() {
     for (int i = 0; i < COLLECTIONS; i++) {
       System.gc();
-      // Leaks are reported when the next buffer is made.
+      // Netty reports leaks on the next allocation.
       ByteBufAllocator.DEFAULT.buffer(1).release();
     }
     var first = LEAKS.peek();

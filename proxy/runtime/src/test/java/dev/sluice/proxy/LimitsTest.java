@@ -15,10 +15,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
-/** Bounds, nonsense and time-outs: one line says why, and nobody else is disturbed. */
+/**
+ * Tests that limits, timeouts and malformed input affect only one connection and are logged once.
+ */
 class LimitsTest {
 
-  /** Of a client that is slow, not silent: what is shown is that this is no excuse. */
   private static final Duration BETWEEN_BYTES = Duration.ofMillis(100);
 
   @Test
@@ -42,7 +43,7 @@ class LimitsTest {
     }
   }
 
-  /** Reads on a thread of its own, so that it can be seen how much has arrived. */
+  /** Reads on a separate thread, so that the test can count the requests that have arrived. */
   private static void answerWhenAllowed(Peer client, AtomicInteger got, Semaphore mayAnswer)
       throws IOException, InterruptedException {
     var arrived = new java.util.concurrent.LinkedBlockingQueue<byte[]>();
@@ -83,7 +84,7 @@ class LimitsTest {
           await()
               .untilAsserted(
                   () -> assertThat(proxy.disconnects(DisconnectCause.CLIENT_CLOSED)).isEqualTo(1));
-          // The refused ones linger, and take no room.
+          // Rejected connections linger but do not count toward the limit.
           try (var fifth = proxy.connect()) {
             roundTrip(fifth, 5);
           }
@@ -125,7 +126,7 @@ class LimitsTest {
         .and(Wishes.limits(1 << 20, 1, 10));
   }
 
-  /** One client is served, the others are turned away. */
+  /** Holds the only connection slot while further clients are rejected. */
   private static void flood(ProxyUnderTest proxy, int others) throws IOException {
     try (var served = proxy.connect()) {
       roundTrip(served, 1);
@@ -138,7 +139,7 @@ class LimitsTest {
     proxy.awaitQuiet();
   }
 
-  /** Of the clients that come one after the other the first that is served. */
+  /** Reconnects until a request succeeds, and returns that connection. */
   private static Peer askingInTime(ProxyUnderTest proxy) throws IOException {
     var client = proxy.connect();
     while (!isServed(client)) {
@@ -148,7 +149,7 @@ class LimitsTest {
     return client;
   }
 
-  /** Not so where the machine stalls, and the client asks when its time is over. */
+  /** Returns false if the connection timed out first, which can happen on a slow machine. */
   private static boolean isServed(Peer client) {
     try {
       client.write(Frames.heartbeat(1));
@@ -307,7 +308,7 @@ class LimitsTest {
                         LockSupport.parkNanos(BETWEEN_BYTES.toNanos());
                       }
                     } catch (IOException e) {
-                      return; // Cut, as it should be.
+                      return; // Expected: the proxy closed the connection.
                     }
                   });
       assertThat(client.readToEnd()).isEmpty();
@@ -367,7 +368,7 @@ class LimitsTest {
     }
   }
 
-  /** Clients come again and again to a broker that hangs, and leave each time. */
+  /** Otherwise, clients that keep reconnecting to a hung broker would accumulate connections. */
   @Test
   void who_has_left_is_not_kept_for_an_answer_that_does_not_come() throws Exception {
     var mayGoOn = new Semaphore(0);
@@ -389,7 +390,7 @@ class LimitsTest {
     }
   }
 
-  /** Neighbours who left with nothing that was not forwarded show that the time is over. */
+  /** Control clients without deferred requests show that the timeout has elapsed. */
   @Test
   void what_was_read_of_who_has_left_is_not_dropped_behind_an_answer_that_does_not_come()
       throws Exception {
@@ -418,7 +419,7 @@ class LimitsTest {
     }
   }
 
-  /** Of the request with number 7, which is not answered before. */
+  /** Echoes requests, but waits for a permit before responding to correlation ID 7. */
   private static void echoOnceAllowed(Peer client, Semaphore mayAnswer)
       throws IOException, InterruptedException {
     for (var f = client.tryFrame(); f.isPresent(); f = client.tryFrame()) {
@@ -429,7 +430,7 @@ class LimitsTest {
     }
   }
 
-  /** A neighbour that is to blame shows that the time is over. */
+  /** Control clients that really stall show that the timeout has elapsed. */
   @Test
   void who_is_not_read_is_not_to_blame_for_half_a_request() throws Exception {
     var mayAnswer = new Semaphore(0);
@@ -449,7 +450,7 @@ class LimitsTest {
           assertThat(neighbour.readToEnd()).isEmpty();
         }
       }
-      // It is read on when there is an answer, and from then on there is a limit again.
+      // The response resumes reads and restarts the timeout, so complete the request first.
       client.write(next, 500, next.length);
       mayAnswer.release();
       assertThat(client.frame()).isEqualTo(Frames.echoed(Frames.heartbeat(7)));
@@ -457,7 +458,7 @@ class LimitsTest {
     }
   }
 
-  /** Its broker answers when both time-outs have passed for a neighbour that asks nothing. */
+  /** The broker responds only after silent clients have timed out twice. */
   @Test
   void who_waits_for_an_answer_is_neither_idle_nor_never_served() throws Exception {
     var mayAnswer = new Semaphore(0);
@@ -483,7 +484,9 @@ class LimitsTest {
     }
   }
 
-  /** Where the machine stalls, a client may be cut before it has asked: then another one comes. */
+  /**
+   * Retries if the connection times out before its request is sent, as it can on a slow machine.
+   */
   private static Peer waitingForAnAnswer(ProxyUnderTest proxy, StubBroker broker)
       throws IOException {
     while (true) {

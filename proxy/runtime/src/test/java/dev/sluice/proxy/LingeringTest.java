@@ -20,7 +20,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A virtual cluster has moved to other ports, and clients come that know only the old ones. */
+/** Tests clients that still use the old ports after a virtual cluster has moved to new ones. */
 class LingeringTest {
 
   private static final String ONE = ProxyUnderTest.NAME;
@@ -43,8 +43,6 @@ class LingeringTest {
     anyNode.close();
     node.close();
   }
-
-  // ---- who is served there -------------------------------------------------------------------
 
   @Test
   void an_old_port_of_a_node_leads_to_this_node_after_any_number_of_moves() throws Exception {
@@ -78,7 +76,7 @@ class LingeringTest {
         var _ = ProxyUnderTest.occupy(third)) {
       reload(proxy, cluster(ONE, second));
       var before = proxy.view().lingeringPorts();
-      // It wants old ports and a taken one.
+      // Both configurations need some of the cluster's own ports and the occupied one.
       assertThat(ask(proxy, cluster(ONE, "local", third - 2, EACH)).verdict())
           .isEqualTo(Verdict.FAILED);
       assertThat(ask(proxy, cluster(ONE, "local", first, 2 * EACH)).verdict())
@@ -89,14 +87,12 @@ class LingeringTest {
     }
   }
 
-  // ---- until when ----------------------------------------------------------------------------
-
   @Test
   void another_cluster_that_wants_an_old_port_gets_it() throws Exception {
     try (var silent = new StubBroker(client -> client.write(Frames.answer(1, 3)));
         var proxy = running(cluster(ONE, first))) {
       reload(proxy, cluster(ONE, third));
-      // One port of those that linger, and two that are free.
+      // The new cluster needs one retired port and two free ones.
       reload(proxy, cluster(ONE, third), cluster(TWO, first + 2, silent));
       try (var client = Peer.connect(at(first + 2))) {
         client.write(Frames.heartbeat(1));
@@ -154,8 +150,6 @@ class LingeringTest {
     }
   }
 
-  // ---- in the words of the tests -------------------------------------------------------------
-
   private static Endpoint at(int port) {
     return new Endpoint("127.0.0.1", port);
   }
@@ -180,7 +174,6 @@ class LingeringTest {
     return ProxyUnderTest.cluster(name, broker.endpoint(), port);
   }
 
-  /** With another gateway than is usual. */
   private VirtualClusterConfig cluster(String name, String gateway, int port, int nodes) {
     var like = cluster(name, port);
     var other =

@@ -18,7 +18,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A proxy in a JVM of its own that has little memory, much to do, or nowhere to log. */
+/** Tests a forked proxy with limited memory, many connections or a full log disk. */
 class LoadTest {
 
   private static final int LARGE = 32 << 20;
@@ -26,15 +26,15 @@ class LoadTest {
   private static final int IDLE = 10_000;
   private static final int BUSY = 1_000;
 
-  /** How often each busy client asks: one at a time, whatever its neighbours do. */
+  /** Each busy client sends one request per interval, independently of the others. */
   private static final Duration PERIOD = Duration.ofMillis(200);
 
   private static final int QUESTIONS = 100;
 
-  /** What a slow reader takes at once, in bytes; it takes the next when all others had a turn. */
+  /** The slow readers take turns reading chunks of this size. */
   private static final int BITE = 256 * 1024;
 
-  /** Far less than memory that grew with what is asked for would need: two gigabytes. */
+  /** Far less than the 2 GiB needed to buffer every response. */
   private static final long MOST_MEMORY_MIB = 700;
 
   @Test
@@ -114,7 +114,7 @@ class LoadTest {
     }
   }
 
-  /** How long after it was due each question was answered. */
+  /** Returns each request's latency in nanoseconds, measured from its scheduled send time. */
   private static long[] busy(ChildProxy proxy) throws Exception {
     var nanos = new ArrayList<Long>();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -10,7 +10,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.slf4j.LoggerFactory;
 
-/** What the proxy and Netty log from information on, while this is open. */
+/** Captures the log events of the proxy and Netty at INFO and above until it is closed. */
 final class Log extends AppenderBase<ILoggingEvent> implements AutoCloseable {
 
   private static final List<String> LOGGERS = List.of("dev.sluice", "io.netty");
@@ -32,14 +32,14 @@ final class Log extends AppenderBase<ILoggingEvent> implements AutoCloseable {
     events.add(event);
   }
 
-  /** Warnings and errors that are about one connection. */
+  /** Returns the warnings and errors about individual closed connections. */
   List<String> aboutConnections() {
     return atLeast(Level.WARN).stream()
         .filter(line -> line.contains("Closed a connection"))
         .toList();
   }
 
-  /** How many connections such warnings are about, those included of which they say the number. */
+  /** Returns the number of closed connections that warnings report, including suppressed ones. */
   long connectionsTold() {
     return events.stream()
         .filter(event -> event.getLevel().isGreaterOrEqual(Level.WARN))
@@ -63,7 +63,7 @@ final class Log extends AppenderBase<ILoggingEvent> implements AutoCloseable {
     return atLeast(Level.ERROR);
   }
 
-  /** What Netty warns of: exceptions in listeners and tasks. */
+  /** Returns Netty's warnings, which reveal uncaught exceptions in listeners and tasks. */
   List<String> swallowed() {
     return events.stream()
         .filter(event -> event.getLoggerName().startsWith("io.netty"))

@@ -12,7 +12,7 @@ class LogRateLimiterTest {
 
   private static final Duration INTERVAL = Duration.ofSeconds(10);
 
-  private long now = Long.MAX_VALUE - 5; // A clock of nanoseconds may wrap around.
+  private long now = Long.MAX_VALUE - 5; // System.nanoTime() may overflow.
   private final LogRateLimiter<SniRejectReason> log =
       new LogRateLimiter<>(SniRejectReason.class, INTERVAL, () -> now);
 

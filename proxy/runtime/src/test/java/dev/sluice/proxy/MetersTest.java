@@ -48,7 +48,7 @@ class MetersTest {
     meters.drained(Duration.ofMillis(1));
     new CertificateMetrics(registry, "one").show(Map.of("tls", Instant.EPOCH));
 
-    // This registry shows the buckets of a histogram as meters of their own.
+    // This registry exposes histogram buckets as separate meters.
     assertThat(registry.getMeters().stream().map(meter -> meter.getId().getName()))
         .filteredOn(name -> !name.endsWith(".histogram"))
         .containsAll(ProxyMetricDefinitions.ALL.stream().map(MetricDefinition::name).toList())
@@ -61,7 +61,7 @@ class MetersTest {
                 .toArray(String[]::new));
   }
 
-  /** One connection, with everything that can be told of one. */
+  /** Returns a report for one connection that updates every drain metric. */
   private static QuiesceReport quiet(QuiesceOutcome outcome) {
     var once = new TreeMap<>(Map.of("Fetch", 1));
     return new QuiesceReport(

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Whatever generations hold is given back. */
+/** Tests that replaced generations release their sockets, threads and meters. */
 class NothingPilesUpTest {
 
   private static final Path OPEN_FILES = Path.of("/proc/self/fd");
@@ -52,7 +52,7 @@ class NothingPilesUpTest {
     }
   }
 
-  /** To other ports, with a client that is quiesced. */
+  /** Moves the virtual cluster to other ports while one client is connected. */
   private static void change(ProxyUnderTest proxy, StubBroker broker, int firstPort)
       throws IOException {
     try (var client = proxy.connect()) {
@@ -92,7 +92,7 @@ class NothingPilesUpTest {
     try {
       return Files.readSymbolicLink(file).toString().startsWith("socket:");
     } catch (IOException e) {
-      return false; // Closed meanwhile.
+      return false; // The descriptor was closed after it was listed.
     }
   }
 }

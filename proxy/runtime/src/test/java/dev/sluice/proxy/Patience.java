@@ -6,8 +6,8 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * How long tests wait for a fact that comes: not how long it takes, but how long a machine that is
- * full may keep everybody waiting. Found by JUnit in META-INF/services.
+ * Raises Awaitility's default timeout for overloaded machines. Registered in {@code
+ * META-INF/services}.
  */
 public final class Patience implements BeforeAllCallback {
 

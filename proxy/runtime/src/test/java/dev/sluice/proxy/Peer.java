@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
 
-/** One end of a real connection that does to it whatever a test wants. */
+/** A blocking socket with which a test plays a client or a broker. */
 final class Peer implements AutoCloseable {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -45,7 +45,7 @@ final class Peer implements AutoCloseable {
     return this;
   }
 
-  /** The next frame, its length included; empty at the end. */
+  /** Reads the next frame, including its length prefix, or returns empty at EOF. */
   Optional<byte[]> tryFrame() throws IOException {
     synchronized (in) {
       return nextFrame();
@@ -77,16 +77,16 @@ final class Peer implements AutoCloseable {
     return in.readNBytes(bytes);
   }
 
-  /** All bytes up to the other side's end; a reset is an exception. */
+  /** Reads until EOF. Throws if the connection is reset. */
   byte[] readToEnd() throws IOException {
     var all = new ByteArrayOutputStream();
     in.transferTo(all);
     return all.toByteArray();
   }
 
-  /** Whether anything comes before the end, which is waited for and not consumed. */
+  /** Blocks until data or EOF arrives and returns whether there is data, without consuming it. */
   boolean hasMore() {
-    synchronized (in) { // Whoever wants a frame meanwhile would take what is to be put back.
+    synchronized (in) { // Keeps frame readers out between mark and reset.
       try {
         in.mark(1);
         boolean more = in.read() >= 0;
@@ -98,7 +98,7 @@ final class Peer implements AutoCloseable {
     }
   }
 
-  /** Whether the stream begins with these bytes; then they are consumed. */
+  /** Consumes the given bytes if they come next, and returns whether they did. */
   boolean skipIfNext(byte[] bytes) throws IOException {
     in.mark(bytes.length);
     for (byte expected : bytes) {
@@ -115,7 +115,7 @@ final class Peer implements AutoCloseable {
     return this;
   }
 
-  /** Closes, before the test is over. */
+  /** Closes the socket early, inside a try-with-resources block. */
   void leave() throws IOException {
     socket.close();
   }

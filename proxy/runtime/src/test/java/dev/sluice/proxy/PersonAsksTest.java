@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
-/** What a person, or a reload, asks of one virtual cluster while the others go on. */
+/** Tests draining, starting, adding and removing individual virtual clusters. */
 class PersonAsksTest {
 
   @Test

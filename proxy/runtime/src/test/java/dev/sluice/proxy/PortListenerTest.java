@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Clients that are accepted while nobody keeps the door. */
+/** Tests connections that arrive while the listener has no acceptor. */
 class PortListenerTest {
 
   private static final byte[] SAID = "said and gone".getBytes(StandardCharsets.US_ASCII);
@@ -99,7 +99,7 @@ class PortListenerTest {
     return client;
   }
 
-  /** Epoll tells so although nothing is read; other transports when it is. */
+  /** Only epoll reports EOF while reads are paused. */
   private void awaitLeft() {
     if (transport.name().equals("epoll")) {
       await().until(() -> held.get().isInputShutdown());

@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Ports whose address changes, and ports that go from one virtual cluster to another. */
+/** Tests changes of bind address and ports that move between virtual clusters. */
 class PortsMoveTest {
 
   private static final String EVERYWHERE = "0.0.0.0";
@@ -120,7 +120,7 @@ class PortsMoveTest {
     int second = first + EACH;
     try (var proxy =
         running(cluster(ProxyUnderTest.NAME, LOOPBACK, first), cluster(OTHER, LOOPBACK, second))) {
-      // As where the other was to leave, and could not.
+      // The same conflict arises when the other cluster fails to move off the port.
       var report =
           ask(
               proxy,
@@ -183,7 +183,7 @@ class PortsMoveTest {
     }
   }
 
-  /** Somebody arrives all the time. */
+  /** Opens connections continuously and records the first failure. */
   private static final class Arrivals {
 
     private final AtomicBoolean over = new AtomicBoolean();

@@ -13,8 +13,8 @@ import java.util.List;
 import org.slf4j.LoggerFactory;
 
 /**
- * A proxy in a process of its own. Its arguments are the broker's port and the first of its own; it
- * prints every step of its virtual cluster, and goes when its standard input ends.
+ * The entry point of a forked proxy. Takes the broker's port and its own bootstrap port as
+ * arguments, prints every lifecycle transition, and exits at EOF on standard input.
  */
 final class ProxyInChild {
 

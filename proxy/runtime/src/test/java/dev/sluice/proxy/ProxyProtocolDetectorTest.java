@@ -11,7 +11,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Connections that a load balancer makes for others, and says for whom. */
+/** Tests connections from a load balancer that uses the PROXY protocol. */
 class ProxyProtocolDetectorTest {
 
   private static final byte[] NO_KAFKA =
@@ -19,19 +19,19 @@ class ProxyProtocolDetectorTest {
   private static final byte[] VERSION_1 =
       "PROXY TCP4 192.0.2.7 192.0.2.1 5555 443\r\n".getBytes(StandardCharsets.US_ASCII);
 
-  /** Of 2001:db8::7, port 5555. */
+  /** A header with the source address 2001:db8::7, port 5555. */
   private static final byte[] VERSION_2 =
       HexFormat.of()
           .parseHex(
               "0d0a0d0a000d0a515549540a" // Signature.
                   + "2121" // Version 2, PROXY; TCP over IPv6.
-                  + "0024" // So many bytes follow.
+                  + "0024" // Length of the address block.
                   + "20010db8000000000000000000000007"
                   + "20010db8000000000000000000000001"
                   + "15b3"
                   + "01bb");
 
-  /** A health check of the load balancer's own. */
+  /** The header of a load balancer's health check. */
   private static final byte[] LOCAL =
       HexFormat.of().parseHex("0d0a0d0a000d0a515549540a" + "2000" + "0000");
 
@@ -86,7 +86,6 @@ class ProxyProtocolDetectorTest {
     }
   }
 
-  /** The one line about a connection that sends this. */
   private static String saidOf(ProxyProtocol mode, byte[]... sent) throws Exception {
     try (var broker = StubBroker.echo();
         var proxy = start(broker, mode);

@@ -25,9 +25,8 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A proxy with virtual clusters on ports that were free a moment ago. Closing it stops it and
- * checks that nothing is left over: no connection, no request in flight, no buffer, no exception
- * that somebody swallowed.
+ * Runs a proxy on free ports. Closing the fixture stops the proxy and asserts that there are no
+ * remaining connections, in-flight requests, leaked buffers or swallowed exceptions.
  */
 final class ProxyUnderTest implements AutoCloseable {
 
@@ -41,13 +40,12 @@ final class ProxyUnderTest implements AutoCloseable {
   private final Proxy proxy;
   private @Nullable String expectedDefect;
 
-  /** What a test may want otherwise. */
+  /** The settings that a test can override. */
   record Wish(LimitsConfig limits, NetworkConfig network, Duration drainTimeout) {
 
     static final Wish DEFAULT =
         new Wish(LimitsConfig.DEFAULT, NetworkConfig.DEFAULT, Duration.ofSeconds(10));
 
-    /** Time-outs of the one, bounds of the other. */
     Wish and(Wish bounds) {
       return new Wish(bounds.limits, network, drainTimeout);
     }
@@ -69,12 +67,12 @@ final class ProxyUnderTest implements AutoCloseable {
     this.proxy = Proxy.start(spec, registry, Clock.systemUTC(), listener);
   }
 
-  /** Serving. */
+  /** Starts a proxy with one virtual cluster and waits until it is serving. */
   static ProxyUnderTest inFrontOf(StubBroker broker) {
     return inFrontOf(broker, Wish.DEFAULT);
   }
 
-  /** Serving, with these filters. */
+  /** Starts a proxy with the given filters and waits until it is serving. */
   static ProxyUnderTest inFrontOf(StubBroker broker, ScriptedFilter... filters) {
     var cluster = cluster(NAME, broker.endpoint(), FreePorts.inARow(NODES + 1));
     var running =
@@ -119,7 +117,7 @@ final class ProxyUnderTest implements AutoCloseable {
     return new ProxyUnderTest(new ProxyConfig(network, policy, clusters), listener);
   }
 
-  /** Serving; a shutdown closes its ports first. */
+  /** Starts a proxy that closes its ports before it drains on shutdown. */
   static ProxyUnderTest closingPortsFirst(StubBroker broker) {
     var cluster = cluster(NAME, broker.endpoint(), FreePorts.inARow(NODES + 1));
     var running =
@@ -130,7 +128,7 @@ final class ProxyUnderTest implements AutoCloseable {
     return running;
   }
 
-  /** Serving; drains like this. */
+  /** Starts a proxy with the given drain configuration. */
   static ProxyUnderTest draining(StubBroker broker, DrainConfig drain) {
     var cluster = cluster(NAME, broker.endpoint(), FreePorts.inARow(NODES + 1));
     var running =
@@ -177,7 +175,7 @@ final class ProxyUnderTest implements AutoCloseable {
         "127.0.0.1");
   }
 
-  /** Somebody comes, asks, has its answer, and leaves. */
+  /** Asserts that a request on a new connection is echoed. */
   static void assertEchoedAt(Endpoint place) throws IOException {
     try (var client = Peer.connect(place)) {
       client.write(Frames.heartbeat(1));
@@ -197,7 +195,6 @@ final class ProxyUnderTest implements AutoCloseable {
     return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
   }
 
-  /** Gives an occupied port back. */
   static void free(ServerSocket socket) {
     try {
       socket.close();
@@ -218,7 +215,6 @@ final class ProxyUnderTest implements AutoCloseable {
     return log;
   }
 
-  /** The connection of the one client that is here. */
   SocketChannel onlyClient() {
     return onlyConnection().client();
   }
@@ -256,7 +252,7 @@ final class ProxyUnderTest implements AutoCloseable {
         .sum();
   }
 
-  /** How many client connections have ended, for whatever cause. */
+  /** Returns the number of client disconnects across all causes. */
   double disconnects() {
     return registry.find("sluice.disconnects").counters().stream()
         .mapToDouble(counter -> counter.count())
@@ -267,17 +263,15 @@ final class ProxyUnderTest implements AutoCloseable {
     return registry.get("sluice.disconnects").tag("cause", cause.label()).counter().count();
   }
 
-  /** How often somebody ran into a limit. */
   double reached(LimitType limit) {
     return registry.get("sluice.limit.reached").tag("limit", limit.label()).counter().count();
   }
 
-  /** How many clients were led to no virtual cluster. */
   double unled(SniRejectReason reason) {
     return registry.get("sluice.unled.clients").tag("reason", reason.label()).counter().count();
   }
 
-  /** What is logged as a defect with these words in it was made up. */
+  /** Allows logged internal errors that contain the text, for tests that inject them. */
   void expectDefect(String words) {
     expectedDefect = words;
   }

@@ -15,7 +15,7 @@ import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
-/** Drains in which the proxy answers in the broker's place. */
+/** Tests throttling and local responses during a drain. */
 class QuietDrainTest {
 
   private static final int VERSION = 12;
@@ -45,7 +45,7 @@ class QuietDrainTest {
     }
   }
 
-  /** Its connection is not read any more, and the poll is the first that is in flight. */
+  /** The fetch is the only in-flight request, and reads on the connection are suspended. */
   @Test
   void a_poll_that_is_sent_in_a_pause_is_answered_and_the_end_said() throws Exception {
     int tries = 1;
@@ -54,7 +54,7 @@ class QuietDrainTest {
     }
   }
 
-  /** False where the poll was not answered, and may have come after the pause. */
+  /** Returns false if the fetch got no response but may have arrived after the throttle time. */
   private static boolean isAnsweredInPause() throws Exception {
     var poll = Frames.request(ApiKeys.FETCH, VERSION, 2, new FetchRequestData().setMaxWaitMs(500));
     var mayAnswer = new CountDownLatch(1);
@@ -133,7 +133,7 @@ class QuietDrainTest {
 
   private record Answer(HeartbeatResponseData data, QuiesceReport counted) {}
 
-  /** A request is in flight when the drain begins, and is answered then. */
+  /** The broker responds after the drain has started. */
   private static Answer answerDuringDrain(DrainConfig drain) throws Exception {
     var mayAnswer = new CountDownLatch(1);
     short version = ApiKeys.HEARTBEAT.latestVersion();

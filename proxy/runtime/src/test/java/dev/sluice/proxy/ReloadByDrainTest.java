@@ -12,7 +12,9 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
-/** Old and new must not be seen together: who arrives meanwhile is held. */
+/**
+ * Tests reloads in which generations must not overlap, so new connections queue during the drain.
+ */
 class ReloadByDrainTest {
 
   @Test

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Reloads of a proxy that runs: one at a time, and each cluster for itself. */
+/** Tests reloads of a running proxy with two virtual clusters. */
 class ReloadTest {
 
   private static final ReloadPolicy ATOMIC =
@@ -73,7 +73,7 @@ class ReloadTest {
       client.write(Frames.heartbeat(1));
       client.frame();
       var now = proxy.view().spec();
-      // This one removes a cluster, which waits for its client.
+      // The first reload removes a cluster, so it runs until the client disconnects.
       var first = ask(proxy, ReloadPolicy.DEFAULT, other);
       var second = ask(proxy, ReloadPolicy.DEFAULT, withDrainTimeout(now, 4), other);
       var third = ask(proxy, ReloadPolicy.DEFAULT, withDrainTimeout(now, 5), other);

@@ -14,7 +14,7 @@ import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
-/** A person has everything made anew, and clients keep their connections. */
+/** Tests restarts of a virtual cluster that keep client connections open. */
 class RestartOperationTest {
 
   @Test

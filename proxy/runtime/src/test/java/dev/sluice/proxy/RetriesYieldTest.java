@@ -21,7 +21,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** A virtual cluster that has failed is tried again by policy, and a reload concerns it. */
+/** Tests reloads of a failed virtual cluster that is being retried automatically. */
 class RetriesYieldTest {
 
   private static final String ONE = ProxyUnderTest.NAME;
@@ -50,7 +50,7 @@ class RetriesYieldTest {
       old.write(Frames.heartbeat(1));
       await().until(asked::get, count -> count == 1);
 
-      // Its ports are those that the other gives up when the request is answered.
+      // Cluster two needs the ports that cluster one releases once the broker responds.
       var reload = reload(proxy, cluster(ONE, broker, third), cluster(TWO, broker, first));
       await().until(() -> proxy.view().drain().isPresent());
       var waiting = awaitFailed(proxy);
@@ -94,9 +94,7 @@ class RetriesYieldTest {
     }
   }
 
-  // ---- in the words of the tests -------------------------------------------------------------
-
-  /** One serves, and the other has failed. */
+  /** Starts a proxy with one serving and one failed virtual cluster. */
   private ProxyUnderTest started(StubBroker broker, Duration backoff) {
     var retry = new FailurePolicy.Retry(FailurePolicy.Retry.UNLIMITED, backoff, backoff);
     var proxy =
@@ -118,7 +116,7 @@ class RetriesYieldTest {
     return proxy.proxy().reload(new ReloadRequest(List.of(clusters), ReloadPolicy.DEFAULT));
   }
 
-  /** Where it has failed it is tried again and again. */
+  /** Re-adds the cluster on its occupied port, where it keeps retrying. */
   private static void removeAndAddAsFailed(
       ProxyUnderTest proxy, VirtualClusterConfig one, VirtualClusterConfig two) {
     Asked.of(reload(proxy, one));
@@ -138,7 +136,6 @@ class RetriesYieldTest {
         .until(() -> life(proxy), life -> life.state() instanceof Failed);
   }
 
-  /** The time for its next attempt has passed by much. */
   private static void awaitDue(LifecycleSnapshot life) {
     var due = ((Failed) life.state()).recovery().nextRetry().orElseThrow();
     await().until(Instant::now, now -> now.isAfter(due.plusMillis(100)));

@@ -23,13 +23,13 @@ import java.util.function.BiFunction;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
-/** A filter that does what a test says, and counts how often it was made and closed. */
+/** A filter factory whose filters run callbacks supplied by a test. */
 final class ScriptedFilter implements FilterFactory {
 
   final AtomicInteger made = new AtomicInteger();
   final AtomicInteger closed = new AtomicInteger();
 
-  /** The correlation ids of responses that it saw. */
+  /** The correlation IDs of the responses that the filters received. */
   final Queue<Integer> responses = new ConcurrentLinkedQueue<>();
 
   private final ApiSelector wanted;
@@ -86,7 +86,7 @@ final class ScriptedFilter implements FilterFactory {
     return this;
   }
 
-  /** Whom the filter serves that was made last. */
+  /** Returns the context of the most recently created filter. */
   FilterFactoryContext scope() {
     return Objects.requireNonNull(scope, "no filter was made");
   }
@@ -95,7 +95,7 @@ final class ScriptedFilter implements FilterFactory {
     return new FilterConfig(name, this, Settings.of(settings(), Map.of()), timeLimit);
   }
 
-  /** The cluster with these filters, named f0, f1 and so on. */
+  /** Returns a copy of the configuration with the given filters, named f0, f1 and so on. */
   static VirtualClusterConfig on(VirtualClusterConfig spec, ScriptedFilter... filters) {
     var number = new AtomicInteger();
     return spec.withFilters(

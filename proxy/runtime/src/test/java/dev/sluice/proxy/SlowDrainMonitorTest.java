@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
-/** A drain takes long, and whom it waits for can be seen. */
+/** Tests the reporting of connections that delay a drain. */
 class SlowDrainMonitorTest {
 
   @Test

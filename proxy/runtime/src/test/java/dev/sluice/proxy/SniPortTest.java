@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Virtual clusters on one port, told apart by the host names that clients ask for. */
+/** Tests virtual clusters that share a port and are selected by SNI hostname. */
 class SniPortTest {
 
   private static final String ONE = ProxyUnderTest.NAME;
@@ -201,8 +201,6 @@ class SniPortTest {
     }
   }
 
-  // ---- the PROXY protocol --------------------------------------------------------------------
-
   @Test
   void a_header_before_the_handshake_says_whom_a_client_of_a_shared_port_is_for() throws Exception {
     try (var broker = StubBroker.echo();
@@ -229,8 +227,6 @@ class SniPortTest {
       assertThat(proxy.unled(SniRejectReason.BAD_PROXY_HEADER)).isEqualTo(1);
     }
   }
-
-  // ---- in the words of the tests -------------------------------------------------------------
 
   private VirtualClusterConfig cluster(String name, StubBroker broker) {
     return ProxyUnderTest.cluster(name, broker.endpoint(), 1)

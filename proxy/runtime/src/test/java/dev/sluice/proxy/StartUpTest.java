@@ -22,7 +22,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
 
-/** What a cluster gets wrong concerns that cluster, is said, and can be seen while it lasts. */
+/** Tests how startup failures of virtual clusters are isolated, reported and retried. */
 class StartUpTest {
 
   private static final FailurePolicy REMAINING =
@@ -48,7 +48,7 @@ class StartUpTest {
       assertThat(failure.cause())
           .contains("port " + (bad + 2), "node 2 of gateway local", "process ")
           .contains(Long.toString(ProcessHandle.current().pid()));
-      // All others of its sockets are released.
+      // The failed cluster has released its other ports.
       ProxyUnderTest.occupy(bad).close();
       ProxyUnderTest.occupy(bad + 1).close();
       try (var client = Peer.connect(new Endpoint("127.0.0.1", good))) {
@@ -152,7 +152,6 @@ class StartUpTest {
     }
   }
 
-  /** What the policy wants to be told of. */
   private static final class Escalations implements LifecycleListener {
     final Queue<Escalation> all = new ConcurrentLinkedQueue<>();
     private final FailurePolicy policy;

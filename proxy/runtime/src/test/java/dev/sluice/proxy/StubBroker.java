@@ -20,12 +20,12 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server on an ephemeral port that follows a script, once for each connection. What is claimed
- * with it is about bytes; claims about Kafka are made on real brokers.
+ * A server on an ephemeral port that runs a script for each connection. Use it for byte-level
+ * tests; tests of Kafka's behavior need real brokers.
  */
 final class StubBroker implements AutoCloseable {
 
-  /** What a connection sees; the connection is closed when it returns. */
+  /** Serves one connection, which is closed when the script returns. */
   @FunctionalInterface
   interface Script {
     void serve(Peer client) throws IOException, InterruptedException;
@@ -62,7 +62,7 @@ final class StubBroker implements AutoCloseable {
     this(listening(), script, whenAskedForBrokers);
   }
 
-  /** On this socket, which it closes. */
+  /** Takes ownership of the server socket. */
   StubBroker(ServerSocket listening, Script script, Script whenAskedForBrokers) {
     this.script = script;
     this.whenAskedForBrokers = whenAskedForBrokers;
@@ -78,7 +78,7 @@ final class StubBroker implements AutoCloseable {
     }
   }
 
-  /** Answers each request with its correlation id and the request itself. */
+  /** Returns a broker that responds to each request with its correlation ID and its bytes. */
   static StubBroker echo() {
     return new StubBroker(StubBroker::echo);
   }
@@ -93,17 +93,16 @@ final class StubBroker implements AutoCloseable {
     return new Endpoint("127.0.0.1", listening.getLocalPort());
   }
 
-  /** How many connections came that were no questions for brokers. */
+  /** Returns the number of connections served, excluding those for broker discovery. */
   int served() {
     return served.get();
   }
 
-  /** Whoever comes from now on is refused. */
   void takeNobodyNew() throws IOException {
     listening.close();
   }
 
-  /** What went wrong in scripts. */
+  /** Returns the first exception thrown by a script, or null. */
   @Nullable Throwable failure() {
     return failures.peek();
   }
@@ -114,7 +113,7 @@ final class StubBroker implements AutoCloseable {
         var socket = listening.accept();
         Thread.ofVirtual().start(() -> serve(socket));
       } catch (IOException e) {
-        return; // Closed.
+        return; // The server socket was closed.
       }
     }
   }
@@ -149,7 +148,6 @@ final class StubBroker implements AutoCloseable {
     return bytes;
   }
 
-  /** Keeps a script waiting until the broker is closed. */
   void untilClosed() throws InterruptedException {
     ended.await();
   }

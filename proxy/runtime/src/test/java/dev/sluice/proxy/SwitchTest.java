@@ -18,7 +18,7 @@ import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
-/** Another generation takes over, and clients keep their connections. */
+/** Tests switching to a new generation while clients keep their connections. */
 class SwitchTest {
 
   private static final int FETCH_VERSION = 12;
@@ -103,7 +103,7 @@ class SwitchTest {
       assertThatServes(client, 1);
       client.write(poll(2));
       await().until(() -> proxy.view().requestsInFlight(), inFlight -> inFlight == 1);
-      switchTo(proxy, second); // Its broker does not answer until it may.
+      switchTo(proxy, second); // The old broker has not responded yet.
       assertThat(Asked.lastDrain(proxy).counted().count(QuiesceOutcome.SWITCHED)).isEqualTo(1);
       assertThat(Frames.correlationIdOfResponse(client.frame())).isEqualTo(2);
       mayAnswer.countDown();
@@ -343,8 +343,6 @@ class SwitchTest {
     }
   }
 
-  // ---- in the words of these tests -----------------------------------------------------------
-
   static void acknowledge(Peer client) throws IOException {
     client.write(
         Frames.request(
@@ -360,7 +358,7 @@ class SwitchTest {
     StubBroker.echo(client);
   }
 
-  /** The former generation waits for what is in flight. */
+  /** Waits until the previous generation is blocked on in-flight requests. */
   private static void awaitStill(ProxyUnderTest proxy) {
     await().during(Duration.ofMillis(100)).until(() -> proxy.view().drain().isPresent());
   }

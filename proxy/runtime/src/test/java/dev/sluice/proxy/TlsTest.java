@@ -27,7 +27,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** TLS on either side, byte by byte; claims about Kafka's own clients are made on real brokers. */
+/**
+ * Tests client and upstream TLS at the socket level. Integration tests cover real Kafka clients.
+ */
 class TlsTest {
 
   private static final int LARGE = 6 * 1024 * 1024;
@@ -105,7 +107,7 @@ class TlsTest {
           .singleElement()
           .asString()
           .contains("expected a TLS handshake, found other bytes")
-          .doesNotContain("612d636c69656e74"); // The client's id, as Netty would show it.
+          .doesNotContain("612d636c69656e74"); // The client ID in Netty's hex dump.
     }
   }
 
@@ -162,8 +164,6 @@ class TlsTest {
     }
   }
 
-  // ---- brokers -------------------------------------------------------------------------------
-
   @Test
   void a_broker_that_shows_a_certificate_for_its_name_is_spoken_with() throws Exception {
     try (var broker = speaking(tls.listening(first));
@@ -190,8 +190,6 @@ class TlsTest {
           .contains("127.0.0.1", "the TLS handshake failed");
     }
   }
-
-  // ---- reload --------------------------------------------------------------------------------
 
   @Test
   void another_certificate_is_shown_to_who_comes_and_who_is_here_stays() throws Exception {
@@ -234,15 +232,12 @@ class TlsTest {
     }
   }
 
-  // ---- in the words of the tests -------------------------------------------------------------
-
   private static ProxyUnderTest inFrontOf(StubBroker broker, TlsConfig shown) {
     var plain = plain(broker.endpoint());
     return start(
         plain.withGateways(List.of(plain.gateways().getFirst().withTls(Optional.of(shown)))));
   }
 
-  /** The same, with a limit on handshakes. */
   private static ProxyUnderTest inFrontOf(StubBroker broker, TlsConfig shown, Duration limit) {
     var plain = plain(broker.endpoint());
     var cluster =
@@ -283,7 +278,7 @@ class TlsTest {
     return socket.getSession().getPeerCertificates()[0];
   }
 
-  /** To its end, or until it is reset: bytes that nobody wants are left unread. */
+  /** Waits for EOF or for the reset that results from closing with unread bytes. */
   private static void readUntilGone(Peer client) {
     await()
         .atMost(PATIENCE)

@@ -28,7 +28,7 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
-/** Keys and certificates of a test, and who speaks TLS with them. */
+/** Creates certificates, TLS configurations and TLS sockets from one test CA. */
 final class TlsUnderTest {
 
   private final Path folder;
@@ -40,7 +40,7 @@ final class TlsUnderTest {
     this.authority = TestCertificateAuthority.create(folder, "test");
   }
 
-  /** For the loopback address, and for these names. */
+  /** Issues a certificate for the loopback address and the given hostnames. */
   IssuedCertificate issue(String name, String... names) {
     var all = new ArrayList<String>(List.of("ip:127.0.0.1"));
     for (var each : names) {
@@ -49,12 +49,11 @@ final class TlsUnderTest {
     return authority.issue(name, all.toArray(String[]::new));
   }
 
-  /** For no name and no address. */
   IssuedCertificate issueForNobody(String name) {
     return authority.issue(name, "dns:nobody.example");
   }
 
-  /** What a gateway speaks that shows this. */
+  /** Returns a gateway configuration that presents the certificate. */
   TlsConfig showing(IssuedCertificate shown) {
     return new TlsConfig(
         Optional.of(pair(shown)),
@@ -63,7 +62,7 @@ final class TlsUnderTest {
         AllowDenyList.USUAL);
   }
 
-  /** The same, and clients have to show a certificate of the authority. */
+  /** Returns a gateway configuration that also verifies client certificates against the CA. */
   TlsConfig showingAndAsking(IssuedCertificate shown, ClientAuth clientAuth) {
     return new TlsConfig(
         Optional.of(pair(shown)),
@@ -72,7 +71,7 @@ final class TlsUnderTest {
         AllowDenyList.USUAL);
   }
 
-  /** What is spoken with brokers that show a certificate of the authority. */
+  /** Returns an upstream configuration that trusts the CA. */
   TlsConfig trusting() {
     return new TlsConfig(
         Optional.empty(),
@@ -96,14 +95,12 @@ final class TlsUnderTest {
         Optional.empty());
   }
 
-  // ---- who speaks it -------------------------------------------------------------------------
-
-  /** A client that trusts the authority, and shows nothing. */
+  /** Connects a client that trusts the CA and has no certificate. */
   SSLSocket client(Endpoint endpoint) throws IOException {
     return client(endpoint, null);
   }
 
-  /** The same, and it asks for a host. */
+  /** Connects a client that sends the given SNI hostname. */
   SSLSocket client(Endpoint endpoint, @Nullable String host) throws IOException {
     return over(new Socket(), endpoint, host);
   }
@@ -114,7 +111,7 @@ final class TlsUnderTest {
     return wrap(plain, endpoint, host);
   }
 
-  /** Speaks TLS over what is connected. */
+  /** Layers TLS over a connected socket. */
   SSLSocket wrap(Socket plain, Endpoint endpoint, @Nullable String host) throws IOException {
     var socket =
         (SSLSocket)
@@ -129,7 +126,7 @@ final class TlsUnderTest {
     return socket;
   }
 
-  /** Where a broker listens that shows this. */
+  /** Opens a server socket that presents the certificate. */
   ServerSocket listening(IssuedCertificate shown) throws IOException {
     return speaking(shown).getServerSocketFactory().createServerSocket(0);
   }

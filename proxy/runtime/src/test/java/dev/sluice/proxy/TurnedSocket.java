@@ -8,8 +8,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A listening socket that is never bound. While accepting is being turned off another thread has
- * its say, as far as it comes.
+ * An unbound server channel that runs a task on another thread while auto-read is being disabled.
  */
 final class TurnedSocket extends NioServerSocketChannel {
 
@@ -17,17 +16,14 @@ final class TurnedSocket extends NioServerSocketChannel {
   private @Nullable Runnable say;
   private @Nullable Thread other;
 
-  /** What the other thread says. */
   void whenTurnedOff(Runnable says) {
     say = says;
   }
 
-  /** It has said all. */
   void joinOther() throws InterruptedException {
     Objects.requireNonNull(other).join();
   }
 
-  /** Of one that was never registered. */
   void end() throws IOException {
     javaChannel().close();
   }
@@ -41,7 +37,7 @@ final class TurnedSocket extends NioServerSocketChannel {
     return javaChannel().socket();
   }
 
-  /** Until the other thread is through, or waits for this one. */
+  /** Starts the task and waits until it finishes or blocks on a monitor. */
   private void letOtherSay() {
     var saying = Thread.ofPlatform().daemon().start(Objects.requireNonNull(say));
     other = saying;

@@ -13,14 +13,14 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
 /**
- * No memory is left for what a filter changed, by a made-up failure: others want it, too, so its
- * connection goes. {@link DirectMemoryTest} has a proxy that really has too little.
+ * Injects an {@link OutOfMemoryError} while a filtered message is encoded. {@code
+ * DirectMemoryExhaustionTest} covers a real shortage.
  */
 class WantOfMemoryTest {
 
   private static final int VERSION = 5;
 
-  /** For what holds it no memory is left when that is written. */
+  /** Throws when the message that contains it is encoded. */
   private static final class Wanting<T> extends AbstractList<T> {
     @Override
     public T get(int index) {

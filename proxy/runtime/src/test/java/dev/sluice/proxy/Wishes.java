@@ -3,10 +3,9 @@ package dev.sluice.proxy;
 import java.time.Duration;
 import java.util.Map;
 
-/** Bounds that tests can wait for. */
+/** Creates configurations with limits and timeouts that tests can reach quickly. */
 final class Wishes {
 
-  /** So that no line of the log is left out. */
   static final Duration EVERY_LINE = Duration.ZERO;
 
   private Wishes() {}

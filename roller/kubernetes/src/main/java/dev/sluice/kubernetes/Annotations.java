@@ -1,24 +1,24 @@
 package dev.sluice.kubernetes;
 
-/** What pods and their owners may carry. */
+/** Annotation and label keys that Sluice reads from pods and their owners. */
 final class Annotations {
 
-  /** Strimzi's: {@code true} asks for a restart. */
+  /** Strimzi annotation; {@code true} requests a restart. */
   static final String MANUAL_ROLL = "strimzi.io/manual-rolling-update";
 
-  /** Ours: an instant, or anything that says why, asks for a restart. */
+  /** Requests a restart. The value is a timestamp or a free-form reason. */
   static final String RESTART = "sluice.dev/restart";
 
-  /** Ours: {@code configmap/NAME/KEY} or {@code secret/NAME/KEY} is the desired configuration. */
+  /** Locates the desired config, as {@code configmap/NAME/KEY} or {@code secret/NAME/KEY}. */
   static final String CONFIGURATION = "sluice.dev/configuration";
 
-  /** Strimzi's: the revision that a pod has, or should have. */
+  /** Strimzi annotation that holds a pod's current or desired revision. */
   static final String STRIMZI_REVISION = "strimzi.io/revision";
 
-  /** Strimzi's: {@code true} on a Kafka resource keeps its operator from acting on it. */
+  /** Strimzi annotation; {@code true} on a Kafka resource pauses its reconciliation. */
   static final String PAUSED = "strimzi.io/pause-reconciliation";
 
-  /** Kubernetes': the revision of a StatefulSet that a pod was made from. */
+  /** Kubernetes label that holds the StatefulSet revision a pod was created from. */
   static final String STATEFUL_SET_REVISION = "controller-revision-hash";
 
   private Annotations() {}

@@ -3,7 +3,7 @@ package dev.sluice.kubernetes;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The API server refused, failed, or did not answer. */
+/** Thrown when a request to the API server fails or gets no response. */
 final class ApiException extends IOException {
   private static final long serialVersionUID = 1L;
 
@@ -22,7 +22,7 @@ final class ApiException extends IOException {
     this.code = code;
   }
 
-  /** Of HTTP; {@link #NO_ANSWER} when there was none. */
+  /** Returns the HTTP status code, or {@link #NO_ANSWER} if there was no response. */
   int code() {
     return code;
   }

@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A PodDisruptionBudget.
+ * The selector and status of a PodDisruptionBudget.
  *
- * @param allowed how many more pods may be evicted now
- * @param healthy pods of it that are well now
- * @param wanted how many have to be
+ * @param allowed the number of pods that may currently be evicted
+ * @param healthy the number of healthy pods
+ * @param wanted the minimum number of healthy pods
  */
 record BudgetInfo(String name, Selector selector, int allowed, int healthy, int wanted) {
 
@@ -17,12 +17,7 @@ record BudgetInfo(String name, Selector selector, int allowed, int healthy, int 
         .formatted(name, healthy, wanted);
   }
 
-  /**
-   * Which pods it is about.
-   *
-   * @param labels all of which must be there
-   * @param expressions all of which must hold
-   */
+  /** A label selector. A pod must match all labels and all expressions. */
   record Selector(Map<String, String> labels, List<Expression> expressions) {
     Selector {
       labels = Map.copyOf(labels);
@@ -49,7 +44,7 @@ record BudgetInfo(String name, Selector selector, int allowed, int healthy, int 
         case "NotIn" -> found == null || !values.contains(found);
         case "Exists" -> found != null;
         case "DoesNotExist" -> found == null;
-        default -> true; // of a later version: rather believe that it is about the pod
+        default -> true; // Unknown operator: assume that the budget covers the pod.
       };
     }
   }

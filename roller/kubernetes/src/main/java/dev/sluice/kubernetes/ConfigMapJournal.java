@@ -32,16 +32,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The journal of the last roll in a ConfigMap, so that whoever takes over goes on where it was.
- * Every line is written on the condition that nobody else has written: two rollers that both
- * believe in their right stumble here before they act. Used by one thread, under the lease.
+ * Stores the journal of the latest roll in a ConfigMap, so that the next lease holder can resume
+ * it.
+ *
+ * <p>Writes are conditional on the resource version. If two rollers both assume that they hold the
+ * lease, one of them fails here before it acts.
+ *
+ * <p>Not thread-safe; use only while holding the lease.
  */
 public final class ConfigMapJournal implements Journal {
 
-  /** Of an object etcd takes 1.5 MB; with what the API server adds, this is well below. */
+  /** Stays well below etcd's 1.5 MB object limit, including metadata added by the API server. */
   static final int BYTES_MAX = 900_000;
 
-  /** The most lines that are kept of one roll, for people: what is remembered is in the last. */
+  /** Older entries can be dropped because the latest batch entry holds the complete history. */
   static final int LINES_MAX = 300;
 
   private static final String DATA = "journal.jsonl";
@@ -84,7 +88,7 @@ public final class ConfigMapJournal implements Journal {
     return new ConfigMapJournal(api, clusterId);
   }
 
-  /** Every line, the oldest first. */
+  /** Returns all entries, oldest first. */
   public List<JsonNode> lines() {
     return List.copyOf(lines);
   }
@@ -128,7 +132,7 @@ public final class ConfigMapJournal implements Journal {
     append(JournalCodec.ended(outcome, at));
   }
 
-  /** Whether the last roll halted, and nobody has begun another one. */
+  /** Returns whether the latest roll halted. */
   public boolean halted() {
     return lines.stream()
         .filter(line -> line.path(KIND).asText().equals("ended"))
@@ -137,7 +141,7 @@ public final class ConfigMapJournal implements Journal {
         .isPresent();
   }
 
-  /** How things stood then; empty when that was not written down. */
+  /** Returns the state at the time of the halt, if it was recorded. */
   public Optional<HaltSnapshot> mark() {
     return lines.stream()
         .filter(line -> line.path(KIND).asText().equals(MARK))
@@ -167,7 +171,7 @@ public final class ConfigMapJournal implements Journal {
   private void append(ObjectNode line) {
     lines.add(line);
     while (lines.size() > LINES_MAX) {
-      lines.remove(1); // the first says what was asked for
+      lines.remove(1); // Entry 0 holds the request.
     }
     try {
       written = write(DATA, text());
@@ -213,6 +217,6 @@ public final class ConfigMapJournal implements Journal {
 
   @Override
   public void close() {
-    // nothing is open between two requests
+    // No resources are held between requests.
   }
 }

@@ -4,34 +4,32 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * What the kubelet says about one container.
+ * The status of a container as reported by the kubelet.
  *
- * @param last how it ended before it was started again
- * @param restarts in place, in the same pod
+ * @param last the termination of the previous container instance
+ * @param restarts the number of restarts within the same pod
  */
 record ContainerInfo(String name, State state, Optional<Termination> last, int restarts) {
 
-  /** What it does now. */
+  /** The current state of a container. */
   sealed interface State {
 
-    /** It does not run yet, or not again. */
+    /** The container is waiting to be started or restarted. */
     record Waiting(String reason, String message) implements State {}
 
-    /** It runs. */
     record Running(Instant since) implements State {}
 
-    /** It has ended. */
     record Ended(Termination how) implements State {}
 
-    /** The kubelet has said nothing. */
+    /** The kubelet has not reported a state. */
     record Untold() implements State {}
   }
 
   /**
-   * An end.
+   * Details of a container's termination.
    *
-   * @param message the end of the termination log; may be empty
-   * @param at may be the epoch when the kubelet does not know
+   * @param message the tail of the termination log; may be empty
+   * @param at the epoch if the kubelet does not know the time
    */
   record Termination(int exitCode, String reason, String message, Instant at) {
     String sentence() {

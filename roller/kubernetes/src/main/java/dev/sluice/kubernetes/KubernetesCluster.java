@@ -18,12 +18,13 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The way to the pods of one Kafka cluster. Inside a cluster the account of our own pod is used,
- * outside of it a kubeconfig file. Thread-safe.
+ * Entry point for rolling a Kafka cluster that runs on Kubernetes.
+ *
+ * <p>Uses the pod's service account inside Kubernetes and a kubeconfig file otherwise. Thread-safe.
  */
 public final class KubernetesCluster implements AutoCloseable {
 
-  /** Of one request. */
+  /** The timeout of a single API request. */
   public static final Duration REQUEST_LIMIT = Duration.ofSeconds(4);
 
   private static final int RETRIES = 2;
@@ -49,7 +50,7 @@ public final class KubernetesCluster implements AutoCloseable {
     this.scribe = new RestartEventPublisher(api, reader, Clock.systemUTC());
   }
 
-  /** Asks nothing yet. */
+  /** Creates the client without contacting the API server. */
   public static KubernetesCluster open(KubernetesSettings settings) {
     Config config =
         new ConfigBuilder(Config.autoConfigure(settings.context().orElse(null)))
@@ -62,9 +63,8 @@ public final class KubernetesCluster implements AutoCloseable {
   }
 
   /**
-   * Speaks HTTP/1.1: a request that is not answered ends its connection, so that one on which
-   * nothing comes any more is left at once. With HTTP/2 all requests would share it until TCP gives
-   * it up, which takes a quarter of an hour.
+   * Creates an HTTP/1.1 client, so that a request timeout discards a dead connection. With HTTP/2,
+   * all requests would share that connection until TCP times out after about 15 minutes.
    */
   static KubernetesClient client(Config config) {
     return new KubernetesClientBuilder()
@@ -83,9 +83,9 @@ public final class KubernetesCluster implements AutoCloseable {
   }
 
   /**
-   * All servers, by their pods and by what their owners should have.
+   * Lists all Kafka nodes, including those whose pod is declared by an owner but does not exist.
    *
-   * @throws IOException if there is none, or they cannot be listed
+   * @throws IOException if there are no nodes or the listing fails
    */
   public List<NodeConfig> servers() throws IOException, InterruptedException {
     List<NodeConfig> servers = reader.read().servers();
@@ -100,8 +100,8 @@ public final class KubernetesCluster implements AutoCloseable {
   }
 
   /**
-   * Why no pod may be restarted until a person does something about it; empty when one may. That a
-   * disruption budget allows nothing now is no such reason: it passes.
+   * Returns the reason if the owners of all pods forbid restarts. Disruption budgets are not
+   * considered because they block only temporarily.
    */
   public Optional<String> refusal() throws IOException, InterruptedException {
     PodSetSnapshot now = reader.read();
@@ -119,25 +119,27 @@ public final class KubernetesCluster implements AutoCloseable {
   }
 
   /**
-   * What servers should be configured with.
+   * Returns the source of the nodes' desired configs.
    *
-   * @param ignored keys that never count
+   * @param ignored the keys to exclude from comparison
    */
   public DesiredConfigSource desired(Set<String> ignored) {
     return new KubernetesConfigSource(api, reader, settings, ignored);
   }
 
-  /** Leaves events, and takes requests away that are met. */
+  /**
+   * Returns a listener that publishes Kubernetes events and removes completed restart annotations.
+   */
   public RollListener scribe() {
     return scribe;
   }
 
-  /** Who wants to act. */
+  /** Creates an acquirer that competes for the cluster's lease under the given identity. */
   public LeaseAcquirer lease(String clusterId, String identity) {
     return new LeaseAcquirer(api, clusterId, identity, LeaseAcquirer.DURATION);
   }
 
-  /** From now on this lease is what allows to act. */
+  /** Sets the lease that must be held to evict or delete a pod. */
   public void actUnder(RollLease lease) {
     right.set(lease);
   }
@@ -146,7 +148,7 @@ public final class KubernetesCluster implements AutoCloseable {
     return ConfigMapJournal.open(api, clusterId);
   }
 
-  /** What places in addresses stand for, besides {@code {id}}. */
+  /** Returns the values of address placeholders other than {@code {id}}. */
   public Map<String, String> places(NodeConfig server) throws IOException {
     try {
       String pod = reader.read().podOf(server.id()).map(PodInfo::name).orElse("");
@@ -158,9 +160,8 @@ public final class KubernetesCluster implements AutoCloseable {
   }
 
   /**
-   * Says when anything changes about pods of servers, from when the API server lets them be
-   * watched. A watch that ends, fails or falls silent is begun again, for as long as it takes; one
-   * that is too old lists anew. What it misses is seen by the next look all the same.
+   * Runs a callback whenever a Kafka pod changes. A watch that closes, fails, expires or stalls is
+   * restarted indefinitely. The next poll picks up any missed changes.
    */
   public AutoCloseable watch(Runnable changed) {
     return watch(changed, PodWatch.Pace.DEFAULT);

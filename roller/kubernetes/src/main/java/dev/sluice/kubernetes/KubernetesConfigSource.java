@@ -23,12 +23,14 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The desired configuration of servers, in ConfigMaps or Secrets: as an annotation of the pod or of
- * its owner says, or else as the settings do. With neither, nobody compares. Thread-safe.
+ * Reads desired node configs from ConfigMaps or Secrets.
+ *
+ * <p>The location comes from the pod's annotation, its owner's annotation or the settings, in that
+ * order. Without a location, configs are not compared. Thread-safe.
  */
 final class KubernetesConfigSource implements DesiredConfigSource {
 
-  /** What was read is used for all servers of one look. */
+  /** Lets all nodes in one observation share a single read. */
   private static final Duration SHARED = Duration.ofSeconds(1);
 
   private static final int SOURCES_MAX = 2_000;
@@ -39,9 +41,6 @@ final class KubernetesConfigSource implements DesiredConfigSource {
   private final Set<String> ignored;
   private final Map<Source, Read> last = new ConcurrentHashMap<>();
 
-  /**
-   * @param ignored keys that never count
-   */
   KubernetesConfigSource(
       NamespacedApi api, SnapshotReader reader, KubernetesSettings settings, Set<String> ignored) {
     this.api = api;

@@ -2,11 +2,7 @@ package dev.sluice.kubernetes;
 
 import java.time.Instant;
 
-/**
- * A node that is not well.
- *
- * @param since when it stopped being ready
- */
+/** A Kubernetes node that is not ready. */
 record KubernetesNodeInfo(String name, Instant since, String reason, String message) {
 
   String sentence() {

@@ -18,16 +18,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Servers that are pods. */
+/** Observes and restarts Kafka nodes that run as pods. */
 final class KubernetesPlatform implements Platform {
 
   /**
-   * How long a restart waits for the new pod before it leaves that to the next look. Pods that are
-   * given their grace period may well take longer.
+   * How long a restart waits for the replacement pod. Graceful termination can take longer, in
+   * which case later observations track it.
    */
   static final Duration REPLACEMENT_WAIT = Duration.ofSeconds(25);
 
-  /** A pod without a grace period is replaced at once; others are looked for ever less often. */
+  /** Short, because a pod without a grace period is replaced immediately. */
   private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
 
   private static final Duration PAUSE_MAX = Duration.ofSeconds(1);
@@ -100,7 +100,7 @@ final class KubernetesPlatform implements Platform {
     PodSetSnapshot now = reader.read();
     Optional<PodInfo> found = now.podOf(server.id());
     if (found.isEmpty()) {
-      return; // whoever owns it makes it
+      return; // The owner will recreate the pod.
     }
     PodInfo pod = found.get();
     PlatformStatus reading = reading(server, now);
@@ -113,7 +113,7 @@ final class KubernetesPlatform implements Platform {
     awaitReplacement(server, pod);
   }
 
-  /** Whether somebody has restarted it since it was decided upon. */
+  /** Returns whether the pod or its container was restarted after the decision to restart it. */
   private static boolean isAnother(PodInfo pod, PlatformStatus now, Instant process) {
     boolean inPlace =
         now.phase() == ProcessState.RUNNING
@@ -139,14 +139,14 @@ final class KubernetesPlatform implements Platform {
     } catch (ApiException e) {
       boolean gone = e.code() == ApiException.NOT_FOUND || e.code() == ApiException.CONFLICT;
       if (!gone) {
-        throw e; // else it is another pod already
+        throw e; // A 404 or 409 means that the pod has already been removed.
       }
     } finally {
       reader.changed();
     }
   }
 
-  /** This very pod, not the next one of its name. */
+  /** Returns delete options that match this pod but not a replacement with the same name. */
   static DeleteOptions only(PodInfo pod) {
     return new DeleteOptionsBuilder()
         .withNewPreconditions()

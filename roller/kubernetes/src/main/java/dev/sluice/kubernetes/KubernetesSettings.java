@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a roll of pods needs to know.
+ * Settings for rolling Kafka pods.
  *
- * @param context of the kubeconfig file; empty: the current one, or that of the pod we run in
- * @param namespace of the pods; empty: that of the context
- * @param selections whose pods are the servers, together
- * @param container that runs Kafka
- * @param action how a pod is ended
- * @param configuration where the desired configuration of servers is; empty: annotations alone say
+ * @param context the kubeconfig context; empty for the current context or the in-cluster config
+ * @param namespace the pods' namespace; empty for the context's namespace
+ * @param selections the selections that together cover all Kafka pods
+ * @param container the name of the Kafka container
+ * @param action how pods are terminated
+ * @param configuration the location of the desired configs; empty to use annotations only
  */
 public record KubernetesSettings(
     Optional<String> context,
@@ -21,7 +21,7 @@ public record KubernetesSettings(
     Action action,
     Optional<ConfigurationSource> configuration) {
 
-  /** What Strimzi calls the container that runs Kafka. */
+  /** Strimzi's name for the Kafka container. */
   public static final String DEFAULT_CONTAINER = "kafka";
 
   public KubernetesSettings {
@@ -31,20 +31,20 @@ public record KubernetesSettings(
     }
   }
 
-  /** How a pod is ended. Both give it its grace period. */
+  /** The API used to terminate a pod. Both methods honor its grace period. */
   public enum Action {
-    /** By the eviction API, which respects disruption budgets. */
+    /** Uses the Eviction API, which respects disruption budgets. */
     EVICT,
-    /** By deleting it, whatever budgets say. */
+    /** Deletes the pod regardless of disruption budgets. */
     DELETE
   }
 
   /**
-   * Where the desired configuration of servers is.
+   * The location of a node's desired config.
    *
-   * @param secret a Secret instead of a ConfigMap
-   * @param name with places {@code {id}}, {@code {pod}} and {@code {role}}
-   * @param key of the properties in it, with the same places
+   * @param secret true for a Secret, false for a ConfigMap
+   * @param name the resource name; may contain {@code {id}}, {@code {pod}} and {@code {role}}
+   * @param key the data key that holds the properties; supports the same placeholders
    */
   public record ConfigurationSource(boolean secret, String name, String key) {}
 }

@@ -13,13 +13,13 @@ import java.time.ZonedDateTime;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Wants the lease of one cluster. Used by one thread. */
+/** Acquires the Kubernetes Lease for one Kafka cluster. Not thread-safe. */
 public final class LeaseAcquirer {
 
-  /** How long a lease lasts that is not renewed. */
+  /** The time after which a lease expires unless it is renewed. */
   public static final Duration DURATION = Duration.ofSeconds(30);
 
-  /** Between attempts to take it. */
+  /** The interval between attempts to acquire the lease. */
   public static final Duration BETWEEN_ATTEMPTS = Duration.ofSeconds(2);
 
   private final NamespacedApi api;
@@ -38,17 +38,17 @@ public final class LeaseAcquirer {
     this.duration = duration;
   }
 
-  /** Who held it when it was looked at last; empty when nobody did. */
+  /** Returns the last observed holder, or an empty string if there was none. */
   public String holder() {
     return holder;
   }
 
   /**
-   * Takes it if it is free.
+   * Acquires the lease if it is free.
    *
-   * @param lost is told once why it is no longer ours, by a thread of the lease
-   * @return empty while it is not known to be free
-   * @throws HeldException if its holder renewed it since the first attempt
+   * @param lost called once with the reason, on the renewal thread, if the lease is later lost
+   * @return the lease, or empty if it is not yet known to be free
+   * @throws HeldException if the holder has renewed the lease since the first attempt
    */
   public Optional<RollLease> attempt(Consumer<String> lost) throws IOException {
     Optional<Lease> found = api.get(Kind.LEASES, name, Lease.class);
@@ -91,7 +91,7 @@ public final class LeaseAcquirer {
       return Optional.of(RollLease.hold(api, lease, me, duration, asked, lost));
     } catch (ApiException e) {
       if (e.code() == ApiException.CONFLICT) {
-        return Optional.empty(); // somebody was faster
+        return Optional.empty(); // Another roller won the race.
       }
       throw e;
     }
@@ -124,7 +124,7 @@ public final class LeaseAcquirer {
         holder, lease.getMetadata().getResourceVersion(), Duration.ofSeconds(seconds));
   }
 
-  /** Another roller acts on the cluster. */
+  /** Thrown when another roller holds the lease. */
   public static final class HeldException extends IOException {
     private static final long serialVersionUID = 1L;
 

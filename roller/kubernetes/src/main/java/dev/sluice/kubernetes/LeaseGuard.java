@@ -1,12 +1,12 @@
 package dev.sluice.kubernetes;
 
-/** The right to act on a cluster. */
+/** Checks that this roller holds the lease before it changes the cluster. */
 @FunctionalInterface
 interface LeaseGuard {
 
-  /** Nobody else is asked. */
+  /** A guard for use without a lease. */
   LeaseGuard ALWAYS = () -> true;
 
-  /** Whether we have it at this moment. */
+  /** Returns whether the lease is currently held. */
   boolean held();
 }

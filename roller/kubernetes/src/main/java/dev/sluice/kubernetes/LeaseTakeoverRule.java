@@ -3,31 +3,32 @@ package dev.sluice.kubernetes;
 import java.time.Duration;
 
 /**
- * Who may take a lease. Clocks of others are not believed: a holder is gone when its lease did not
- * change for its whole duration while we watched.
+ * Decides whether a lease can be taken over.
  *
- * @param holder empty when nobody holds it
- * @param version changes whenever the lease is written
- * @param duration that its holder promised to renew it within
+ * <p>Remote clocks are ignored: a lease expires once it has been observed unchanged for its full
+ * duration.
+ *
+ * @param holder the holder's identity, or an empty string
+ * @param version changes on every write
+ * @param duration the lease duration declared by the holder
  */
 record LeaseTakeoverRule(String holder, String version, Duration duration) {
 
-  /** What follows from what is seen. */
   enum Verdict {
-    /** It is ours, or nobody's, or its holder is gone. */
+    /** The lease is unowned, expired or already held by this roller. */
     FREE,
-    /** Its holder may be gone; that shows later. */
+    /** Neither a renewal nor expiry has been observed yet. */
     UNDECIDED,
-    /** Its holder has renewed it while we watched. */
+    /** A renewal by another holder has been observed. */
     HELD
   }
 
   /**
-   * Judges.
+   * Evaluates the lease for a candidate.
    *
-   * @param me who wants it
-   * @param firstSeen the version that was seen first
-   * @param unchanged for how long this version was seen
+   * @param me the candidate's identity
+   * @param firstSeen the first resource version that the candidate observed
+   * @param unchanged how long the current version has been observed
    */
   Verdict judge(String me, String firstSeen, Duration unchanged) {
     if (holder.isEmpty() || holder.equals(me) || unchanged.compareTo(duration) > 0) {

@@ -2,10 +2,9 @@ package dev.sluice.kubernetes;
 
 import java.nio.charset.StandardCharsets;
 
-/** Pieces of sentences. */
+/** Formats text from Kubernetes for use in messages. */
 final class MessageFormats {
 
-  /** Of a message of somebody else in a sentence of ours. */
   private static final int QUOTED_MAX_CHARS = 400;
 
   private static final String ELLIPSIS = "…";
@@ -20,7 +19,7 @@ final class MessageFormats {
     return text.isBlank() ? "" : ": " + quoted(text);
   }
 
-  /** On one line, and of bounded length. */
+  /** Collapses text to a single line of bounded length. */
   static String quoted(String text) {
     String line = text.strip().replaceAll("\\s+", " ");
     return line.codePointCount(0, line.length()) <= QUOTED_MAX_CHARS
@@ -28,7 +27,10 @@ final class MessageFormats {
         : line.substring(0, line.offsetByCodePoints(0, QUOTED_MAX_CHARS)) + ELLIPSIS;
   }
 
-  /** The beginning that fits into so many bytes of UTF-8, cut between two characters. */
+  /**
+   * Truncates text at a code point boundary so that it fits the UTF-8 size limit, including the
+   * ellipsis.
+   */
   static String cut(String text, int bytesMax) {
     if (text.getBytes(StandardCharsets.UTF_8).length <= bytesMax) {
       return text;

@@ -20,15 +20,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
 /**
- * Plain requests to the API server, about one namespace. Thread-safe; every call blocks for the
- * request timeout of the client at most, a few times over when the server is busy.
+ * Sends requests for one namespace to the API server.
+ *
+ * <p>Thread-safe. Calls block for at most the client's request timeout per attempt.
  */
 final class NamespacedApi {
 
-  /** Objects of one page of a list. */
   private static final int PAGE = 500;
 
-  /** How often a list begins again because the server has forgotten the page that comes next. */
+  /** Limits how often a listing starts over after its continue token has expired. */
   private static final int LIST_RESTARTS = 2;
 
   private final KubernetesClient client;
@@ -54,7 +54,7 @@ final class NamespacedApi {
   }
 
   /**
-   * A kind of objects.
+   * A Kubernetes resource type.
    *
    * @param root {@code /api/v1} or {@code /apis/GROUP/VERSION}
    */
@@ -114,7 +114,7 @@ final class NamespacedApi {
     return list(kind, selector, GenericKubernetesResourceList.class);
   }
 
-  /** The log of a container, its last lines. */
+  /** Reads the tail of a container's log. */
   Optional<String> log(String pod, String container, int lines, int bytes, boolean previous)
       throws ApiException {
     return read(
@@ -125,7 +125,7 @@ final class NamespacedApi {
                 .formatted(encoded(container), lines, bytes, previous));
   }
 
-  /** Something outside the namespace, such as {@code /api/v1/nodes/NAME}. */
+  /** Gets a resource by its absolute path, such as {@code /api/v1/nodes/NAME}. */
   <T> Optional<T> getAt(String resource, String path, Class<T> type) throws ApiException {
     return read("get", resource, path).map(text -> json.unmarshal(text, type));
   }
@@ -135,7 +135,7 @@ final class NamespacedApi {
         write("create", kind.plural(), path(kind, ""), "POST", object, client), type);
   }
 
-  /** Writes an object, unless it was changed since it was read. */
+  /** Updates an object, failing with a conflict if it has changed since it was read. */
   <T extends HasMetadata> T replace(Kind kind, T object, Class<T> type) throws ApiException {
     String path = path(kind, object.getMetadata().getName());
     return json.unmarshal(write("update", kind.plural(), path, "PUT", object, client), type);
@@ -146,7 +146,7 @@ final class NamespacedApi {
     write("delete", kind.plural(), path(kind, name), "DELETE", options, once);
   }
 
-  /** Asks once, so that a refusal is heard at once. */
+  /** Posts to a subresource without retries, so that the caller sees a rejection immediately. */
   void createOnce(Kind kind, String name, String subresource, Object object) throws ApiException {
     write(
         "create",
@@ -158,9 +158,9 @@ final class NamespacedApi {
   }
 
   /**
-   * A kind of a group in the version that the server prefers.
+   * Returns a resource type in the server's preferred version of its API group.
    *
-   * @param otherwise the version when the server does not tell
+   * @param otherwise the version to use if the server reports none
    */
   Kind preferred(String group, String plural, String otherwise) throws ApiException {
     String version = versions.get(group);
@@ -173,8 +173,6 @@ final class NamespacedApi {
     }
     return new Kind("/apis/" + group + "/" + version, plural);
   }
-
-  // --- requests
 
   private Optional<String> read(String verb, String resource, String path) throws ApiException {
     try {
@@ -208,7 +206,7 @@ final class NamespacedApi {
         null);
   }
 
-  /** Why pods are not watched, in words for a person. */
+  /** Returns a human-readable reason for a failed pod watch. */
   static String watchFailure(Throwable failure, String namespace) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof KubernetesClientException refused) {

@@ -8,13 +8,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What the API server says about a controller of pods.
+ * The state of a resource that owns pods, such as a StatefulSet.
  *
- * @param members labels of the pods that it should have, by the name of the pod
- * @param revisions that its pods should have, by the name of the pod; empty when it does not tell
- * @param revision that all others should have; empty when it does not tell
- * @param forbidden why its pods must not be restarted by us; empty when they may
- * @param annotated when annotations were written last, as far as managed fields tell
+ * @param members the labels of each desired pod, by pod name
+ * @param revisions the desired revisions of individual pods, by pod name
+ * @param revision the desired revision of all other pods, if known
+ * @param forbidden the reason why Sluice must not restart the pods, if any
+ * @param annotated the last write time of each annotation according to {@code managedFields}
  */
 record OwnerInfo(
     String apiVersion,
@@ -36,10 +36,8 @@ record OwnerInfo(
   }
 
   /**
-   * The revision that a pod should have. One that has the newest already is left as it is, also
-   * where pods are kept back: a partition that is raised rolls nothing back.
-   *
-   * @param has the one that it has
+   * Returns the desired revision of a pod. A pod that already has the update revision keeps it, so
+   * raising a StatefulSet's partition does not cause a rollback.
    */
   Optional<String> revisionOf(String pod, String has) {
     return revision

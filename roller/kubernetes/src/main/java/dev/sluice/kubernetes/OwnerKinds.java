@@ -1,6 +1,6 @@
 package dev.sluice.kubernetes;
 
-/** Kinds of owners that tell revisions. */
+/** The kinds of pod owners that report revisions. */
 final class OwnerKinds {
 
   static final String STATEFUL_SET = "StatefulSet";

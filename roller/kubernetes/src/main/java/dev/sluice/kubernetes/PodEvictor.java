@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Evicts pods: {@code policy/v1} where the server knows it, {@code policy/v1beta1} before 1.22. */
+/** Evicts pods using {@code policy/v1}, or {@code policy/v1beta1} before Kubernetes 1.22. */
 final class PodEvictor {
 
   static final String SUBRESOURCE = "eviction";
@@ -19,11 +19,11 @@ final class PodEvictor {
   private volatile @Nullable String version;
 
   /**
-   * How long a refusal is asked again. The look that allowed the restart was taken just before, so
-   * this is short; what takes longer is decided anew.
+   * Controls retries of a rejected eviction. The timeout is short because the safety checks that
+   * allowed the restart become stale.
    *
-   * @param refused since it was asked for first
-   * @param between requests
+   * @param refused the total time, measured from the first attempt
+   * @param between the delay between attempts
    */
   record Patience(Duration refused, Duration between) {
     static final Patience DEFAULT = new Patience(Duration.ofSeconds(10), Duration.ofSeconds(2));
@@ -40,9 +40,9 @@ final class PodEvictor {
   }
 
   /**
-   * Ends a pod as disruption budgets allow.
+   * Evicts a pod, retrying while a disruption budget rejects the eviction.
    *
-   * @throws IOException if they do not within our patience, or the request failed
+   * @throws IOException if the retries time out, the request fails or the lease is lost
    */
   void of(PodInfo pod) throws IOException, InterruptedException {
     var eviction =

@@ -6,19 +6,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What the API server says about one pod.
+ * The state of a pod as reported by the API server.
  *
- * @param deletion when its deletion was asked for; empty when it was not
+ * @param deletion when deletion was requested, if it was
  * @param phase Pending, Running, Succeeded, Failed or Unknown
- * @param reason of the phase, such as Evicted; may be empty
- * @param node where it is; empty before it was scheduled
- * @param unscheduled why it has no node; empty when it has, or nobody has tried
- * @param ready the condition Ready
- * @param unready why it is not, as far as that is told
- * @param init containers that run before it
- * @param server the container that runs Kafka
- * @param owner the controller that would recreate it
- * @param annotated when annotations were written last, as far as managed fields tell
+ * @param reason the reason for the phase, such as Evicted; may be empty
+ * @param node the Kubernetes node; empty until the pod is scheduled
+ * @param unscheduled present if the scheduler failed to place the pod
+ * @param ready whether the Ready condition is true
+ * @param unready present if the Ready condition is false
+ * @param owner the controller that would recreate the pod
+ * @param annotated the last write time of each annotation according to {@code managedFields}
  */
 record PodInfo(
     String name,
@@ -46,10 +44,10 @@ record PodInfo(
     annotated = Map.copyOf(annotated);
   }
 
-  /** Why a condition is as it is. */
+  /** The reason and message of a pod condition. */
   record Cause(String reason, String message) {}
 
-  /** What a pod says about its controller. */
+  /** A pod's controlling owner reference. */
   record Owner(String apiVersion, String kind, String name, String uid) {}
 
   boolean running() {
@@ -58,12 +56,13 @@ record PodInfo(
         && server.state() instanceof ContainerInfo.State.Running;
   }
 
-  /** Whether Kubernetes' own controller would recreate it; others have the kind, too. */
+  /**
+   * Returns whether the owner is a built-in StatefulSet. Other API groups use the same kind name.
+   */
   boolean ofStatefulSet() {
     return ownedBy("apps", OwnerKinds.STATEFUL_SET);
   }
 
-  /** Whether Strimzi's operator would recreate it. */
   boolean ofStrimzi() {
     return ownedBy(OwnerKinds.STRIMZI_GROUP, OwnerKinds.STRIMZI_POD_SET);
   }

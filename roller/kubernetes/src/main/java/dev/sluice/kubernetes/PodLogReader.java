@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** What a pod's container said last. */
+/** Reads the log of a pod's Kafka container. */
 final class PodLogReader {
 
   private static final int LOG_BYTES_MAX = 64 << 10;
@@ -17,7 +17,10 @@ final class PodLogReader {
     this.container = container;
   }
 
-  /** How it ended, and the last lines of its log; of the one before when none runs. */
+  /**
+   * Returns termination details and the log tail, using the previous instance's log if the
+   * container is waiting.
+   */
   List<String> of(PodInfo pod, int most) {
     List<String> words = new ArrayList<>();
     ContainerInfo server = pod.server();

@@ -12,11 +12,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which pods are servers.
+ * Selects the pods that run Kafka nodes.
  *
- * @param labels that they have
- * @param roles of the servers; empty: as Strimzi's labels say
- * @param nodeId where a server's id in Kafka is told
+ * @param labels the labels that a pod must have
+ * @param roles the nodes' roles; empty to derive them from Strimzi's labels
+ * @param nodeId where to read the Kafka node ID
  */
 public record PodSelection(SortedMap<String, String> labels, Set<Role> roles, NodeId nodeId) {
 
@@ -33,39 +33,39 @@ public record PodSelection(SortedMap<String, String> labels, Set<Role> roles, No
     roles = roles.isEmpty() ? Set.of() : Collections.unmodifiableSet(EnumSet.copyOf(roles));
   }
 
-  /** Where the id of a server is told. */
+  /** The source of a pod's Kafka node ID. */
   public sealed interface NodeId {
-    /** By a label of its pod. */
+    /** Reads the ID from a pod label. */
     record Label(String key) implements NodeId {}
 
-    /** By an annotation of its pod. */
+    /** Reads the ID from a pod annotation. */
     record Annotation(String key) implements NodeId {}
 
     /**
-     * By the number at the end of its pod's name.
+     * Derives the ID from the numeric suffix of the pod name.
      *
-     * @param offset is added to it
+     * @param offset added to the suffix
      */
     record Ordinal(int offset) implements NodeId {}
   }
 
-  /** The servers of a Kafka cluster that Strimzi runs. */
+  /** Selects the nodes of a Kafka cluster managed by Strimzi. */
   public static PodSelection strimzi(String cluster) {
     return new PodSelection(
         new TreeMap<>(Map.of(STRIMZI_CLUSTER, cluster)), Set.of(), new NodeId.Ordinal(0));
   }
 
-  /** The Strimzi cluster that this is about; empty when it is about other pods. */
+  /** Returns the name of the selected Strimzi cluster, or empty for other selections. */
   Optional<String> strimziCluster() {
     return roles.isEmpty() ? strimziCluster(labels) : Optional.empty();
   }
 
-  /** The Strimzi cluster that something with these labels belongs to. */
+  /** Returns the Strimzi cluster named in the given labels. */
   static Optional<String> strimziCluster(Map<String, String> found) {
     return Optional.ofNullable(found.get(STRIMZI_CLUSTER));
   }
 
-  /** For the API server. */
+  /** Returns the labels in the API server's selector syntax. */
   String selector() {
     return labels.entrySet().stream()
         .map(each -> each.getKey() + "=" + each.getValue())
@@ -78,7 +78,7 @@ public record PodSelection(SortedMap<String, String> labels, Set<Role> roles, No
         && !rolesOf(found).isEmpty();
   }
 
-  /** The roles of a server by its pod's labels; empty when they say that it is none. */
+  /** Returns the roles of a pod, or an empty set if it is not a Kafka node. */
   Set<Role> rolesOf(Map<String, String> found) {
     if (!roles.isEmpty()) {
       return roles;
@@ -93,7 +93,7 @@ public record PodSelection(SortedMap<String, String> labels, Set<Role> roles, No
     return told;
   }
 
-  /** The id of a server; empty when its pod does not tell it. */
+  /** Returns the node ID of a pod, or empty if it is missing or not a number. */
   Optional<Integer> id(String pod, Map<String, String> podLabels, Map<String, String> annotations) {
     return switch (nodeId) {
       case NodeId.Label(String key) -> number(podLabels.get(key), 0);

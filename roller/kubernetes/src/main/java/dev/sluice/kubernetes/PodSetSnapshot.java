@@ -14,11 +14,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Everything about the servers' pods at one time.
+ * A snapshot of the Kafka pods and their related resources.
  *
- * @param owners by uid
- * @param budgets empty when pods are deleted
- * @param unwell nodes that are not ready and have pods of ours, by name
+ * @param owners the pod owners, by UID
+ * @param budgets the disruption budgets; empty if pods are deleted instead of evicted
+ * @param unwell the Kubernetes nodes that host Kafka pods and are not ready, by name
  */
 record PodSetSnapshot(
     List<PodSelection> selections,
@@ -39,9 +39,9 @@ record PodSetSnapshot(
   }
 
   /**
-   * The pod of a server.
+   * Returns the pod of a Kafka node.
    *
-   * @throws IOException if two say that they are it, and neither is on its way out
+   * @throws IOException if several pods that are not terminating have this node ID
    */
   Optional<PodInfo> podOf(int server) throws IOException {
     List<PodInfo> all = new ArrayList<>();
@@ -68,7 +68,7 @@ record PodSetSnapshot(
         .flatMap(selection -> selection.id(pod.name(), pod.labels(), pod.annotations()));
   }
 
-  /** The owner that would make the pod of a server that has none. */
+  /** Returns the owner that declares a node's pod, even if the pod does not exist. */
   Optional<OwnerInfo> ownerOf(int server) {
     return owners.values().stream()
         .filter(
@@ -82,7 +82,7 @@ record PodSetSnapshot(
         .findFirst();
   }
 
-  /** All servers: those that have a pod, and those that should. */
+  /** Returns all Kafka nodes whose pod exists or is declared by an owner. */
   List<NodeConfig> servers() {
     SortedMap<Integer, NodeConfig> servers = new TreeMap<>();
     owners

@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** From facts about a pod to what the planner reads. A pure function. */
+/** Maps the state of a pod to the planner's platform status. Performs no I/O. */
 final class PodStateMapper {
 
-  /** Reasons why a container waits that are no failure. Whatever else a kubelet says is one. */
+  /** Waiting reasons of a normal startup. Any other reason is treated as a failure. */
   private static final Set<String> ON_ITS_WAY = Set.of("", "ContainerCreating", "PodInitializing");
 
   private static final String UNTOLD = "";
@@ -24,7 +24,7 @@ final class PodStateMapper {
   private final Optional<KubernetesNodeInfo> node;
   private final FirstSeen seen;
 
-  /** When a request to restart whose time nobody tells was first seen. */
+  /** Looks up when a restart annotation without a timestamp was first observed. */
   @FunctionalInterface
   interface FirstSeen {
     Instant of(String uid, String annotation, String value);
@@ -44,10 +44,10 @@ final class PodStateMapper {
   }
 
   /**
-   * Of a pod.
+   * Returns the status of a pod.
    *
-   * @param budgets all that evictions respect; empty when pods are not evicted
-   * @param node where it is, when that is not well
+   * @param budgets the namespace's disruption budgets; empty if pods are not evicted
+   * @param node the pod's Kubernetes node, if it is not ready
    */
   static PlatformStatus of(
       PodInfo pod,
@@ -59,9 +59,9 @@ final class PodStateMapper {
   }
 
   /**
-   * Of a server that has no pod.
+   * Returns the status of a Kafka node that has no pod.
    *
-   * @param since when that was first seen
+   * @param since when the pod was first found missing
    */
   static PlatformStatus absent(Instant since, String why) {
     return new PlatformStatus(ProcessState.ABSENT, since, false, why, UNTOLD, UNTOLD, List.of());
@@ -82,8 +82,6 @@ final class PodStateMapper {
         forbidden(phase));
   }
 
-  // --- the phase
-
   private ProcessState phase() {
     if (pod.running()) {
       return ProcessState.RUNNING;
@@ -95,12 +93,11 @@ final class PodStateMapper {
     return stuck ? ProcessState.CANNOT_START : ProcessState.PENDING;
   }
 
-  /** A pod that is over: its controller makes another one. */
+  /** Returns whether the pod is in a terminal phase, in which case its controller replaces it. */
   private boolean ended() {
     return pod.phase().equals("Failed") || pod.phase().equals("Succeeded");
   }
 
-  /** The container that the kubelet cannot start. */
   private Optional<ContainerInfo> failing() {
     List<ContainerInfo> all = new ArrayList<>(pod.init());
     all.add(pod.server());
@@ -113,8 +110,8 @@ final class PodStateMapper {
   }
 
   /**
-   * The process of a running pod by its container. What does not run is told apart by its pod, so
-   * that a container that crashes over and over remains one thing that does not start.
+   * Returns when the current state began. A pod that cannot start uses its creation time, so that a
+   * crash loop counts as one continuous failure.
    */
   private Instant since(ProcessState phase) {
     if (pod.server().state() instanceof State.Running(Instant since)
@@ -157,7 +154,7 @@ final class PodStateMapper {
     return join("pod " + pod.name() + " is " + pod.phase(), state());
   }
 
-  /** It may be another container, or a gate of somebody else, that is not ready. */
+  /** Includes the condition's details, because a sidecar or a readiness gate may be the cause. */
   private String unready() {
     return pod.unready()
         .map(
@@ -202,8 +199,6 @@ final class PodStateMapper {
         : said + "; " + node.get().sentence();
   }
 
-  // --- what it is restarted for
-
   private String revision() {
     return owner.isPresent() && owner.get().kind().equals(OwnerKinds.STATEFUL_SET)
         ? pod.labels().getOrDefault(Annotations.STATEFUL_SET_REVISION, UNTOLD)
@@ -213,7 +208,7 @@ final class PodStateMapper {
   private List<Asked> asked(Instant since) {
     List<Asked> asked = new ArrayList<>();
     for (RestartAnnotations.Request request : RestartAnnotations.of(pod.annotations())) {
-      // It goes with the pod: as long as it is there, it is not done.
+      // A pod annotation disappears with the pod, so the request is pending while it is present.
       Instant told = pod.annotated().getOrDefault(request.annotation(), pod.created());
       asked.add(
           new Asked(
@@ -234,8 +229,6 @@ final class PodStateMapper {
     return asked;
   }
 
-  // --- what forbids it
-
   private Optional<String> forbidden(ProcessState phase) {
     if (pod.owner().isEmpty()) {
       return Optional.of(
@@ -250,7 +243,10 @@ final class PodStateMapper {
     return phase == ProcessState.RUNNING && pod.ready() ? byBudget() : Optional.empty();
   }
 
-  /** Of owners of other kinds nothing is known but that they make their pods again. */
+  /**
+   * Forbids the restart if a StatefulSet or StrimziPodSet is missing. Other kinds of owners are
+   * assumed to recreate their pods.
+   */
   private Optional<String> unseen() {
     if (pod.ofStrimzi()) {
       return Optional.of(

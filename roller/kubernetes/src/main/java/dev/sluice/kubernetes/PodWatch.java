@@ -14,14 +14,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says when anything changes about pods. An informer begins a watch again that ends; one that falls
- * silent without an end (the way to the server is gone, or its connection was cut just when it
- * stood) it cannot tell from one that has nothing to say. So what informers know is held against a
- * list now and then, and whoever missed something is replaced.
+ * Watches pods and runs a callback on every change.
+ *
+ * <p>An informer reconnects when its watch closes, but cannot distinguish a dead connection from an
+ * idle one. This class periodically compares each informer's cache with a fresh listing and
+ * replaces informers that have missed a change.
  */
 final class PodWatch implements AutoCloseable {
 
-  /** Everything is told anew at least that often. */
   private static final Duration RESYNC = Duration.ofMinutes(5);
 
   private static final Logger LOG = LoggerFactory.getLogger(PodWatch.class);
@@ -34,10 +34,10 @@ final class PodWatch implements AutoCloseable {
   private volatile boolean closed;
 
   /**
-   * How soon a silent watch is found out.
+   * Controls how quickly a stalled watch is detected.
    *
-   * @param between checks
-   * @param settling what a watch that lives may lag behind a list
+   * @param between the interval between checks
+   * @param settling how long a healthy watch may lag behind a listing
    */
   record Pace(Duration between, Duration settling) {
     static final Pace DEFAULT = new Pace(Duration.ofSeconds(30), Duration.ofSeconds(5));
@@ -68,7 +68,7 @@ final class PodWatch implements AutoCloseable {
         }
       }
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt(); // closed
+      Thread.currentThread().interrupt(); // Interrupted by close().
     }
   }
 
@@ -87,7 +87,7 @@ final class PodWatch implements AutoCloseable {
     watched.forEach(Watched::end);
   }
 
-  /** Pods of one selection. */
+  /** Watches the pods of one selection. */
   private final class Watched {
 
     private final PodSelection selection;
@@ -142,12 +142,12 @@ final class PodWatch implements AutoCloseable {
       }
     }
 
-    /** What there is now; while nobody tells, as far as that is known. */
+    /** Lists the current resource versions by pod UID, or returns the fallback on failure. */
     private Map<String, String> listed(Map<String, String> known) {
       try {
         return versions(api.list(Kind.PODS, selection.selector(), PodList.class));
       } catch (ApiException | RuntimeException _) {
-        return known; // looks and informers tell of that, or the client was closed
+        return known; // Polling and the informer already report API failures.
       }
     }
 

@@ -24,18 +24,17 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** From objects of the API to facts. Everything that may be missing there is absent here. */
+/** Maps Kubernetes API objects to model types, replacing missing fields with empty values. */
 final class ResourceMapper {
 
-  /** What the names of managed fields begin with. */
   private static final String FIELD = "f:";
 
   private ResourceMapper() {}
 
   /**
-   * A pod.
+   * Maps a pod.
    *
-   * @param container that runs Kafka; the first one when none has that name
+   * @param container the name of the Kafka container; the first container is used if none matches
    */
   static PodInfo pod(Pod pod, String container) {
     ObjectMeta meta = pod.getMetadata();
@@ -76,7 +75,7 @@ final class ResourceMapper {
         annotated(meta));
   }
 
-  /** A StrimziPodSet lists its pods as they should be, each with its revision. */
+  /** Maps a StrimziPodSet, which lists its desired pods and their revisions. */
   static OwnerInfo podSet(GenericKubernetesResource set) {
     SortedMap<String, Map<String, String>> members = new TreeMap<>();
     SortedMap<String, String> revisions = new TreeMap<>();
@@ -104,7 +103,7 @@ final class ResourceMapper {
         annotated(meta));
   }
 
-  /** Of {@code policy/v1} and {@code policy/v1beta1} alike. */
+  /** Maps a {@code policy/v1} or {@code policy/v1beta1} PodDisruptionBudget. */
   static BudgetInfo budget(GenericKubernetesResource budget) {
     return new BudgetInfo(
         budget.getMetadata().getName(),
@@ -138,7 +137,7 @@ final class ResourceMapper {
     return value instanceof Number number ? number.intValue() : 0;
   }
 
-  /** Empty when the node is well. */
+  /** Maps a Kubernetes node, or returns empty if it is ready. */
   static Optional<KubernetesNodeInfo> unwell(Node node) {
     var status = node.getStatus();
     return status == null || status.getConditions() == null
@@ -154,8 +153,6 @@ final class ResourceMapper {
                         said(each.getReason()),
                         said(each.getMessage())));
   }
-
-  // --- parts of a pod
 
   private static Optional<Instant> deletion(ObjectMeta meta) {
     long grace = requireNonNullElse(meta.getDeletionGracePeriodSeconds(), 0L);
@@ -224,7 +221,10 @@ final class ResourceMapper {
                     each.getApiVersion(), each.getKind(), each.getName(), said(each.getUid())));
   }
 
-  /** When whoever wrote an annotation wrote last: not before the annotation, and seldom after. */
+  /**
+   * Returns the last write time of each annotation's field manager. This is an upper bound for when
+   * the annotation was set, and is usually exact.
+   */
   static Map<String, Instant> annotated(ObjectMeta meta) {
     Map<String, Instant> times = new HashMap<>();
     for (ManagedFieldsEntry entry :
@@ -237,14 +237,12 @@ final class ResourceMapper {
           && fields.get("f:annotations") instanceof Map<?, ?> annotations) {
         annotations.keySet().stream()
             .map(String::valueOf)
-            .filter(key -> key.startsWith(FIELD)) // "." stands for the mapping itself
+            .filter(key -> key.startsWith(FIELD)) // "." denotes the map itself.
             .forEach(key -> times.put(key.substring(FIELD.length()), time.get()));
       }
     }
     return times;
   }
-
-  // --- values
 
   private static Map<String, String> texts(@Nullable Object value) {
     Map<String, String> texts = new HashMap<>();

@@ -5,14 +5,17 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** Names of what we keep in the cluster. */
+/** Names the Kubernetes resources that Sluice creates. */
 final class ResourceNames {
 
   private static final int DIGEST_BYTES = 8;
 
   private ResourceNames() {}
 
-  /** Of the lease and of the journal: cluster ids of Kafka are no names in Kubernetes. */
+  /**
+   * Returns the name of the lease and the journal. The cluster ID is hashed because it may not be a
+   * valid resource name.
+   */
   static String of(String clusterId) {
     try {
       byte[] digest =

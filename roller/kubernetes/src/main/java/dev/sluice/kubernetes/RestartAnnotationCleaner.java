@@ -11,7 +11,7 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Takes requests to restart away from owners of which every pod was started since. */
+/** Removes a restart annotation from an owner once all its pods have restarted. */
 final class RestartAnnotationCleaner {
 
   private static final Logger LOG = LoggerFactory.getLogger(RestartAnnotationCleaner.class);
@@ -24,7 +24,10 @@ final class RestartAnnotationCleaner {
     this.reader = reader;
   }
 
-  /** As far as that is allowed; what remains is met all the same, by the time of each pod. */
+  /**
+   * Removes completed annotations on a best-effort basis. A leftover annotation has no effect on
+   * pods that started after it.
+   */
   void takeAway() {
     try {
       PodSetSnapshot now = reader.read();
@@ -54,7 +57,7 @@ final class RestartAnnotationCleaner {
         && since.isAfter(at);
   }
 
-  /** Another request may have come meanwhile: that one stays. */
+  /** Removes the annotation unless a newer request has changed its value. */
   private void takeAway(OwnerInfo owner, RestartAnnotations.Request request) throws ApiException {
     String root = owner.apiVersion().contains("/") ? "/apis/" : "/api/";
     Kind kind = new Kind(root + owner.apiVersion(), owner.kind().toLowerCase(Locale.ROOT) + "s");

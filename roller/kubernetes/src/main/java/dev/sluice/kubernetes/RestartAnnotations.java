@@ -8,12 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Requests to restart that are annotations. */
+/** Parses annotations that request a restart. */
 final class RestartAnnotations {
 
   private RestartAnnotations() {}
 
-  /** One of them. */
   record Request(String annotation, String value) {
     String sentence(String on) {
       String said = annotation.equals(Annotations.RESTART) ? MessageFormats.afterColon(value) : "";
@@ -33,7 +32,10 @@ final class RestartAnnotations {
     return requests;
   }
 
-  /** When it was made: as it says itself, as the API server noted, or as it was first seen. */
+  /**
+   * Returns the request time from the annotation's value, its managed field or its first
+   * observation, in that order.
+   */
   static Instant at(OwnerInfo owner, Request request, PodStateMapper.FirstSeen seen) {
     return instant(request.value())
         .or(() -> Optional.ofNullable(owner.annotated().get(request.annotation())))

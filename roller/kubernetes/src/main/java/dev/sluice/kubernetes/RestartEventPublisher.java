@@ -20,12 +20,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Leaves an event at the pod and at its owner for every restart, with its reasons, and takes away
- * the requests to restart that are met. Neither ever stops a roll.
+ * Publishes a Kubernetes event on the pod and its owner for every restart, and removes completed
+ * restart annotations. Failures are logged and never stop a roll.
  */
 final class RestartEventPublisher implements RollListener, AutoCloseable {
 
-  /** What the API server takes as a message, in bytes. */
+  /** The API server's size limit for an event message. */
   static final int MESSAGE_MAX_BYTES = 1_024;
 
   private static final long CLOSE_SECONDS = 10;
@@ -149,7 +149,7 @@ final class RestartEventPublisher implements RollListener, AutoCloseable {
     LOG.atWarn().addKeyValue("what", what).addKeyValue("why", e.getMessage()).log("Not written");
   }
 
-  /** Waits for what is still to be written, within a bound. */
+  /** Waits a bounded time for pending events to be published. */
   @Override
   public void close() {
     writer.shutdown();

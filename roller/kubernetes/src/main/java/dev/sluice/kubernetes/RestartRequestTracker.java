@@ -5,10 +5,9 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** When requests to restart were first seen whose time nobody tells. Thread-safe. */
+/** Records when restart annotations without a timestamp were first observed. Thread-safe. */
 final class RestartRequestTracker {
 
-  /** More than that many are not remembered: the oldest are forgotten. */
   private static final int REQUESTS_MAX = 1_000;
 
   private final Map<Seen, Instant> first =

@@ -10,14 +10,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks a server that throttles once more when it says ({@code Retry-After}, RFC 9110), which the
- * client's own attempts do not: they only know their back-off. Evictions are left out, since a
- * refusal of those is an answer and not a lack of time. Deletions are not retried either, because
- * the lease may be lost during the wait.
+ * Retries a throttled request after the delay in {@code Retry-After} (RFC 9110), which the client's
+ * own retries ignore.
+ *
+ * <p>Evictions are excluded because their 429 is a rejection by a disruption budget. Deletions are
+ * excluded because the lease may be lost during the delay.
  */
 final class RetryAfterInterceptor implements Interceptor {
 
-  /** A part of {@link KubernetesCluster#REQUEST_LIMIT}, so that there is time to ask again. */
+  /** Shorter than the request timeout, to leave time for the retry. */
   static final Duration WAIT_MAX = Duration.ofSeconds(2);
 
   private static final String HEADER = "Retry-After";
@@ -37,7 +38,10 @@ final class RetryAfterInterceptor implements Interceptor {
         () -> true, CompletableFuture.delayedExecutor(wait, TimeUnit.SECONDS));
   }
 
-  /** API servers say seconds; a date is left to the back-off. */
+  /**
+   * Parses a delay in seconds, which is what API servers send. Dates fall back to the client's
+   * backoff.
+   */
   private static OptionalLong seconds(@Nullable String value) {
     return value != null && value.matches("[0-9]{1,6}")
         ? OptionalLong.of(Long.parseLong(value))

@@ -14,16 +14,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The right to act on one Kafka cluster, among all rollers that use its namespace. Renewed by a
- * thread of its own until it is closed or lost; given up well before others may take it. Any thread
- * may ask whether it is held.
+ * A held Kubernetes Lease that excludes other rollers in the namespace from a Kafka cluster.
+ *
+ * <p>A background thread renews the lease until it is closed or lost. {@link #held} may be called
+ * from any thread.
  */
 public final class RollLease implements LeaseGuard, Closeable {
 
-  /** Renewed that often in its duration. */
   private static final int RENEWALS = 5;
 
-  /** We stop believing in it after that part of its duration, and others at its end. */
+  /**
+   * An unrenewed lease counts as lost after this fraction of its duration, well before another
+   * roller may take it.
+   */
   private static final double TRUSTED = 2.0 / 3;
 
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
@@ -55,9 +58,9 @@ public final class RollLease implements LeaseGuard, Closeable {
   }
 
   /**
-   * Holds what was just written.
+   * Starts renewing a lease that was just acquired.
    *
-   * @param asked when the request for it was sent, of {@link System#nanoTime}
+   * @param asked the {@link System#nanoTime} at which the acquiring request was sent
    */
   static RollLease hold(
       NamespacedApi api,
@@ -89,7 +92,7 @@ public final class RollLease implements LeaseGuard, Closeable {
         }
       }
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt(); // closed
+      Thread.currentThread().interrupt(); // Interrupted by close().
     }
   }
 
@@ -119,7 +122,10 @@ public final class RollLease implements LeaseGuard, Closeable {
     }
   }
 
-  /** Somebody wrote it: a person who put a label on it, or whoever took it. */
+  /**
+   * Rereads the lease after a conflict, which may be a takeover or a harmless edit such as a new
+   * label.
+   */
   private void lookAgain() {
     try {
       var found = api.get(Kind.LEASES, lease.getMetadata().getName(), Lease.class);
@@ -152,7 +158,7 @@ public final class RollLease implements LeaseGuard, Closeable {
         .build();
   }
 
-  /** Gives it back, so that others need not wait for its end. */
+  /** Releases the lease so that other rollers need not wait for it to expire. */
   @Override
   public void close() {
     boolean ours = held();

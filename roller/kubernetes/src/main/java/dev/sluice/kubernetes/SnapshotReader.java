@@ -23,15 +23,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the API server. All servers of one look share what was asked for the first of them; what was
- * asked before an action of ours is never shared after it. Thread-safe.
+ * Reads snapshots of the Kafka pods from the API server.
+ *
+ * <p>A snapshot is cached briefly so that all nodes in one observation share it. Thread-safe.
  */
 final class SnapshotReader {
 
-  /** How much earlier than a look its answer may have been asked for. */
+  /** The maximum age of a cached snapshot, measured from the start of its fetch. */
   static final Duration SHARED = Duration.ofMillis(200);
 
-  /** Nodes that are looked at in one look, of pods that are not well. */
+  /** The maximum number of Kubernetes nodes fetched per snapshot. */
   private static final int NODES_MAX = 20;
 
   private static final String STRIMZI_VERSION = "v1beta2";
@@ -54,7 +55,7 @@ final class SnapshotReader {
     this.strimzi = new StrimziGuard(api);
   }
 
-  /** What there is now, or was a moment ago. */
+  /** Returns the cached snapshot, or fetches a new one if it has expired. */
   PodSetSnapshot read() throws ApiException, InterruptedException {
     long now = System.nanoTime();
     lock.lockInterruptibly();
@@ -76,12 +77,12 @@ final class SnapshotReader {
     }
   }
 
-  /** When a request to restart whose time nobody tells was first seen. */
+  /** Returns when a restart annotation without a timestamp was first observed. */
   Instant firstSeen(String uid, String annotation, String value) {
     return requests.first(uid, annotation, value, Clock.systemUTC());
   }
 
-  /** Something was changed: what was read before counts no more. */
+  /** Discards the cached snapshot. Must be called after evicting or deleting a pod. */
   void changed() throws InterruptedException {
     lock.lockInterruptibly();
     try {
@@ -127,7 +128,7 @@ final class SnapshotReader {
     return owners;
   }
 
-  /** Those that were asked for, and those whose pods were found by whatever labels. */
+  /** Returns the Strimzi clusters that are selected by name or own a selected pod. */
   private Set<String> strimziClusters(List<PodInfo> pods) {
     Set<String> clusters = new TreeSet<>();
     settings.selections().forEach(each -> each.strimziCluster().ifPresent(clusters::add));
@@ -155,7 +156,8 @@ final class SnapshotReader {
   }
 
   /**
-   * Only of pods that are not well, and only where nodes may be looked at: it explains, no more.
+   * Checks the Kubernetes nodes of unready or terminating pods. The result is only diagnostic, so
+   * failures are tolerated.
    */
   private Map<String, KubernetesNodeInfo> unwell(List<PodInfo> pods) {
     List<String> names =

@@ -10,20 +10,20 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** From a StatefulSet to facts about it. */
+/** Maps a StatefulSet to an {@link OwnerInfo}. */
 final class StatefulSets {
 
   private final StatefulSet set;
   private final String name;
   private final Optional<StatefulSetStatus> status;
 
-  /** Its controller has seen what it is now. */
+  /** Whether the controller has observed the latest generation. */
   private final boolean current;
 
   private final int replicas;
   private final boolean onDelete;
 
-  /** So many of its first pods are kept from updates; 0 when it is not said. */
+  /** The number of leading pods excluded from a rolling update; 0 if unset. */
   private final int partition;
 
   private StatefulSets(StatefulSet set) {
@@ -78,8 +78,8 @@ final class StatefulSets {
   }
 
   /**
-   * Pods below the partition of a rolling update: whoever ends one gets another of the revision
-   * before, so that this is what it should have.
+   * Returns the desired revisions of pods below the partition. The controller recreates these from
+   * the current revision, not the update revision.
    */
   private SortedMap<String, String> keptBack() {
     SortedMap<String, String> kept = new TreeMap<>();
@@ -95,7 +95,7 @@ final class StatefulSets {
     return status.flatMap(each -> ResourceMapper.present(ofStatus.apply(each)));
   }
 
-  /** One that rolls its pods itself, and one whose controller is behind. */
+  /** Forbids restarts while the controller is behind or is running its own rolling update. */
   private Optional<String> rolledByItself() {
     if (!current) {
       return Optional.of(

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Keeps us from acting on pods that Strimzi's operator rolls at the same time. */
+/** Prevents restarts of pods that the Strimzi operator might roll concurrently. */
 final class StrimziGuard {
 
   private static final String GROUP = "kafka.strimzi.io";
@@ -18,7 +18,9 @@ final class StrimziGuard {
     this.api = api;
   }
 
-  /** Why the pods of a cluster must not be restarted by us; empty when its operator is paused. */
+  /**
+   * Returns why a cluster's pods must not be restarted, or empty if its reconciliation is paused.
+   */
   Optional<String> forbids(String cluster) throws ApiException {
     return forbids(
         cluster,

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
 
-/** Who we are inside a cluster. */
+/** Tests in-cluster authentication. */
 @ResourceLock(Resources.SYSTEM_PROPERTIES)
 class AccountTest {
 

@@ -24,9 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Where the configuration that servers should have is read, and what is said when it is not there.
- */
+/** Tests reading desired configs from ConfigMaps and Secrets. */
 class KubernetesConfigSourceTest {
 
   private static final NodeConfig COMBINED = server(7, Role.BROKER, Role.CONTROLLER);
@@ -111,8 +109,6 @@ class KubernetesConfigSourceTest {
                   .formatted(mistaken));
     }
   }
-
-  // --- words of the tests
 
   private Map<String, String> values(ConfigurationSource source, NodeConfig spec) throws Exception {
     return desired(Optional.of(source)).of(spec).orElseThrow().values();

@@ -13,10 +13,7 @@ import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Takes the lease of a roll at a step of it, and holds the roll there until it has noticed: so that
- * what it does then is done in the knowledge that the lease is lost.
- */
+/** Takes over the lease at a given step and blocks the roll until it has detected the loss. */
 final class LeaseThief implements PodRoll.Witness {
 
   static final String NAME = "thief";
@@ -37,7 +34,7 @@ final class LeaseThief implements PodRoll.Witness {
     this.occurrence = occurrence;
   }
 
-  /** At a step that every roll of three servers comes to before it restarts the last of them. */
+  /** Picks a step that every three-node roll reaches before its last restart. */
   static LeaseThief random(KubernetesClient admin, long seed) {
     var random = new Random(seed);
     List<Step> steps = List.copyOf(EnumSet.allOf(Step.class));
@@ -51,7 +48,7 @@ final class LeaseThief implements PodRoll.Witness {
     return new LeaseThief(admin, step, 1 + random.nextInt(most));
   }
 
-  /** Whoever holds it may renew it at the same moment: then once more. */
+  /** Overwrites the lease holder, retrying on conflicts with a concurrent renewal. */
   static void take(KubernetesClient admin) {
     await("the lease is taken")
         .atMost(PATIENCE)
@@ -72,7 +69,7 @@ final class LeaseThief implements PodRoll.Witness {
     return new LeaseBuilder(lease).editSpec().withHolderIdentity(NAME).endSpec().build();
   }
 
-  /** How many servers were rightfully restarted: those before, and the one under way. */
+  /** Returns the number of restarts that were completed or in progress at the takeover. */
   int rightful() {
     return rightful;
   }

@@ -8,8 +8,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a pod finds around it: where the API server is, and the files of its account. As properties
- * of this process, which are what they were before when it is closed.
+ * Simulates a pod's API server address and service account using system properties, which are
+ * restored on close.
  */
 final class OwnPod implements AutoCloseable {
 
@@ -27,19 +27,17 @@ final class OwnPod implements AutoCloseable {
         Files.writeString(folder.resolve("namespace"), SimKubelet.NAMESPACE).toString());
   }
 
-  /** Whom this pod believes to be its API server. */
   OwnPod certificates(Path file) {
     set("kubernetes.certs.ca.file", file.toString());
     return this;
   }
 
-  /** The API server is elsewhere, and speaks no TLS. */
   OwnPod plain(String url) {
     set("kubernetes.master", url);
     return this;
   }
 
-  /** As the kubelet does every hour. */
+  /** Replaces the token file, as the kubelet does periodically. */
   void rotate(String next) throws IOException {
     Files.writeString(token, next);
   }

@@ -26,13 +26,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The platform against an API server that keeps objects, and a controller that does as told. */
+/** Tests the platform against a simulated API server and kubelet. */
 class PlatformTest {
 
   private static final NodeConfig FIRST = spec(0);
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 
-  /** Far more than there are moments in the time that they take. */
+  /** Far more than the number of cache periods that elapse during the checks. */
   private static final int LOOKS = 300;
 
   private final SimApiServer server = new SimApiServer();
@@ -245,8 +245,6 @@ class PlatformTest {
         .as("lists of pods in %d moments", moments)
         .hasSizeBetween(1, Math.toIntExact(moments) + 1);
   }
-
-  // --- words of the tests
 
   private static final class PodsDiffer {
     static boolean inRevision(PlatformStatus reading) {

@@ -20,10 +20,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** Whole rolls: the loop, the platform, the journal and the events are real, Kafka is not. */
+/**
+ * Runs complete rolls with the real loop, platform, journal and event publisher against simulated
+ * Kafka nodes.
+ */
 final class PodRoll {
 
-  /** Renewed every two seconds; a full machine may be late by more than four. */
+  /** Renewed every two seconds, which tolerates a delay of over four seconds on a busy machine. */
   private static final Duration LEASE = Duration.ofSeconds(10);
 
   private static final String CLUSTER = "c";
@@ -31,7 +34,7 @@ final class PodRoll {
   private static final LoopSettings QUICK =
       new LoopSettings(Duration.ofMillis(50), Duration.ofMinutes(2), Optional.empty());
 
-  /** Nothing but readiness is waited for. */
+  /** Waits only for readiness, with no minimum ready time. */
   private static final RollPolicy POLICY =
       RollPolicy.DEFAULT.withPatience(
           new RollTimeouts(
@@ -46,30 +49,30 @@ final class PodRoll {
 
   private PodRoll() {}
 
-  /** What a roll goes through, again and again. */
+  /** The steps of one iteration of the roll loop. */
   enum Step {
     LOOKED,
     DECIDED,
     ACTING,
-    /** It was found that the lease is held, and nothing is ended yet. */
+    /** The lease has been checked, but the pod has not been terminated yet. */
     ABOUT_TO_END,
     ACTED
   }
 
-  /** Hears of every step, on the thread of the roll, which waits for it. */
+  /** Receives every step synchronously on the roll thread. */
   interface Witness {
     void at(Step step);
 
-    /** By a thread of the lease. */
+    /** Called on the lease renewal thread. */
     default void lost(String why) {}
   }
 
-  /** Rolls every server until nothing is left to do, or the roll halts. */
+  /** Runs a roll without a lease until it finishes or halts. */
   static RollOutcome of(NamespacedApi api, KubernetesSettings settings) throws Exception {
     return roll(api, settings, LeaseGuard.ALWAYS, _ -> {}, new AtomicReference<>());
   }
 
-  /** The same by somebody who needs the lease, and goes on with what another began. */
+  /** Acquires the lease and runs a roll, resuming an unfinished one if present. */
   static RollOutcome as(String me, NamespacedApi api, KubernetesSettings settings, Witness witness)
       throws Exception {
     var loop = new AtomicReference<RollLoop>();

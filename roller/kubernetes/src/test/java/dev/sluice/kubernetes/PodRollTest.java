@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What the ordinary run sees of whole rolls of pods. With real servers: {@code PodRollIT}. */
+/** Tests complete pod rolls with simulated Kafka nodes. {@code PodRollIT} uses real ones. */
 class PodRollTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -118,8 +118,6 @@ class PodRollTest {
         Arguments.of(new Fate.Crashes(1, "log.dirs is not writable"), "log.dirs is not writable"));
   }
 
-  // --- words of the tests
-
   private List<String> ready() {
     return client.pods().inNamespace(SimKubelet.NAMESPACE).list().getItems().stream()
         .filter(
@@ -151,7 +149,7 @@ class PodRollTest {
     assertThat(PODS).allSatisfy(pod -> assertThat(kubelet.made(pod)).as("%s", thief).isEqualTo(2));
   }
 
-  /** The pods that events of restarts are about, in their order. */
+  /** Returns the pods named in restart events, in event order. */
   private List<String> restarted() {
     return client.v1().events().inNamespace(SimKubelet.NAMESPACE).list().getItems().stream()
         .filter(event -> event.getReason().equals("RollRestart"))

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** From facts to readings, by tables. */
+/** Tests the mapping from pod state to platform status. */
 class PodStateMapperTest {
 
   private static final Instant CREATED = Instant.parse("2026-01-01T10:00:00Z");
@@ -307,8 +307,6 @@ class PodStateMapperTest {
         .contains("kubectl wait kafka blue -n ns --for=condition=ReconciliationPaused");
   }
 
-  // --- fixtures
-
   private static final PodStateMapper.FirstSeen SEEN_AT = (_, _, _) -> SEEN;
 
   private static PlatformStatus read(PodInfo pod, OwnerInfo owner) {
@@ -365,7 +363,7 @@ class PodStateMapperTest {
     return podSet(Map.of());
   }
 
-  /** A pod that runs well, unless told otherwise. */
+  /** Builds a pod that is running and ready by default. */
   private static final class PodBuilding {
     private Optional<Instant> deletion = Optional.empty();
     private String phase = "Running";

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
 
-/** Pods of a real API server are rolled, with the permissions of the manifests. */
+/** Rolls pods on a real API server with the permissions granted by the manifests. */
 @ExtendWith(SharedRealCluster.class)
 @ResourceLock(RealCluster.ALONE)
 @ResourceLock(Resources.SYSTEM_PROPERTIES)

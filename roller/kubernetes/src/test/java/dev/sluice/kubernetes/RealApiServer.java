@@ -22,14 +22,14 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** etcd and kube-apiserver, real ones, in processes of their own that end with it. No kubelet. */
+/** Runs etcd and kube-apiserver as child processes, without a kubelet. */
 public final class RealApiServer implements AutoCloseable {
 
   private static final Duration START_LIMIT = Duration.ofSeconds(90);
   private static final Duration BETWEEN_ASKING = Duration.ofMillis(250);
   private static final int ATTEMPTS = 5;
 
-  /** Of etcd for clients and for peers, and of the API server. */
+  /** The etcd client port, the etcd peer port and the API server port. */
   private static final int PORTS = 3;
 
   private static final String CERTIFICATES = "certificates";
@@ -45,7 +45,7 @@ public final class RealApiServer implements AutoCloseable {
     this.port = port;
   }
 
-  /** Where {@code control-plane/build} puts the programs. */
+  /** Returns the directory in which {@code control-plane/build} installs the binaries. */
   public static Path programs() {
     String told = System.getenv("SLUICE_CONTROL_PLANE");
     return told == null
@@ -59,18 +59,18 @@ public final class RealApiServer implements AutoCloseable {
   }
 
   /**
-   * Starts both and waits until they serve.
+   * Starts both processes and waits until they are ready.
    *
-   * @param folder for what they keep
+   * @param folder the directory for data and logs
    */
   public static RealApiServer start(Path folder) throws Exception {
     return start(folder, RealApiServer::freePorts);
   }
 
   /**
-   * The same at ports that somebody else may take before they listen: then at others.
+   * Starts both processes, retrying with new ports after a bind conflict.
    *
-   * @param ports three that are free, each time
+   * @param ports supplies three free ports per attempt
    */
   static RealApiServer start(Path folder, Callable<List<Integer>> ports) throws Exception {
     for (int attempt = 1; ; attempt++) {
@@ -106,10 +106,9 @@ public final class RealApiServer implements AutoCloseable {
   }
 
   /**
-   * A client.
+   * Creates a client.
    *
-   * @param token {@code admin}, who may do everything, or {@code roller}, who may do nothing that
-   *     no role grants
+   * @param token {@code admin} for full access, or {@code roller} for only what a Role grants
    */
   public KubernetesClient client(String token) {
     return client(token, port);
@@ -119,7 +118,7 @@ public final class RealApiServer implements AutoCloseable {
     return port;
   }
 
-  /** A token of a ServiceAccount, as the kubelet gets it for a pod. */
+  /** Requests a ServiceAccount token, as the kubelet does for a pod. */
   public static String token(KubernetesClient admin, String account) {
     var asked = new GenericKubernetesResource();
     asked.setApiVersion("authentication.k8s.io/v1");
@@ -136,13 +135,13 @@ public final class RealApiServer implements AutoCloseable {
     return granted.get("status", "token");
   }
 
-  /** Whom to trust: it signs its own certificate. */
+  /** Returns the path of the server's self-signed certificate. */
   public Path certificates() {
     return folder.resolve(CERTIFICATES).resolve("apiserver.crt");
   }
 
   /**
-   * What {@code kubectl} finds it by.
+   * Returns a kubeconfig for this server.
    *
    * @param token as for {@link #client(String)}
    */
@@ -158,7 +157,7 @@ public final class RealApiServer implements AutoCloseable {
         .formatted(port, certificates().toAbsolutePath(), token, SimKubelet.NAMESPACE);
   }
 
-  /** The same by way of another port of this machine. */
+  /** Creates a client that connects through another local port. */
   KubernetesClient client(String token, int at) {
     Config config =
         new ConfigBuilder(Config.empty())

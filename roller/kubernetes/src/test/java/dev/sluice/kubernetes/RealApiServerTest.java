@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A real API server starts whoever else is on this machine. */
+/** Tests that the API server fixture tolerates port conflicts. */
 @Tag("acceptance")
 @ExtendWith(SharedRealCluster.class)
 class RealApiServerTest {

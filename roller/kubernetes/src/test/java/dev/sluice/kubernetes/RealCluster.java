@@ -30,13 +30,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A real kube-apiserver, where {@code control-plane/build} has made one, with an account that has
- * the permissions of the manifests and no more, and two brokers that are pods as far as it can
- * tell.
+ * A real API server with two simulated broker pods and a user limited to the manifests'
+ * permissions. Requires the binaries from {@code control-plane/build}.
  */
 final class RealCluster implements AutoCloseable {
 
-  /** Who uses it has it alone: everything happens in one namespace. */
+  /** Tests need exclusive access because they share one namespace. */
   static final String ALONE = "the real kube-apiserver";
 
   static final Path MANIFESTS = Path.of("manifests");
@@ -108,7 +107,7 @@ final class RealCluster implements AutoCloseable {
         .until(() -> pods.list().getItems().isEmpty() && sets.list().getItems().isEmpty());
   }
 
-  // --- what a roller sees and does
+  // Operations as the roller
 
   NamespacedApi api() {
     return new NamespacedApi(roller, SimKubelet.NAMESPACE);
@@ -144,7 +143,7 @@ final class RealCluster implements AutoCloseable {
     return new NodeConfig(id, Set.of(Role.BROKER), Optional.empty());
   }
 
-  // --- what an administrator does
+  // Operations as the administrator
 
   GenericKubernetesResource object(String yaml) {
     return admin.getKubernetesSerialization().unmarshal(yaml, GenericKubernetesResource.class);
@@ -154,7 +153,7 @@ final class RealCluster implements AutoCloseable {
     apply(object(Files.readString(MANIFESTS.resolve(file + ".yaml"))), more);
   }
 
-  /** Applied on the server's side, which knows every field and refuses those that it does not. */
+  /** Creates or replaces a resource with strict server-side field validation. */
   void apply(GenericKubernetesResource object, String more) {
     String plural = object.getKind().toLowerCase(Locale.ROOT) + "s";
     String root =

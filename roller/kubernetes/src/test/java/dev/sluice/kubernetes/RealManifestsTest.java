@@ -15,7 +15,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The manifests are held against the schemas of a real API server. */
+/** Validates the manifests against a real API server. */
 @ExtendWith(SharedRealCluster.class)
 @ResourceLock(RealCluster.ALONE)
 class RealManifestsTest {

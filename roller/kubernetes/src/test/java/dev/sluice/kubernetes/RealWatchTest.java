@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** Pods of a real API server are watched while ways to it are cut and fall silent. */
+/** Tests pod watches against a real API server over connections that close or stall. */
 @ExtendWith(SharedRealCluster.class)
 @ResourceLock(RealCluster.ALONE)
 class RealWatchTest {

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Stands between a client and a server, and ends their connections when a test says so. */
+/** A TCP proxy whose connections a test can close or stall. */
 final class Relay implements AutoCloseable {
 
   private static final int PIECE_BYTES = 8_192;
@@ -20,7 +20,6 @@ final class Relay implements AutoCloseable {
   private final AtomicInteger accepted = new AtomicInteger();
   private final AtomicInteger silences = new AtomicInteger();
 
-  /** To this port of this machine. */
   Relay(int port) throws IOException {
     this.port = port;
     this.listening = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
@@ -31,14 +30,13 @@ final class Relay implements AutoCloseable {
     return listening.getLocalPort();
   }
 
-  /** Connections so far. */
   int accepted() {
     return accepted.get();
   }
 
   /**
-   * Ends every connection that there is for those who opened it; new ones are taken. The other side
-   * does not notice, as with a way that is cut in between.
+   * Closes the client side of all current connections without notifying the server. New connections
+   * still work.
    */
   void sever() throws IOException {
     for (Socket client : clients) {
@@ -46,10 +44,7 @@ final class Relay implements AutoCloseable {
     }
   }
 
-  /**
-   * From now on nothing comes through the connections that there are, in either direction, and
-   * nobody is told; new ones are taken.
-   */
+  /** Silently drops all further traffic on current connections. New connections still work. */
   void silence() {
     silences.incrementAndGet();
   }
@@ -67,7 +62,7 @@ final class Relay implements AutoCloseable {
         Thread.ofVirtual().start(() -> copy(server, client, born));
       }
     } catch (IOException _) {
-      // closed
+      // The proxy was closed.
     }
   }
 
@@ -84,7 +79,7 @@ final class Relay implements AutoCloseable {
         to.shutdownOutput();
       }
     } catch (IOException _) {
-      // severed, or one of them is gone
+      // One of the sockets was closed.
     }
   }
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What is written into the cluster, and what is read from it beside pods. */
+/** Tests event publishing, annotation cleanup and desired config lookup. */
 class RestartEventPublisherTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -120,7 +120,7 @@ class RestartEventPublisherTest {
         .containsExactly(Map.entry("num.partitions", "3"));
   }
 
-  /** What was read a moment ago may still be shared. */
+  /** Waits for the annotation to become visible, because snapshots are cached. */
   private void awaitAsked(String value) {
     await(value)
         .atMost(PATIENCE)

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What is asked of an API server is what the Role of the manifests grants, and nothing else. */
+/** Checks that the Role in the manifests grants exactly the permissions that the roller uses. */
 class RoleTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -33,7 +33,7 @@ class RoleTest {
   private static final String ROLLER = "roller";
   private static final String LONG_AGO = "2020-01-01T00:00:00Z";
 
-  /** METHOD, group and version, kind, name, kind below it, query. */
+  /** Captures the method, API group, resource, name, subresource and query. */
   private static final Pattern REQUEST =
       Pattern.compile(
           "(?<method>[A-Z]+)"
@@ -71,7 +71,8 @@ class RoleTest {
   @Test
   void a_role_grants_all_that_is_asked_for_and_no_more() throws Exception {
     var woken = new java.util.concurrent.CountDownLatch(1);
-    // Until the end: the mock answers nobody for half a minute when a watch is cut as it begins.
+    // Keep the watch open: the mock server hangs for 30 seconds if a watch is closed while
+    // starting.
     try (var cluster = KubernetesCluster.of(server.client(ROLLER), settings(Action.EVICT));
         var _ = cluster.watch(woken::countDown)) {
       await("pods are watched")
@@ -94,14 +95,12 @@ class RoleTest {
     }
   }
 
-  // --- words of the test
-
-  /** As {@code group kind verb}. */
+  /** Returns permissions as {@code group resource verb}. */
   private Set<String> asked() {
     Set<String> asked = new TreeSet<>();
     for (String line : server.requestsOf(ROLLER)) {
       var request = REQUEST.matcher(line);
-      if (request.matches()) { // the others are about the server and not about a namespace
+      if (request.matches()) { // Other requests are not namespaced.
         String group = request.group("group");
         String below = request.group("below");
         asked.add(

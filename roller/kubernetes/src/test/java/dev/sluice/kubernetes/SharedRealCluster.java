@@ -7,7 +7,10 @@ import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
-/** One for all classes that ask for it, as a parameter; it ends with the last of them. */
+/**
+ * Injects one {@link RealCluster} that is shared by all test classes, or skips them if the binaries
+ * are missing.
+ */
 final class SharedRealCluster implements ExecutionCondition, ParameterResolver {
 
   @Override

@@ -25,8 +25,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * An API server of which a test says what it refuses. Objects are kept and watched; nobody acts on
- * them: see {@link SimKubelet}.
+ * A mock API server with fault injection. It stores and watches objects but runs no controllers;
+ * see {@link SimKubelet}.
  */
 public final class SimApiServer implements AutoCloseable {
 
@@ -34,7 +34,7 @@ public final class SimApiServer implements AutoCloseable {
       Pattern.compile("/api/v1/namespaces/[^/]+/pods/([^/?]+)(/eviction|/log)?(\\?.*)?");
   private static final Pattern WANTED_UID = Pattern.compile("\"uid\"\\s*:\\s*\"([^\"]+)\"");
 
-  /** It tells of every request. */
+  /** Logs every request unless its level is raised. */
   private static final Logger CHATTER = Logger.getLogger(MockWebServer.class.getName());
 
   private final Queue<Asked> requests = new ConcurrentLinkedQueue<>();
@@ -46,10 +46,10 @@ public final class SimApiServer implements AutoCloseable {
   private volatile String evictionVersion = "v1";
 
   /**
-   * A request.
+   * A recorded request.
    *
    * @param line {@code METHOD path}
-   * @param by its credentials, or nothing
+   * @param by the Authorization header
    */
   private record Asked(String line, String by) {}
 
@@ -62,12 +62,12 @@ public final class SimApiServer implements AutoCloseable {
     server.init();
   }
 
-  /** A client without patience. */
+  /** Creates a client with minimal retries. */
   public KubernetesClient client() {
     return new KubernetesClientBuilder().withConfig(config()).build();
   }
 
-  /** The same of somebody whose requests are told apart. */
+  /** Creates a client whose requests can be identified by its token. */
   KubernetesClient client(String token) {
     return KubernetesCluster.client(new ConfigBuilder(config()).withOauthToken(token).build());
   }
@@ -85,12 +85,12 @@ public final class SimApiServer implements AutoCloseable {
     return "http://" + server.getHostName() + ":" + server.getPort();
   }
 
-  /** What was asked for so far, as {@code METHOD path}. */
+  /** Returns all requests so far, as {@code METHOD path}. */
   public List<String> requests() {
     return requests.stream().map(Asked::line).toList();
   }
 
-  /** What somebody with this token asked for so far. */
+  /** Returns the requests made with a token. */
   List<String> requestsOf(String token) {
     return requests.stream()
         .filter(each -> each.by().equals("Bearer " + token))
@@ -98,7 +98,9 @@ public final class SimApiServer implements AutoCloseable {
         .toList();
   }
 
-  /** Requests whose {@code METHOD path} begins so are answered with a status, until allowed. */
+  /**
+   * Fails requests whose {@code METHOD path} starts with the prefix until {@link #allow} is called.
+   */
   public void refuse(String beginning, int code, String message) {
     refusals.put(beginning, status(code, message));
   }
@@ -107,10 +109,7 @@ public final class SimApiServer implements AutoCloseable {
     refusals.remove(beginning);
   }
 
-  /**
-   * The next request whose {@code METHOD path} has this in it is answered so; one after another
-   * when it is said more often.
-   */
+  /** Queues a response for the next request whose {@code METHOD path} contains the substring. */
   public void answerNext(String part, int code, Map<String, String> headers, String body) {
     MockResponse answer =
         new MockResponse()
@@ -121,7 +120,7 @@ public final class SimApiServer implements AutoCloseable {
     next.computeIfAbsent(part, _ -> new ConcurrentLinkedQueue<>()).add(answer);
   }
 
-  /** The body of a refusal. */
+  /** Returns the JSON body of a failure Status. */
   public static String failure(int code, String message) {
     return "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"status\":\"Failure\",\"code\":%d,\"message\":\"%s\"}"
         .formatted(code, message);
@@ -135,7 +134,7 @@ public final class SimApiServer implements AutoCloseable {
         .findFirst();
   }
 
-  /** Evictions are answered with 429. */
+  /** Rejects evictions with status 429. */
   public void forbidEvictions(String message) {
     evictionForbidden = Optional.of(message);
   }
@@ -144,7 +143,7 @@ public final class SimApiServer implements AutoCloseable {
     evictionForbidden = Optional.empty();
   }
 
-  /** Behaves as a server from before 1.22. */
+  /** Sets the supported Eviction API version, to simulate Kubernetes before 1.22. */
   public void knowsEvictionsOf(String version) {
     evictionVersion = version;
   }
@@ -153,7 +152,10 @@ public final class SimApiServer implements AutoCloseable {
     logs.put(pod, log);
   }
 
-  /** One that hangs over a watch that was cut as it began ends by itself, half a minute later. */
+  /**
+   * Stops the server. If it hangs on a watch that was closed while starting, it stops by itself 30
+   * seconds later.
+   */
   @Override
   public void close() {
     try {
@@ -250,7 +252,7 @@ public final class SimApiServer implements AutoCloseable {
           });
     }
 
-    /** A precondition that does not hold. */
+    /** Returns an error response if the pod is missing or its UID does not match. */
     private Optional<MockResponse> objection(RecordedRequest request, String pod) {
       Matcher wanted = WANTED_UID.matcher(request.getUtf8Body());
       String path = request.getPath().replace("/eviction", "");

@@ -34,9 +34,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Brokers that are well exactly when their pods are ready, with one partition on all of them. Time
- * is real until a pod is seen that cannot start, and then passes quickly: nobody has to wait out
- * the patience of a policy.
+ * Simulates brokers that share one partition and are healthy exactly when their pods are ready.
+ *
+ * <p>The clock runs fast while a pod cannot start, so that tests need not wait for policy timeouts.
  */
 final class SimKafka implements Observer, Actuator {
 
@@ -53,7 +53,7 @@ final class SimKafka implements Observer, Actuator {
     this.servers = List.copyOf(servers);
   }
 
-  /** What was seen last, by server. */
+  /** Returns the last observed statuses, by node ID. */
   SortedMap<Integer, PlatformStatus> readings() {
     return readings;
   }

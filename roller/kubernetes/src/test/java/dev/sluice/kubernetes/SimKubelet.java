@@ -21,12 +21,11 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes, starts and ends the pods of StatefulSets, as a controller, a scheduler and a kubelet would
- * and as a test says. Works against any API server.
+ * Simulates the StatefulSet controller, scheduler and kubelet against a mock or real API server.
  */
 public final class SimKubelet implements AutoCloseable {
 
-  /** Where everything is. */
+  /** The namespace of all test resources. */
   public static final String NAMESPACE = "kafka";
 
   private static final long PAUSE_NANOS = 50_000_000;
@@ -43,7 +42,7 @@ public final class SimKubelet implements AutoCloseable {
   private volatile @Nullable RuntimeException problem;
   private volatile boolean closed;
 
-  /** What runs in pods. */
+  /** Controls the processes that back the pods. */
   public interface Processes {
     void start(String pod);
 
@@ -51,7 +50,7 @@ public final class SimKubelet implements AutoCloseable {
 
     boolean ready(String pod);
 
-    /** Pods without anything in them, ready at once. */
+    /** Runs no processes; pods are ready immediately. */
     Processes NONE =
         new Processes() {
           @Override
@@ -67,7 +66,7 @@ public final class SimKubelet implements AutoCloseable {
         };
   }
 
-  /** What becomes of a pod. */
+  /** The simulated behavior of a pod. */
   public sealed interface Fate {
     record Runs() implements Fate {}
 
@@ -79,7 +78,7 @@ public final class SimKubelet implements AutoCloseable {
 
     record Crashes(int exitCode, String message) implements Fate {}
 
-    /** Nobody makes it. */
+    /** The pod is not recreated after deletion. */
     record NotMade() implements Fate {}
   }
 
@@ -89,7 +88,7 @@ public final class SimKubelet implements AutoCloseable {
     this.thread = Thread.ofPlatform().daemon().name("sim-kubelet").start(this::run);
   }
 
-  /** A StatefulSet whose pods have this label besides. */
+  /** Creates a StatefulSet whose pods have the given {@code role} label. */
   public void set(String name, int replicas, String role) {
     Map<String, String> labels = Map.of("app", "kafka", "role", role);
     client
@@ -129,7 +128,7 @@ public final class SimKubelet implements AutoCloseable {
     revise(name, "one");
   }
 
-  /** From now on its pods are made of another revision. */
+  /** Sets the revision from which new pods are created. */
   public void revise(String name, String revision) {
     client
         .apps()
@@ -154,22 +153,22 @@ public final class SimKubelet implements AutoCloseable {
             });
   }
 
-  /** From now on, and until told otherwise. */
+  /** Sets the behavior of the current pod and its replacements. */
   public void fate(String pod, Fate fate) {
     fates.put(pod, fate);
   }
 
-  /** Of the next pod of a name, and not of the one that there is. */
+  /** Sets a behavior that takes effect when the pod is next created. */
   public void fateOfNext(String pod, Fate fate) {
     later.put(pod, fate);
   }
 
-  /** How often a pod of a name was made. */
+  /** Returns how many times a pod with this name was created. */
   public int made(String pod) {
     return made.getOrDefault(pod, 0);
   }
 
-  /** What went wrong last, for those who wait in vain; it is tried again all the same. */
+  /** Returns the last reconciliation failure, for diagnosing test timeouts. */
   public Optional<RuntimeException> problem() {
     return Optional.ofNullable(problem);
   }
@@ -190,8 +189,7 @@ public final class SimKubelet implements AutoCloseable {
       try {
         reconcile();
       } catch (RuntimeException e) {
-        // Somebody else wrote, a pod is gone that was about to be written, the server refuses, a
-        // process does not start: once more. A controller that ends by that makes no pods any more.
+        // Conflicts, deleted pods and injected faults are expected. Retry in the next iteration.
         problem = e;
       }
       LockSupport.parkNanos(PAUSE_NANOS);

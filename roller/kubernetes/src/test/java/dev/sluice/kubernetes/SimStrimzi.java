@@ -6,9 +6,7 @@ import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.utils.Serialization;
 
-/**
- * The objects of one Kafka cluster that Strimzi runs, with one broker; no operator acts on them.
- */
+/** Creates the resources of a single-broker Strimzi cluster, without an operator. */
 final class SimStrimzi {
 
   static final String CLUSTER = "mine";
@@ -21,7 +19,7 @@ final class SimStrimzi {
     this.admin = admin;
   }
 
-  /** The Kafka resource, and whether its operator is paused. */
+  /** Writes the Kafka resource as either paused or ready. */
   void kafka(boolean paused) {
     kafka(paused, paused ? "ReconciliationPaused" : "Ready", "True");
   }
@@ -48,7 +46,7 @@ final class SimStrimzi {
         .createOr(io.fabric8.kubernetes.client.dsl.NonDeletingOperation::update);
   }
 
-  /** A pod set that wants its pod to be of the second revision, and its pod of the first. */
+  /** Creates a StrimziPodSet at revision {@code two} and its pod at revision {@code one}. */
   void brokers() {
     var set =
         object(

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** What follows from how a StatefulSet rolls its pods out. */
+/** Tests the handling of StatefulSet update strategies. */
 class StatefulSetsTest {
 
   private static final String ON_DELETE = "{ type: OnDelete }";
@@ -55,7 +55,7 @@ class StatefulSetsTest {
     return "{ type: RollingUpdate, rollingUpdate: { partition: %d } }".formatted(of);
   }
 
-  /** Of its pods, in their order: the first one has another number than nought. */
+  /** Returns the desired revisions in pod order. Ordinals start at 4. */
   private static List<String> wanted(OwnerInfo set) {
     assertThat(set.members()).containsOnlyKeys("kafka-4", "kafka-5", "kafka-6");
     return set.members().keySet().stream()

@@ -22,9 +22,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Pods that Strimzi's operator restarts too, by whichever way they are named in {@code roll.yaml}.
- */
+/** Tests that Strimzi pods are recognized however {@code roll.yaml} selects them. */
 class StrimziPodsTest {
 
   private static final NodeConfig SERVER =

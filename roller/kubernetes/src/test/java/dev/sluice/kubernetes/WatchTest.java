@@ -21,10 +21,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What an API server does to those who list and watch: it ends, forgets, throttles and forbids. */
+/**
+ * Tests list and watch requests under disconnects, expiry, throttling and authorization failures.
+ */
 class WatchTest {
 
-  /** What is missed is found out after 35 seconds. */
+  /** Exceeds the 35 seconds needed to detect a stalled watch. */
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 
   private static final String PODS = "GET /api/v1/namespaces/kafka/pods?";
@@ -67,7 +69,8 @@ class WatchTest {
       awaitWakings(1);
       pod("kafka-1");
       awaitWakings(
-          2); // by then the watch stands: the mock stops for half a minute when it is cut before
+          // Wait until the watch is established; closing it earlier hangs the mock for 30 seconds.
+          2);
       int watches = watches();
       relay.sever();
       await("another watch").atMost(PATIENCE).until(() -> watches() > watches);
@@ -168,8 +171,6 @@ class WatchTest {
     assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofMillis(990));
     assertThat(asked(PODS)).isEqualTo(2);
   }
-
-  // --- words of the tests
 
   private void pod(String name) {
     admin

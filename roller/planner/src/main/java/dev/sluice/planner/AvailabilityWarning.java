@@ -3,12 +3,12 @@ package dev.sluice.planner;
 import java.time.Duration;
 import java.util.List;
 
-/** What an action costs although it is allowed. */
+/** An availability impact of an action that is nevertheless allowed. */
 public sealed interface AvailabilityWarning {
 
   String sentence();
 
-  /** A quorum of one or two cannot keep its majority. */
+  /** A quorum of one or two voters loses its majority during the restart. */
   record NoQuorum(Duration about) implements AvailabilityWarning {
     @Override
     public String sentence() {
@@ -17,10 +17,10 @@ public sealed interface AvailabilityWarning {
   }
 
   /**
-   * Partitions with no more replicas than their minimum take no writes meanwhile.
+   * Partitions whose replication factor does not exceed min ISR reject writes during the restart.
    *
-   * @param named some of them, at most {@link PartitionSafety#NAMED_MAX}
-   * @param partitions all of them
+   * @param named a sample of the partition names
+   * @param partitions the total number of affected partitions
    */
   record Unavailable(List<String> named, int partitions, Duration about)
       implements AvailabilityWarning {
@@ -39,7 +39,7 @@ public sealed interface AvailabilityWarning {
     }
   }
 
-  /** The wanted margin does not fit the replication factor. */
+  /** The replication factor of some partitions is too low for the requested min ISR margin. */
   record MarginReduced(int partitions, int wanted) implements AvailabilityWarning {
     @Override
     public String sentence() {

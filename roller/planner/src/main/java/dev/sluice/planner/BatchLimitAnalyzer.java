@@ -11,15 +11,13 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * Finds the partitions that keep batches small: for every batch, the servers of later batches that
- * came nearest to joining it, and what forbade it.
+ * Explains why batches are not larger. For each batch, finds the nodes of later batches that have
+ * the fewest conflicting partitions.
  */
 final class BatchLimitAnalyzer {
 
-  /** The most servers named for one batch. */
   static final int SERVERS_MAX = 8;
 
-  /** The most partitions named for one server. */
   static final int PARTITIONS_MAX = 16;
 
   private final PartitionSafety safety;
@@ -46,7 +44,9 @@ final class BatchLimitAnalyzer {
     }
   }
 
-  /** For each batch, the nearest misses first. */
+  /**
+   * Returns the excluded nodes of each batch, those with the fewest conflicting partitions first.
+   */
   List<List<Limiting>> find() {
     int[][] counts = new int[sizes.length][];
     Arrays.setAll(counts, batch -> sizes[batch] < sizeMax ? new int[servers.size()] : new int[0]);
@@ -72,7 +72,7 @@ final class BatchLimitAnalyzer {
     void missed(PartitionCursor partition, int node, int batch);
   }
 
-  /** Every partition that keeps a server from an earlier batch. */
+  /** Visits every partition that prevents a node from joining an earlier batch. */
   private void forEachMiss(Visitor visitor) {
     safety
         .read()

@@ -3,20 +3,20 @@ package dev.sluice.planner;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Why a server that needs something is not acted upon now. */
+/** The reason why a node's required action cannot be taken now. */
 public sealed interface BlockReason {
 
-  /** The rule that forbids it. */
+  /** Returns the rule that blocks the action. */
   SafetyRule rule();
 
-  /** One clause that follows the server's name. */
+  /** Returns a clause to print after the node's name. */
   String sentence();
 
   /**
-   * Partitions would have too few in sync.
+   * The restart would leave partitions with too few in-sync replicas.
    *
-   * @param named some of them, at most {@link PartitionSafety#NAMED_MAX}
-   * @param count all of them
+   * @param named a sample of the partitions
+   * @param count the total number of affected partitions
    */
   record PartitionsTooThin(List<PartitionIsrStatus> named, int count) implements BlockReason {
     public PartitionsTooThin {
@@ -34,7 +34,7 @@ public sealed interface BlockReason {
     }
   }
 
-  /** It may be the last to know what partitions below their minimum have acknowledged (KIP-966). */
+  /** The node may hold the only complete log of a partition that is below min ISR (KIP-966). */
   record MayBeLastLeader(List<PartitionIsrStatus> named, int count) implements BlockReason {
     public MayBeLastLeader {
       named = List.copyOf(named);
@@ -51,7 +51,7 @@ public sealed interface BlockReason {
     }
   }
 
-  /** Without it too few voters would be caught up. */
+  /** The restart would leave too few caught-up voters. */
   record QuorumTooThin(List<Integer> caughtUp, int voters) implements BlockReason {
     public QuorumTooThin {
       caughtUp = List.copyOf(caughtUp);
@@ -69,7 +69,7 @@ public sealed interface BlockReason {
     }
   }
 
-  /** Nothing is restarted while nobody knows whether there is an active controller. */
+  /** It is unknown whether there is an active controller. */
   record QuorumUnknown(String why) implements BlockReason {
     @Override
     public SafetyRule rule() {
@@ -82,7 +82,7 @@ public sealed interface BlockReason {
     }
   }
 
-  /** Every controller says that there is none. */
+  /** Every controller reports that the quorum has no leader. */
   record QuorumLost() implements BlockReason {
     @Override
     public SafetyRule rule() {
@@ -95,7 +95,7 @@ public sealed interface BlockReason {
     }
   }
 
-  /** The active controller goes last of all controllers: every change of it costs. */
+  /** The active controller restarts after the other controllers, to avoid repeated elections. */
   record ActiveGoesLast(List<Integer> others) implements BlockReason {
     public ActiveGoesLast {
       others = List.copyOf(others);
@@ -112,7 +112,7 @@ public sealed interface BlockReason {
     }
   }
 
-  /** Nobody knows what its partitions need. */
+  /** The partitions could not be described. */
   record PartitionsUnknown(String why) implements BlockReason {
     @Override
     public SafetyRule rule() {
@@ -138,7 +138,7 @@ public sealed interface BlockReason {
     }
   }
 
-  /** The ground moves. */
+  /** A partition reassignment involves the node, or reassignments could not be listed. */
   record BeingReassigned(String what) implements BlockReason {
     @Override
     public SafetyRule rule() {
@@ -151,7 +151,7 @@ public sealed interface BlockReason {
     }
   }
 
-  /** Its platform would not let it be restarted. */
+  /** The platform would reject the restart. */
   record ForbiddenByPlatform(String why) implements BlockReason {
     @Override
     public SafetyRule rule() {
@@ -164,7 +164,7 @@ public sealed interface BlockReason {
     }
   }
 
-  /** Its own condition forbids it. */
+  /** The node's own state does not allow the action. */
   record InCondition(NodeState condition) implements BlockReason {
     @Override
     public SafetyRule rule() {
@@ -184,7 +184,7 @@ public sealed interface BlockReason {
     }
   }
 
-  /** What it needs is not known. */
+  /** It is unknown whether the node requires an action. */
   record NeedUnknown(String why) implements BlockReason {
     @Override
     public SafetyRule rule() {
@@ -211,7 +211,7 @@ public sealed interface BlockReason {
     }
   }
 
-  /** A change was made and has not had its time to show. */
+  /** A dynamic config update has not had time to take effect. */
   record ChangeUnderWay() implements BlockReason {
     @Override
     public SafetyRule rule() {
@@ -224,7 +224,7 @@ public sealed interface BlockReason {
     }
   }
 
-  /** What was planned for it no longer fits what it is. */
+  /** The planned action no longer matches the latest observation. */
   record SomethingElseNow(RollStage planned) implements BlockReason {
     @Override
     public SafetyRule rule() {
@@ -237,7 +237,7 @@ public sealed interface BlockReason {
     }
   }
 
-  /** Each may go, and no longer all together. */
+  /** The nodes of the batch can restart individually, but no longer together. */
   record NotTogether() implements BlockReason {
     @Override
     public SafetyRule rule() {
@@ -250,7 +250,7 @@ public sealed interface BlockReason {
     }
   }
 
-  /** A person froze it. */
+  /** The operator excluded the node from the roll. */
   record Frozen() implements BlockReason {
     @Override
     public SafetyRule rule() {

@@ -3,7 +3,7 @@ package dev.sluice.planner;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A server, and why it is not acted upon now. */
+/** A node and the reason why its required action is blocked. */
 public record BlockedNode(int server, BlockReason why) {
 
   public String sentence() {

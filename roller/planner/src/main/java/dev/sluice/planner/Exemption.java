@@ -1,8 +1,4 @@
 package dev.sluice.planner;
 
-/**
- * A person takes the blame: one rule, for one server. Every plan that makes use of it says so.
- *
- * @param server its id
- */
+/** The operator's permission to bypass one safety rule for one node. Decisions report each use. */
 public record Exemption(int server, SafetyRule rule) {}

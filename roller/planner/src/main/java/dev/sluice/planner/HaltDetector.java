@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Looks for what must stop a roll. */
+/** Detects the conditions that halt a roll. */
 final class HaltDetector {
 
   private final Instant now;

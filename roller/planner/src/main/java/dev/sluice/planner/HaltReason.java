@@ -3,12 +3,12 @@ package dev.sluice.planner;
 import java.time.Duration;
 import java.util.List;
 
-/** Why to stop. */
+/** The reason why a roll halted. */
 public sealed interface HaltReason {
 
   String sentence();
 
-  /** A server acted upon is not back in time: no second one is risked. */
+  /** A restarted node stopped making progress before it became ready. */
   record DidNotComeBack(int server, NodeState condition, Duration withoutProgress)
       implements HaltReason {
     @Override
@@ -18,7 +18,7 @@ public sealed interface HaltReason {
     }
   }
 
-  /** The very reason of a restart is there again after it. */
+  /** The reason for a restart is still present after the restart. */
   record Loop(int server, RestartReason reason) implements HaltReason {
     @Override
     public String sentence() {
@@ -27,7 +27,7 @@ public sealed interface HaltReason {
     }
   }
 
-  /** It was restarted often enough for one kind of reason. */
+  /** A node reached the restart limit for one kind of reason. */
   record TooManyRestarts(int server, RestartReason reason, int restarts) implements HaltReason {
     @Override
     public String sentence() {
@@ -50,7 +50,9 @@ public sealed interface HaltReason {
     }
   }
 
-  /** A server is down and a restart would not change what it runs: others may go the same way. */
+  /**
+   * A node is down although it is up to date, so other nodes may also fail if they are restarted.
+   */
   record DownAndCurrent(int server, NodeState condition) implements HaltReason {
     @Override
     public String sentence() {
@@ -76,7 +78,7 @@ public sealed interface HaltReason {
   /** A config change lacks the operator's approval or cannot be applied as requested. */
   record ConfigRejected(String sentence) implements HaltReason {}
 
-  /** Something is needed, nothing was allowed, and nothing changed. */
+  /** All required actions were blocked, and no node made progress within the timeout. */
   record NothingMoved(Duration waited, List<BlockedNode> blocked) implements HaltReason {
     public NothingMoved {
       blocked = List.copyOf(blocked);

@@ -6,13 +6,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * How things stood when a roll had halted, for a roller that nobody commands: it begins again only
- * when what stopped it is over, or something else is wanted.
+ * The state of the cluster after a halt. An unattended roller starts a new roll only when the cause
+ * is resolved or the required actions change.
  *
- * @param culprit the server whose state stopped it; empty when it was none, or when its being well
- *     would not change the reason
- * @param blocked whether nothing was allowed
- * @param needs what each server needed then, by id; those that needed nothing are not there
+ * @param culprit the node that caused the halt; empty if no node's recovery would resolve it
+ * @param blocked whether the roll halted because all actions were blocked
+ * @param needs the required actions by node ID, omitting nodes that require none
  */
 public record HaltSnapshot(
     Optional<Integer> culprit, boolean blocked, SortedMap<Integer, String> needs) {
@@ -22,9 +21,9 @@ public record HaltSnapshot(
   }
 
   /**
-   * After a halt.
+   * Captures the state after a halt.
    *
-   * @param since a plan made of a look after it, with nothing remembered
+   * @param since a decision made after the halt, with an empty history
    */
   public static HaltSnapshot of(HaltReason why, RollDecision since) {
     Optional<Integer> culprit =
@@ -39,9 +38,9 @@ public record HaltSnapshot(
   }
 
   /**
-   * Whether a roll may begin again.
+   * Returns whether a new roll may start.
    *
-   * @param now a plan made of a look, with nothing remembered
+   * @param now a decision made from a new snapshot, with an empty history
    */
   public boolean isOver(RollDecision now) {
     boolean cured =
@@ -70,7 +69,7 @@ public record HaltSnapshot(
     return !before.equals(after);
   }
 
-  /** What each server needs, by id; those that need nothing are not there. */
+  /** Describes the required actions by node ID, omitting nodes that require none. */
   public static SortedMap<Integer, String> needs(RollDecision plan) {
     SortedMap<Integer, String> needs = new TreeMap<>();
     for (NodeAssessment server : plan.servers()) {

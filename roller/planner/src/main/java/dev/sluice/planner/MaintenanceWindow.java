@@ -12,11 +12,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * When actions may start. What was started is always followed to its end.
+ * A recurring period in which actions may start. A started action continues after the window
+ * closes.
  *
- * @param days on which it opens
- * @param from local time at which it opens
- * @param length positive, at most a day; it may pass midnight
+ * @param days the days on which the window opens
+ * @param from the local time at which the window opens
+ * @param length positive and at most one day; may extend past midnight
  */
 public record MaintenanceWindow(Set<DayOfWeek> days, LocalTime from, Duration length, ZoneId zone) {
 
@@ -28,13 +29,13 @@ public record MaintenanceWindow(Set<DayOfWeek> days, LocalTime from, Duration le
     days = Collections.unmodifiableSet(EnumSet.copyOf(days));
   }
 
-  /** Whether it is open. */
+  /** Returns whether the window is open at the given time. */
   public boolean contains(Instant instant) {
     ZonedDateTime local = instant.atZone(zone);
     return opensAndHolds(local, 0) || opensAndHolds(local, 1);
   }
 
-  /** The next time that it opens after an instant. */
+  /** Returns the first opening time after the given time. */
   public Instant nextOpening(Instant after) {
     ZonedDateTime opening = after.atZone(zone).with(from);
     while (!opening.toInstant().isAfter(after) || !days.contains(opening.getDayOfWeek())) {

@@ -26,7 +26,8 @@ public record ManagedConfigs(Map<Integer, Set<ManagedConfig>> byNode) {
   }
 
   /**
-   * Adds the configs that a plan is about to set, and drops those that were replaced or deleted.
+   * Adds the configs that a decision is about to set, and drops those that were replaced or
+   * deleted.
    */
   ManagedConfigs after(RollDecision plan) {
     Map<Integer, Set<ManagedConfig>> next = new TreeMap<>();

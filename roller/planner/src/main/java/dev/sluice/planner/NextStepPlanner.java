@@ -15,7 +15,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** One decision, from one view. Lives as long as the decision. */
+/** Makes one decision from one cluster snapshot. Instances are not reused. */
 final class NextStepPlanner {
 
   private final ClusterSnapshot view;
@@ -41,7 +41,7 @@ final class NextStepPlanner {
     this.configChecks = new ConfigChecks(servers, view.estimatedChanges(), policy);
   }
 
-  /** No reading decides that is too old, or that was taken before we changed what it shows. */
+  /** Discards observations that are too old or that predate the last action. */
   private static ClusterSnapshot fresh(
       ClusterSnapshot seen, RollHistory memory, RollPolicy policy) {
     Instant young = seen.now().minus(policy.patience().readingAgeMax());
@@ -159,7 +159,10 @@ final class NextStepPlanner {
     return servers.stream().filter(server -> server.awaited() == Awaited.YES).toList();
   }
 
-  /** The first stage in which anything is allowed: by safety, not by phase. */
+  /**
+   * Returns the action of the first stage that has a safe one. A blocked stage does not delay later
+   * stages.
+   */
   private Optional<RollDecision> act() {
     blocked.addAll(staging.blocked());
     for (RollStage stage : RollStage.values()) {
@@ -201,7 +204,8 @@ final class NextStepPlanner {
         otherControllers().ifPresent(own::add);
       }
       if (stage == RollStage.NOT_READY && !(server.condition() instanceof NodeState.NotReady)) {
-        own.add(StageAssigner.blockOf(server)); // here by exemption only, and that is recorded
+        // Only an exemption puts the node in this stage, so record its use.
+        own.add(StageAssigner.blockOf(server));
       }
       boolean free = true;
       for (BlockReason block : own) {
@@ -244,7 +248,10 @@ final class NextStepPlanner {
         : List.of(allowed.getFirst());
   }
 
-  /** One voter alone may bring no quorum back, and there is none that all of them could harm. */
+  /**
+   * Selects all voters, because one alone may not restore the quorum and there is no quorum to
+   * lose.
+   */
   private List<NodeAssessment> votersOfNoQuorum(List<NodeAssessment> allowed) {
     List<NodeAssessment> voters =
         allowed.stream()
@@ -259,7 +266,7 @@ final class NextStepPlanner {
       return allowed;
     }
     if (partitions.isEmpty()) {
-      return List.of(allowed.getFirst()); // a person said so, for each of them
+      return List.of(allowed.getFirst()); // Each of these brokers has an exemption.
     }
     List<Integer> ids = allowed.stream().map(NodeAssessment::server).toList();
     int[] first = BatchSolver.of(partitions.get().puzzle(ids, policy.maxParallel())).getFirst();

@@ -11,13 +11,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What is thought of one server.
+ * The state and required action of one node.
  *
- * @param configuration how its configuration differs from the desired one; empty if unknown
- * @param process when its process started or its phase began, which tells one process from the next
- * @param lacking partitions of which it holds a replica that is not in sync
- * @param fenced whether the controllers are known to fence it: it serves no partition
- * @param awaited whether we acted on it and wait for it
+ * @param configuration the difference from the desired configuration; empty if unknown
+ * @param process when the process started or entered its current state; identifies the process
+ * @param lacking the number of the node's replicas that are not in the ISR
+ * @param fenced whether the broker is known to be fenced
+ * @param awaited the status of the roller's pending restart of this node
  */
 public record NodeAssessment(
     int server,
@@ -30,17 +30,17 @@ public record NodeAssessment(
     boolean fenced,
     Awaited awaited) {
 
-  /** Whether we wait for a server on which we acted. */
+  /** The status of a restart that the roller initiated. */
   public enum Awaited {
-    /** We did not act on it, or it came back long ago. */
+    /** No restart is pending. */
     NO,
-    /** We acted on it, and it is on its way. */
+    /** The node is not ready yet. */
     YES,
-    /** We acted on it, and its time is up. */
+    /** The node made no progress within the timeout. */
     OVERDUE,
-    /** We meant to act on it, and nothing happened: the roller ended in between. */
+    /** The restart was recorded but never started, for example because the roller crashed. */
     NOT_BEGUN,
-    /** We acted on it, and it is back. */
+    /** The node restarted and is ready. */
     RETURNED
   }
 
@@ -65,12 +65,12 @@ public record NodeAssessment(
     return condition instanceof Steady;
   }
 
-  /** Whether it is known, not just feared, that it does not serve. */
+  /** Returns whether the node is known not to be serving. False if its state is unknown. */
   boolean positivelyAway() {
     return condition instanceof NodeState.NotRunning || condition instanceof NodeState.NotReady;
   }
 
-  /** One line of the table that is printed at every action. */
+  /** Returns a one-line summary of the state and the required action. */
   public String sentence() {
     return "server %d is %s; %s".formatted(server, condition.sentence(), need.sentence());
   }

@@ -18,10 +18,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Gives every server its condition and its need. */
+/** Determines the state and required action of each node. */
 final class NodeClassifier {
 
-  /** Clocks that differ by more than this tell nothing about what was before what. */
+  /** With a larger skew, timestamps cannot be used to order events. */
   private static final Duration CLOCKS_DIFFER = Duration.ofSeconds(10);
 
   private final Instant now;
@@ -31,9 +31,7 @@ final class NodeClassifier {
   private final RollPolicy policy;
   private final RollTimeouts patience;
 
-  /**
-   * @param view of facts that are young enough to decide on
-   */
+  /** Creates a classifier for a snapshot from which stale observations have been removed. */
   NodeClassifier(ClusterSnapshot view, RollHistory memory, RollPolicy policy) {
     this.now = view.now();
     this.partitions = view.partitions();
@@ -71,8 +69,6 @@ final class NodeClassifier {
             .map(outstanding -> awaited(outstanding, known, condition, process))
             .orElse(Awaited.NO));
   }
-
-  // --- the condition
 
   private NodeState condition(NodeStatus server, NodeHistory known, int lacking) {
     return switch (server.platform()) {
@@ -141,7 +137,10 @@ final class NodeClassifier {
         : new NodeState.Recovering(recovery.logs(), recovery.segments(), Optional.of(still));
   }
 
-  /** Only a probe that positively denies a recovery makes it not ready; silence does not. */
+  /**
+   * A node is not ready only if the probe rules out log recovery. If the probe fails, the state is
+   * unknown.
+   */
   private NodeState notServing(NodeStatus server, PlatformStatus platform, String why) {
     if (!lasts(platform.since(), patience.startGrace())) {
       return new NodeState.Starting(platform.since());
@@ -199,8 +198,6 @@ final class NodeClassifier {
     return Duration.between(since, now).compareTo(atLeast) >= 0;
   }
 
-  // --- the need
-
   private RequiredAction need(NodeStatus server, NodeHistory known, NodeState condition) {
     List<RestartReason> reasons = new ArrayList<>();
     List<String> unknown = new ArrayList<>();
@@ -208,7 +205,8 @@ final class NodeClassifier {
       case Known<PlatformStatus>(PlatformStatus platform, _) -> {
         platformReasons(platform, known, reasons);
         if (fromTheFuture(platform) && !platform.asked().isEmpty()) {
-          unknown.add(clocksDiffer(platform)); // whether it has done what was asked for
+          // The node may already have restarted since the request.
+          unknown.add(clocksDiffer(platform));
         }
       }
       case Missing<PlatformStatus>(String why) -> unknown.add("its platform: " + why);
@@ -261,8 +259,6 @@ final class NodeClassifier {
       }
     }
   }
-
-  // --- what we wait for
 
   private Awaited awaited(
       Outstanding outstanding, NodeHistory known, NodeState condition, Optional<Instant> process) {

@@ -10,17 +10,17 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What is remembered of one server.
+ * The history of one node in a roll.
  *
- * @param outstanding the restart that it has not come back from
- * @param restarts how often it was restarted, by kind of reason
- * @param cured the reasons of its last restart, once it is back from it
+ * @param outstanding the restart that has not completed yet
+ * @param restarts the number of restarts by kind of reason
+ * @param cured the reasons for the last restart, once it has completed
  * @param reconfigurations the number of dynamic updates attempted in this roll
  * @param reconfiguredAt the time of the last update; empty once it has taken effect
- * @param progress the best that was seen of it since we acted, or since it was last steady
- * @param settledSince since when all is well, as long as that is being watched
- * @param returns how many restarts it came back from
- * @param returning how long these took, together
+ * @param progress the furthest progress since the node was restarted or last ready
+ * @param settledSince when the node became healthy, while the minimum ready time is running
+ * @param returns the number of completed restarts
+ * @param returning the total duration of the completed restarts
  */
 public record NodeHistory(
     Optional<Outstanding> outstanding,
@@ -51,10 +51,10 @@ public record NodeHistory(
   }
 
   /**
-   * A restart that the server has not come back from.
+   * A restart that has not completed.
    *
-   * @param process the process, or the phase without one, that we acted on
-   * @param lacking in-sync sets that it was missing from before
+   * @param process identifies the process before the restart
+   * @param lacking the number of replicas that were already out of sync before the restart
    */
   public record Outstanding(
       Instant at, Optional<Instant> process, List<RestartReason> reasons, int lacking) {
@@ -93,15 +93,15 @@ public record NodeHistory(
     };
   }
 
-  /** Whether something went forward, so that being blocked is not the same as being stuck. */
+  /** Returns whether the node made progress, which resets the blocked timeout. */
   boolean movedFrom(NodeHistory before) {
     return !progress.map(RestartProgress::at).equals(before.progress.map(RestartProgress::at))
         && progress.isPresent();
   }
 
   /**
-   * Whether we restarted it for this, and another process runs since: then it is done, whatever its
-   * clock says about when it began.
+   * Returns whether the roller restarted the node for this request. Compares process identity, so
+   * it is not affected by clock skew.
    */
   boolean restartedFor(RestartReason.Asked reason, PlatformStatus platform) {
     return outstanding

@@ -4,13 +4,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** How one server is. Exactly one at a time, each with the facts that make it so. */
+/** The state of a node, with the observations that support it. */
 public sealed interface NodeState {
 
-  /** One clause, without the server's name, that says how it is and why. */
+  /** Describes the state in a clause that omits the node's name. */
   String sentence();
 
-  /** A short name for tables. */
+  /** Returns the name used in tables, metrics and JSON. */
   default String name() {
     return switch (this) {
       case Unknown _ -> "Unknown";
@@ -23,7 +23,7 @@ public sealed interface NodeState {
     };
   }
 
-  /** Whether its replicas and its vote count in sums about what is left when others go. */
+  /** Returns whether the safety checks can rely on the node's replicas and vote. */
   default boolean counts() {
     return switch (this) {
       case Steady _, CatchingUp _ -> true;
@@ -31,7 +31,7 @@ public sealed interface NodeState {
     };
   }
 
-  /** Could not be observed. Never a reason to restart. */
+  /** The node could not be observed. This is never a reason to restart it. */
   record Unknown(String why) implements NodeState {
     @Override
     public String sentence() {
@@ -39,7 +39,7 @@ public sealed interface NodeState {
     }
   }
 
-  /** Does not run, and nothing says that it is about to. */
+  /** The node has no process and is not expected to start. */
   record NotRunning(String why, Instant since) implements NodeState {
     @Override
     public String sentence() {
@@ -47,7 +47,7 @@ public sealed interface NodeState {
     }
   }
 
-  /** On its way up, within its grace. */
+  /** The node is starting and the startup timeout has not expired. */
   record Starting(Instant since) implements NodeState {
     @Override
     public String sentence() {
@@ -56,9 +56,9 @@ public sealed interface NodeState {
   }
 
   /**
-   * Replays its logs after an unclean stop.
+   * The node is in log recovery after an unclean shutdown.
    *
-   * @param stalledFor how long no progress was seen, when that is longer than it should be
+   * @param stalledFor the time without progress, if it has reached the recovery stall timeout
    */
   record Recovering(int logs, int segments, Optional<Duration> stalledFor) implements NodeState {
     @Override
@@ -73,7 +73,10 @@ public sealed interface NodeState {
     }
   }
 
-  /** Runs, past its grace, does not serve, and positively does not recover. */
+  /**
+   * The node is running but not serving after the startup timeout, and is known not to be in log
+   * recovery.
+   */
   record NotReady(String why, Instant since) implements NodeState {
     @Override
     public String sentence() {
@@ -82,17 +85,16 @@ public sealed interface NodeState {
   }
 
   /**
-   * Ready, and not yet back where it was.
+   * The node responds to requests but has not fully rejoined the cluster.
    *
-   * @param fenced by the controllers
-   * @param lacking in-sync sets that it was in before and is not in now; {@link #LACKING_UNKNOWN}
-   *     when the partitions could not be read
-   * @param settledSince since when all of that is well, when only the hold is left
+   * @param fenced whether the broker is fenced
+   * @param lacking the number of ISRs that the node has yet to rejoin, or {@link #LACKING_UNKNOWN}
+   * @param settledSince when the node became healthy, if only the minimum ready time remains
    */
   record CatchingUp(boolean fenced, int lacking, Optional<Instant> settledSince)
       implements NodeState {
 
-    /** The partitions could not be read. */
+    /** Indicates that the partitions could not be described. */
     public static final int LACKING_UNKNOWN = -1;
 
     @Override
@@ -111,7 +113,7 @@ public sealed interface NodeState {
     }
   }
 
-  /** Serves, and has done so for long enough. */
+  /** The node has been serving for at least the minimum ready time. */
   record Steady() implements NodeState {
     @Override
     public String sentence() {

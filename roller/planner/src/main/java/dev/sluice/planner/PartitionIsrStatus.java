@@ -8,13 +8,12 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * How one partition stands, when it forbids something.
+ * The ISR status of a partition that blocks a restart.
  *
- * @param replicas the servers that hold it
- * @param inSync its in-sync set, by Kafka's account
- * @param minimum its {@code min.insync.replicas}
- * @param margin in-sync replicas wanted on top
- * @param missing replicas that do not count, each with the reason
+ * @param inSync the ISR as Kafka reports it
+ * @param minimum the topic's {@code min.insync.replicas}
+ * @param margin the number of in-sync replicas required above the minimum
+ * @param missing the reason why each replica cannot be relied on, by node ID
  */
 public record PartitionIsrStatus(
     String topic,
@@ -31,7 +30,7 @@ public record PartitionIsrStatus(
     missing = Collections.unmodifiableSortedMap(new TreeMap<>(missing));
   }
 
-  /** Names the partition, its in-sync set and who is missing. */
+  /** Describes the partition, its ISR and its unavailable replicas. */
   public String sentence() {
     return "%s-%d (in sync %s of %s, minimum %d%s%s)"
         .formatted(

@@ -13,12 +13,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What partitions forbid. A replica counts when Kafka says that it is in sync <em>and</em> its
- * server is well: an in-sync set is up to a session time-out late in noticing a death.
+ * Checks that restarts leave every partition with enough in-sync replicas.
+ *
+ * <p>A replica counts only if it is in the ISR and its node is serving, because a failed broker can
+ * stay in the ISR until its session times out.
  */
 final class PartitionSafety {
 
-  /** The most partitions that one block names. */
+  /** The maximum number of partitions listed in one block reason or warning. */
   static final int NAMED_MAX = 8;
 
   private final PartitionTable partitions;
@@ -36,7 +38,9 @@ final class PartitionSafety {
   private BatchConstraints.Builder puzzle = BatchConstraints.builder(0);
 
   /**
-   * @param assumedBack servers whose replicas are all taken to be in sync, for a look ahead
+   * Creates the checks for one snapshot.
+   *
+   * @param assumedBack nodes whose replicas are all assumed to be in sync, for planning later steps
    */
   PartitionSafety(
       PartitionTable partitions,
@@ -55,7 +59,7 @@ final class PartitionSafety {
     for (int i = 0; i < ids.length; i++) {
       NodeAssessment server = servers.get(ids[i]);
       if (server == null) {
-        continue; // nobody looks at it: it does not count
+        continue; // The replicas of an unobserved node do not count.
       }
       this.assumedBack[i] = assumedBack.contains(ids[i]);
       counts[i] = server.condition().counts() || this.assumedBack[i];
@@ -66,21 +70,26 @@ final class PartitionSafety {
     }
   }
 
-  /** Partitions that got a smaller margin than wanted, as of the last look. */
+  /**
+   * Returns the number of partitions in the last scan that have too few replicas for the margin.
+   */
   int marginReduced() {
     return marginReduced;
   }
 
   /**
-   * Why each of these servers, alone, may not be restarted now; nothing for those that may. One
-   * pass over all partitions, kept until another set of servers is asked about.
+   * Returns the reasons that block each candidate's individual restart, omitting unblocked
+   * candidates. Scans all partitions and caches the result until the candidates change.
    */
   SortedMap<Integer, List<BlockReason>> blocks(List<Integer> candidates) {
     survey(candidates);
     return blocks;
   }
 
-  /** Which of these servers may go together, each of which may go alone. */
+  /**
+   * Returns the constraints on restarting the candidates together. Each must be safe to restart
+   * alone.
+   */
   BatchConstraints puzzle(List<Integer> candidates, int sizeMax) {
     survey(candidates);
     // Brokers that are exempt from the visibility rule may share a hidden partition.
@@ -124,9 +133,9 @@ final class PartitionSafety {
   }
 
   /**
-   * Partitions that these servers take below their minimum whatever the order: none to spare.
+   * Partitions that drop below min ISR in any restart order, because they have no spare replica.
    *
-   * @param named some of them
+   * @param named a sample of the partition names
    */
   record NoneToSpare(List<String> named, int count) {}
 
@@ -158,7 +167,7 @@ final class PartitionSafety {
     return false;
   }
 
-  /** The nodes that a restart takes out of a partition's in-sync set; how many. */
+  /** Stores the indexes of the candidates in the partition's live ISR and returns their number. */
   int members(PartitionCursor partition, int[] nodes, int[] into) {
     int count = 0;
     for (int i = 0; i < partition.size(); i++) {
@@ -170,7 +179,7 @@ final class PartitionSafety {
     return count;
   }
 
-  /** In-sync replicas that a partition must keep. */
+  /** Returns the number of in-sync replicas that the partition must keep. */
   int floor(PartitionCursor partition) {
     return partition.minimum() + usedMargin(partition);
   }
@@ -183,7 +192,7 @@ final class PartitionSafety {
     return present;
   }
 
-  /** Numbers candidates from 0, by the place of their server; -1 for all others. */
+  /** Maps each node index of the partition table to its index in {@code candidates}, or to -1. */
   int[] nodes(List<Integer> candidates) {
     Map<Integer, Integer> numbers = new HashMap<>();
     for (int i = 0; i < candidates.size(); i++) {
@@ -225,7 +234,7 @@ final class PartitionSafety {
     for (int i = 0; i < partition.size(); i++) {
       int index = partition.index(i);
       if (nodes[index] < 0 || stopped[index]) {
-        continue; // what does not run takes nothing away when it is started
+        continue; // Starting a stopped node cannot shrink the ISR.
       }
       boolean takesAway = in(partition, i) && !idle[index];
       int left = present - (takesAway && counts[index] ? 1 : 0);
@@ -251,7 +260,7 @@ final class PartitionSafety {
     blocks.computeIfAbsent(server, _ -> new ArrayList<>()).add(block);
   }
 
-  /** Partitions found against servers: all counted, a few named. */
+  /** Counts the partitions that block each node and keeps a few examples. */
   private final class Findings {
     private final SortedMap<Integer, List<PartitionIsrStatus>> named = new TreeMap<>();
     private final Map<Integer, Integer> counts = new HashMap<>();

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.stream.Collectors;
 
-/** How values are said. */
+/** Formats values for planner messages. */
 final class PlanFormat {
 
   private PlanFormat() {}

@@ -9,19 +9,19 @@ public final class Planner {
   private Planner() {}
 
   /**
-   * The next plan. Whoever obeys it observes again before asking for another: no plan outlives the
-   * view that it was made from, and readings taken before the last action do not decide.
+   * Decides the next step. The caller must take a new snapshot before each call; observations that
+   * predate the last action are ignored.
    *
-   * @param view what was seen, complete or not
-   * @param memory what {@link RollHistory#after} made of the plans before
+   * @param view the observed cluster state, which may be incomplete
+   * @param memory the result of applying {@link RollHistory#after} to all previous decisions
    */
   public static RollDecision next(ClusterSnapshot view, RollHistory memory, RollPolicy policy) {
     return new NextStepPlanner(view, memory, policy).plan();
   }
 
   /**
-   * Whether a decision about this view needs its partitions. They are by far the most expensive
-   * fact, and nobody describes them when there is nothing to do.
+   * Returns whether a decision needs the partitions, which are by far the most expensive
+   * observation.
    */
   public static boolean looksAtPartitions(
       ClusterSnapshot view, RollHistory memory, RollPolicy policy) {
@@ -29,25 +29,23 @@ public final class Planner {
   }
 
   /**
-   * Whether a batch is still allowed, by a fresh look taken immediately before it is acted on and
-   * before it is written down.
+   * Verifies a batch against a new snapshot, immediately before it is journaled and executed.
    *
-   * @param act the plan
-   * @param memory what the plan was made from
-   * @return who of the batch may not be acted upon now, and why; empty when all may, together
+   * @param memory the history from which the decision was made
+   * @return the blocked nodes of the batch; empty if the whole batch is still safe
    */
   public static List<BlockedNode> recheck(
       RollDecision.Act act, ClusterSnapshot fresh, RollHistory memory, RollPolicy policy) {
     return new NextStepPlanner(fresh, memory, policy).recheck(act);
   }
 
-  /** How every server is, as of a view. */
+  /** Returns the state and required action of each node. */
   public static List<NodeAssessment> assess(
       ClusterSnapshot view, RollHistory memory, RollPolicy policy) {
     return new NextStepPlanner(view, memory, policy).servers();
   }
 
-  /** All that is needed, in batches, as it will go when nothing changes meanwhile. */
+  /** Plans all remaining steps, assuming that nothing else changes in the cluster. */
   public static RollPlan forecast(ClusterSnapshot view, RollHistory memory, RollPolicy policy) {
     return new RollPlanBuilder(new NextStepPlanner(view, memory, policy), memory, policy)
         .forecast();

@@ -12,7 +12,7 @@ import java.util.OptionalInt;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Whether the metadata quorum keeps a majority of caught-up voters when a server goes. */
+/** Checks that a restart leaves the metadata quorum with a majority of caught-up voters. */
 final class QuorumSafety {
 
   private final Observed<QuorumStatus> quorum;
@@ -24,9 +24,8 @@ final class QuorumSafety {
   }
 
   /**
-   * Whether there is no quorum that an action could harm: every controller says that there is no
-   * leader, or nobody can say anything because none of them serves, which is known of each. Silence
-   * alone is neither.
+   * Returns whether the quorum is known to be lost: either every controller reports no leader, or
+   * every controller is confirmed down. A failed observation alone is not enough.
    */
   boolean lost() {
     return quorum instanceof Known<QuorumStatus>(QuorumStatus seen, _)
@@ -34,12 +33,12 @@ final class QuorumSafety {
         : noneServes();
   }
 
-  /** Whether nobody could describe it: it may be well, or an election, or lost a moment ago. */
+  /** Returns whether the quorum could not be described. It may still be healthy. */
   boolean unseen() {
     return quorum instanceof Missing<QuorumStatus>;
   }
 
-  /** Whether every controller answered, and said so. */
+  /** Returns whether every controller responded and reported no leader. */
   boolean lostByAllAccounts() {
     return lost() && quorum instanceof Known<QuorumStatus>;
   }
@@ -50,20 +49,20 @@ final class QuorumSafety {
     return !controllers.isEmpty() && controllers.stream().allMatch(NodeAssessment::positivelyAway);
   }
 
-  /** The active controller, when it is known. */
+  /** Returns the active controller, if known. */
   OptionalInt leader() {
     return quorum instanceof Known<QuorumStatus>(QuorumStatus seen, _)
         ? seen.leader()
         : OptionalInt.empty();
   }
 
-  /** Whether a controller has a vote; when nobody can say, it may have one. */
+  /** Returns true if the controller is a voter or the quorum is unknown. */
   boolean votes(int server) {
     return !(quorum instanceof Known<QuorumStatus>(QuorumStatus seen, _))
         || voter(seen, server).isPresent();
   }
 
-  /** Why a server that runs may not be restarted now. */
+  /** Returns the reason why a running node cannot be restarted now, if any. */
   Optional<BlockReason> block(NodeAssessment server) {
     if (lost() && server.controller() && server.positivelyAway()) {
       return Optional.empty();
@@ -77,7 +76,7 @@ final class QuorumSafety {
     };
   }
 
-  /** Whether restarting this server means a time without a quorum. */
+  /** Returns whether the node is a voter in a quorum too small to stay available without it. */
   boolean interrupts(NodeAssessment server) {
     return server.controller()
         && quorum instanceof Known<QuorumStatus>(QuorumStatus seen, _)
@@ -88,7 +87,7 @@ final class QuorumSafety {
   private Optional<BlockReason> majority(QuorumStatus seen, NodeAssessment server) {
     Optional<Replica> voter = voter(seen, server.server());
     if (voter.isEmpty() || (server.positivelyAway() && !recent(seen, voter.get()))) {
-      return Optional.empty(); // it has no vote, or gives none: there is nothing to take away
+      return Optional.empty(); // The node does not contribute to the majority.
     }
     SortedSet<Integer> left = caughtUp(seen);
     List<Integer> before = List.copyOf(left);
@@ -96,14 +95,14 @@ final class QuorumSafety {
     int voters = seen.voters().size();
     boolean enough =
         switch (voters) {
-          case 1 -> true; // there is no other way; it is announced
-          case 2 -> left.size() == 1; // the other one holds all that was ever committed
+          case 1 -> true; // The outage is unavoidable and is reported as a warning.
+          case 2 -> left.size() == 1; // The other voter has all committed records.
           default -> left.size() >= voters / 2 + 1;
         };
     return enough ? Optional.empty() : Optional.of(new BlockReason.QuorumTooThin(before, voters));
   }
 
-  /** Voters that are within the fetch time-out of the leader, and whose servers are well. */
+  /** Returns the healthy voters that are within the fetch timeout of the leader. */
   private SortedSet<Integer> caughtUp(QuorumStatus seen) {
     SortedSet<Integer> caughtUp = new TreeSet<>();
     for (Replica voter : seen.voters()) {
@@ -129,7 +128,7 @@ final class QuorumSafety {
         .orElse(QuorumStatus.NEVER);
   }
 
-  /** A voter may replay its partitions as a broker and still vote. */
+  /** A combined node can vote while its broker is in log recovery. */
   private boolean isWell(int server) {
     NodeAssessment known = servers.get(server);
     return known != null
@@ -142,7 +141,10 @@ final class QuorumSafety {
         .findFirst();
   }
 
-  /** The same id fetches with another directory: the voter's log is gone, the server observes. */
+  /**
+   * A node that fetches with a different directory ID has lost the voter's log and is only an
+   * observer.
+   */
   private static boolean elsewhere(QuorumStatus seen, Replica voter) {
     return !voter.directory().equals(QuorumStatus.ANY_DIRECTORY)
         && seen.observers().stream()

@@ -4,13 +4,13 @@ import dev.sluice.planner.config.ConfigOperation;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** What one server needs, and what is done to it: a need that is met is an action. */
+/** The action that brings a node to its desired state. */
 public sealed interface RequiredAction {
 
-  /** One clause. */
+  /** Describes the action in one clause. */
   String sentence();
 
-  /** Nothing. */
+  /** The node is up to date. */
   record Nothing() implements RequiredAction {
     @Override
     public String sentence() {
@@ -18,7 +18,7 @@ public sealed interface RequiredAction {
     }
   }
 
-  /** Nobody knows, which is neither nothing nor something. */
+  /** The observations are insufficient to tell whether the node requires an action. */
   record Undetermined(String why) implements RequiredAction {
     @Override
     public String sentence() {
@@ -26,7 +26,7 @@ public sealed interface RequiredAction {
     }
   }
 
-  /** Changes that take effect while it runs. */
+  /** A dynamic config update, which needs no restart. */
   record Reconfigure(List<ConfigOperation> operations) implements RequiredAction {
     public Reconfigure {
       operations = List.copyOf(operations);
@@ -43,7 +43,7 @@ public sealed interface RequiredAction {
     }
   }
 
-  /** A restart, or a start when it does not run. Never without a reason. */
+  /** A restart, or a start if the node is not running. Has at least one reason. */
   record Restart(List<RestartReason> reasons) implements RequiredAction {
     public Restart {
       reasons = List.copyOf(reasons);

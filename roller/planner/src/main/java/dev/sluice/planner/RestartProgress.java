@@ -4,12 +4,12 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * The best that was seen of a server that is on its way back. Only getting further than ever
- * counts: a server that crashes and starts for ever makes none.
+ * The furthest point that a restarting node has reached. Only passing that point counts as
+ * progress, so a node in a crash loop makes none.
  *
- * @param stage how far it came
- * @param left what was left to do in that stage
- * @param at when it came that far
+ * @param stage the rank of the node's state; higher is closer to ready
+ * @param left the work remaining in that state
+ * @param at when the node reached this point
  */
 public record RestartProgress(int stage, long left, Instant at) {
 
@@ -17,7 +17,7 @@ public record RestartProgress(int stage, long left, Instant at) {
     return new RestartProgress(0, Long.MAX_VALUE, at);
   }
 
-  /** What the best is, once a condition was seen. */
+  /** Returns the furthest progress after observing the given state. */
   static Optional<RestartProgress> after(
       Optional<RestartProgress> best, NodeState seen, Instant at) {
     int stage = stage(seen);

@@ -5,10 +5,10 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 
-/** Why a server is to be restarted. */
+/** The reason why a node must be restarted. */
 public sealed interface RestartReason {
 
-  /** One clause. */
+  /** Describes the reason in one clause. */
   String sentence();
 
   /**
@@ -24,7 +24,10 @@ public sealed interface RestartReason {
     };
   }
 
-  /** Whether both are there for one thing, so that the second shows the first to be in vain. */
+  /**
+   * Returns whether this reason has the same cause as a previous one, meaning that the restart did
+   * not help.
+   */
   default boolean repeats(RestartReason earlier) {
     return switch (this) {
       case KeysDiffer(List<String> keys) ->
@@ -32,13 +35,13 @@ public sealed interface RestartReason {
       case ChangeHadNoEffect(List<String> keys) ->
           earlier instanceof ChangeHadNoEffect(List<String> others)
               && !Collections.disjoint(keys, others);
-      // Whoever does not serve again served in between: attempts bound that, it is no loop.
+      // The node served in between, so this is not a loop. The restart limit still applies.
       case DoesNotServe _ -> false;
       case RevisionDiffers _, Asked _ -> equals(earlier);
     };
   }
 
-  /** It runs from another definition than the desired one. */
+  /** The running revision differs from the desired one. */
   record RevisionDiffers(String running, String desired) implements RestartReason {
     @Override
     public String sentence() {
@@ -46,7 +49,7 @@ public sealed interface RestartReason {
     }
   }
 
-  /** Keys differ that take effect only at a start. */
+  /** Configs changed that take effect only at startup. */
   record KeysDiffer(List<String> keys) implements RestartReason {
     public KeysDiffer {
       keys = List.copyOf(keys);
@@ -58,7 +61,7 @@ public sealed interface RestartReason {
     }
   }
 
-  /** A change of the running server did not take effect, however often it was made. */
+  /** A dynamic config update did not take effect within the allowed attempts. */
   record ChangeHadNoEffect(List<String> keys) implements RestartReason {
     public ChangeHadNoEffect {
       keys = List.copyOf(keys);
@@ -71,7 +74,7 @@ public sealed interface RestartReason {
     }
   }
 
-  /** Somebody asked. */
+  /** The operator or the platform requested a restart. */
   record Asked(Kind by, String detail, Instant at) implements RestartReason {
     @Override
     public String kind() {
@@ -88,7 +91,7 @@ public sealed interface RestartReason {
     }
   }
 
-  /** It runs, is not ready and positively does not recover. */
+  /** The node is running but not ready, and is known not to be in log recovery. */
   record DoesNotServe(String why) implements RestartReason {
     @Override
     public String sentence() {

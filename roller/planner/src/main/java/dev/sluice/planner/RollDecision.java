@@ -7,22 +7,22 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What is to be done next, and why. */
+/** The next step of a roll and the reason for it. */
 public sealed interface RollDecision {
 
-  /** The instant of the view that it was made from. */
+  /** Returns the time of the snapshot on which the decision is based. */
   Instant at();
 
-  /** What is thought of every server, by id. */
+  /** Returns the assessment of every node, ordered by node ID. */
   List<NodeAssessment> servers();
 
-  /** One sentence. */
+  /** Describes the decision in one line. */
   String sentence();
 
   /**
-   * Nothing is left to do.
+   * The roll is complete.
    *
-   * @param leftAlone servers that need something and are frozen
+   * @param leftAlone nodes that require an action but are excluded by the policy
    */
   record Done(Instant at, List<NodeAssessment> servers, List<BlockedNode> leftAlone)
       implements RollDecision {
@@ -42,7 +42,7 @@ public sealed interface RollDecision {
     }
   }
 
-  /** Wait, and look again. */
+  /** The roller must wait and observe the cluster again. */
   record Hold(Instant at, List<NodeAssessment> servers, WaitReason why) implements RollDecision {
     public Hold {
       servers = List.copyOf(servers);
@@ -55,12 +55,12 @@ public sealed interface RollDecision {
   }
 
   /**
-   * Act on these servers, all together.
+   * The roller must act on the target nodes concurrently.
    *
-   * @param targets what to do, by server; all restarts, or one reconfiguration
-   * @param notices what is going to be missed meanwhile
-   * @param exempted rules that were skipped because a person said so
-   * @param blocked servers that had to be passed over
+   * @param targets the actions by node ID; either restarts or a single reconfiguration
+   * @param notices the expected impact on availability
+   * @param exempted the rule violations that the operator's exemptions allow
+   * @param blocked the nodes that were passed over
    */
   record Act(
       Instant at,
@@ -105,7 +105,7 @@ public sealed interface RollDecision {
     }
   }
 
-  /** Stop. Only a person goes on from here. */
+  /** The roll must stop until the operator intervenes. */
   record Halt(Instant at, List<NodeAssessment> servers, HaltReason why) implements RollDecision {
     public Halt {
       servers = List.copyOf(servers);

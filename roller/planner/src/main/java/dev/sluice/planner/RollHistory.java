@@ -9,12 +9,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What the planner remembers of a roll, as a value: it grows with the number of servers and with
- * nothing else. Fed with the plans of a journal, in order, it is rebuilt after a crash.
+ * The immutable state that the planner carries between decisions. Its size depends only on the
+ * number of nodes. After a crash, it is rebuilt from the journal.
  *
- * @param servers by id; a server of which there is nothing to remember is not there
- * @param lastActed when we acted last; readings taken before are too old to decide on
- * @param blockedSince since when nothing at all could be done; empty when something can
+ * @param servers the history by node ID, omitting nodes that have none
+ * @param lastActed the time of the last action; earlier observations are stale
+ * @param blockedSince when all actions became blocked; empty if the roll can proceed
  * @param managedConfigs the dynamic configs that Sluice set in this roll or an earlier one
  */
 public record RollHistory(
@@ -45,7 +45,7 @@ public record RollHistory(
     return servers.getOrDefault(server, NodeHistory.EMPTY);
   }
 
-  /** What is remembered once a plan was made and, if it acts, is about to be obeyed. */
+  /** Returns the history that includes the decision. Call this before executing the decision. */
   public RollHistory after(RollDecision plan) {
     SortedMap<Integer, NodeHistory> next = new TreeMap<>();
     boolean somethingMoved = false;
@@ -71,7 +71,7 @@ public record RollHistory(
         managedConfigs.after(plan));
   }
 
-  /** How long restarts of one server took, on average; empty when none was seen. */
+  /** Returns the node's average restart time, or empty if no restart has completed. */
   Optional<Duration> seen(int server) {
     return of(server).averageReturn();
   }

@@ -8,12 +8,12 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The whole roll, as it will go when nothing changes meanwhile.
+ * All remaining steps of a roll, assuming that nothing else changes in the cluster.
  *
- * @param next what happens now; a forecast never hides that it is a halt
- * @param steps in order
- * @param estimate of all steps together
- * @param blocked servers that are in no step, and why
+ * @param next the current decision, which may be a halt even if there are steps
+ * @param steps the steps in execution order
+ * @param estimate the estimated duration of all steps
+ * @param blocked the nodes that require an action but are in no step
  */
 public record RollPlan(
     RollDecision next, List<Step> steps, Duration estimate, List<BlockedNode> blocked) {
@@ -24,11 +24,11 @@ public record RollPlan(
   }
 
   /**
-   * Servers that are acted upon together.
+   * A batch of actions that run concurrently.
    *
-   * @param estimate until the last of them is steady
-   * @param limiting what keeps the step from being larger, the nearest miss first; empty when it is
-   *     as large as the policy allows or nothing else is left
+   * @param estimate the estimated time until all target nodes are ready
+   * @param limiting the nodes that could not join, fewest conflicts first; empty if the batch is
+   *     full or no nodes remain
    */
   public record Step(
       RollStage stage,
@@ -42,10 +42,10 @@ public record RollPlan(
   }
 
   /**
-   * A server that could not join a step, and the partitions that forbid it.
+   * A node that cannot join a batch, and the partitions that prevent it.
    *
-   * @param topics numbers of partitions by topic; some of them
-   * @param partitions all of them, counted
+   * @param topics a sample of the conflicting partitions
+   * @param partitions the total number of conflicting partitions
    */
   public record Limiting(int server, SortedMap<String, List<Integer>> topics, int partitions) {
     public Limiting {

@@ -15,8 +15,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Looks ahead: every server that is acted upon is taken to come back, and to be in sync again,
- * before the next step.
+ * Builds a {@link RollPlan}, assuming that each restarted node rejoins the ISR before the next
+ * step.
  */
 final class RollPlanBuilder {
 
@@ -51,7 +51,7 @@ final class RollPlanBuilder {
     return new RollPlan(next, steps, estimate, blocked);
   }
 
-  /** How long it takes until the slowest of these is steady. */
+  /** Estimates the time until the slowest of the nodes is ready. */
   static Duration estimate(List<NodeAssessment> servers, RollHistory memory, RollPolicy policy) {
     return servers.stream()
         .map(

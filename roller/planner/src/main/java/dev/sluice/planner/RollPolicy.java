@@ -7,18 +7,20 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * How a person wants the roll to go.
+ * The operator's settings for a roll.
  *
- * @param maxParallel the most brokers restarted together, at least 1; controllers always go alone
- * @param margin in-sync replicas wanted on top of each minimum, where the replication factor allows
- * @param maxRestarts the most restarts of one server for one kind of reason
- * @param maxReconfigurations the most attempts to change one server while it runs
- * @param curesDownServers whether to go on although a server is down that a restart of it would not
- *     change, because finishing the roll is what cures it
- * @param frozen servers that are never acted upon
- * @param exemptions rules that a person skips, one by one
- * @param windows when actions may start; empty: always
- * @param durations what to estimate with
+ * @param maxParallel the maximum number of brokers restarted together, at least 1; does not apply
+ *     to controllers
+ * @param margin the number of in-sync replicas to keep above min ISR, where the replication factor
+ *     allows
+ * @param maxRestarts the maximum number of restarts per node and kind of reason
+ * @param maxReconfigurations the maximum number of dynamic config updates per node
+ * @param curesDownServers whether to continue while an up-to-date node is down, for cases where
+ *     completing the roll fixes it
+ * @param frozen the IDs of the nodes that the roll excludes
+ * @param exemptions the safety rules that the operator bypasses
+ * @param windows the periods in which actions may start; empty means any time
+ * @param durations the default duration estimates
  * @param configApprovals the config changes that the operator explicitly allowed
  */
 public record RollPolicy(
@@ -165,7 +167,7 @@ public record RollPolicy(
         approvals);
   }
 
-  /** Goes on although a server is down that the roll is not about. */
+  /** Returns a policy that continues the roll while an up-to-date node is down. */
   public RollPolicy curingDownServers() {
     return new RollPolicy(
         patience,

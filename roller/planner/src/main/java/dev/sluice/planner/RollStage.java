@@ -1,8 +1,8 @@
 package dev.sluice.planner;
 
 /**
- * The order of a roll: what is broken first, so that a bad configuration is found there, and what
- * everything hangs on last.
+ * The stages of a roll in order of priority. Unhealthy nodes come first, so that a bad
+ * configuration is detected before it affects a healthy node.
  */
 public enum RollStage {
   NOT_RUNNING("start what does not run"),

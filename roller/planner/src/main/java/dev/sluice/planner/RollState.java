@@ -2,29 +2,29 @@ package dev.sluice.planner;
 
 import java.util.List;
 
-/** What the roll of the cluster as a whole is doing. */
+/** The overall state of a roll. */
 public sealed interface RollState {
 
-  /** Nothing is needed. */
+  /** No node requires an action. */
   record Idle() implements RollState {}
 
-  /** Servers are being acted upon, or come back from it. */
+  /** Nodes are being restarted or reconfigured. */
   record Rolling(List<Integer> servers) implements RollState {
     public Rolling {
       servers = List.copyOf(servers);
     }
   }
 
-  /** Something is needed and may not be done now. */
+  /** An action is required but not allowed now. */
   record Waiting(WaitReason why) implements RollState {}
 
-  /** A person has to look. */
+  /** The roll needs the operator's attention. */
   record Halted(HaltReason why) implements RollState {}
 
   /** No maintenance window is open. */
   record OutOfWindow(WaitReason why) implements RollState {}
 
-  /** The state that a plan means. */
+  /** Returns the state that a decision implies. */
   static RollState of(RollDecision plan) {
     return switch (plan) {
       case RollDecision.Done _ -> new Idle();

@@ -3,17 +3,17 @@ package dev.sluice.planner;
 import java.time.Duration;
 
 /**
- * How long to wait for what. All in real time, none in attempts.
+ * The timeouts of a roll.
  *
- * @param readingAgeMax the oldest reading to decide on
- * @param startGrace how long a server may take to start before it counts as not running or not
- *     ready
- * @param recoveryStallMax how long a recovery may show no progress before it is reported as stalled
- * @param steadyHold how long all must be well before a server counts as steady
- * @param returnBudget how long a server acted upon may show no progress before the roll halts
- * @param actionGrace how long an action may show no effect before it counts as never begun
- * @param changeSettles how long a change of configuration may take to show
- * @param holdMax how long the roll may be blocked without any change before it halts
+ * @param readingAgeMax the maximum age of an observation used in a decision
+ * @param startGrace how long a node may take to start before it counts as not running or not ready
+ * @param recoveryStallMax how long log recovery may make no progress before it is reported as
+ *     stalled
+ * @param steadyHold how long a node must be healthy before it counts as ready
+ * @param returnBudget how long a restarted node may make no progress before the roll halts
+ * @param actionGrace how long an action may have no visible effect before it counts as not started
+ * @param changeSettles how long a dynamic config update may take to become visible
+ * @param holdMax how long the roll may be blocked without progress before it halts
  */
 public record RollTimeouts(
     Duration readingAgeMax,

@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Everything outside a server that may forbid its restart. */
+/** Combines the platform, quorum and partition checks that can block a restart. */
 final class SafetyChecks {
 
   private final ClusterSnapshot view;
@@ -41,7 +41,10 @@ final class SafetyChecks {
     return partitions;
   }
 
-  /** Why each of these, alone, may not be restarted now; an empty list for those that may. */
+  /**
+   * Returns the reasons that block each candidate's individual restart. An empty list means that it
+   * is safe.
+   */
   SortedMap<Integer, List<BlockReason>> blocks(List<NodeAssessment> candidates) {
     List<Integer> brokers =
         candidates.stream()
@@ -71,7 +74,7 @@ final class SafetyChecks {
     return blocks;
   }
 
-  /** What does not run can only bring something back. */
+  /** Starting a stopped node cannot reduce availability. */
   private static boolean takesAway(NodeAssessment server) {
     return !(server.condition() instanceof NodeState.NotRunning);
   }

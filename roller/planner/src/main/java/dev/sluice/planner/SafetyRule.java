@@ -1,27 +1,25 @@
 package dev.sluice.planner;
 
-/**
- * What forbids an action. An exemption names one of these and one server; nothing else skips one.
- */
+/** A rule that can block an action. Only an exemption for a specific node bypasses a rule. */
 public enum SafetyRule {
-  /** A partition would have fewer in sync than its minimum and the margin. */
+  /** A partition would have fewer in-sync replicas than min ISR plus the margin. */
   PARTITION_MINIMUM,
-  /** The server may be the last that can lead a partition which is below its minimum. */
+  /** The node is an eligible leader replica of a partition that is below min ISR. */
   ELIGIBLE_LEADER,
   /** The broker may host partitions that cannot be described. */
   VISIBILITY,
-  /** The metadata quorum would lose its majority, or has none, or is not known. */
+  /** The metadata quorum would lose its majority, has no leader, or is unknown. */
   QUORUM,
-  /** Partitions of the server are being moved. */
+  /** Partitions of the node are being reassigned. */
   REASSIGNMENT,
-  /** The server replays its logs. */
+  /** The node is in log recovery. */
   RECOVERING,
-  /** The server, or what it needs, is not known. */
+  /** The node's state or required action is unknown. */
   UNKNOWN,
-  /** The server is on its way up or catching up. */
+  /** The node is starting or catching up. */
   UNSETTLED,
-  /** The platform would not let the server be restarted; nothing exempts from it. */
+  /** The platform would reject the restart. No exemption applies. */
   PLATFORM,
-  /** A person froze the server. */
+  /** The operator excluded the node from the roll. */
   FROZEN
 }

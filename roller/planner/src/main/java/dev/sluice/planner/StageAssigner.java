@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Puts the servers that need something into the stages of a roll. */
+/** Assigns the nodes that require an action to the stages of a roll. */
 final class StageAssigner {
 
   private final Instant now;
@@ -47,12 +47,12 @@ final class StageAssigner {
                         .thenComparingInt(NodeAssessment::server)));
   }
 
-  /** Who may be acted upon in a stage, as far as their own condition goes. */
+  /** Returns the nodes of a stage whose own state allows the action. */
   List<NodeAssessment> in(RollStage stage) {
     return candidates.getOrDefault(stage, List.of());
   }
 
-  /** Who needs something that their own condition forbids. */
+  /** Returns the nodes whose own state blocks their required action. */
   List<BlockedNode> blocked() {
     return blocked;
   }
@@ -65,7 +65,9 @@ final class StageAssigner {
     return candidates.isEmpty() && blocked.isEmpty();
   }
 
-  /** Whether a restart of a broker is among what is needed, whatever forbids it now. */
+  /**
+   * Returns whether a running broker is a candidate for a restart, regardless of the safety checks.
+   */
   boolean restartsBrokers() {
     return !brokersToStop().isEmpty();
   }
@@ -147,7 +149,6 @@ final class StageAssigner {
     }
   }
 
-  /** What forbids to act on a server that is in this condition. */
   static BlockReason blockOf(NodeAssessment server) {
     return new BlockReason.InCondition(server.condition());
   }
@@ -170,7 +171,7 @@ final class StageAssigner {
     blocked.add(new BlockedNode(server.server(), why));
   }
 
-  /** Within a stage: pure controllers, combined servers, brokers. */
+  /** Orders the nodes of a stage: dedicated controllers, combined nodes, then brokers. */
   private static int weight(NodeAssessment server) {
     if (!server.controller()) {
       return 2;

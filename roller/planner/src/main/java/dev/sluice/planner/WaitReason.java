@@ -4,17 +4,17 @@ import java.time.Instant;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Why to wait. */
+/** The reason why a roll is waiting. */
 public sealed interface WaitReason {
 
   String sentence();
 
-  /** Whether this is being stuck: it may not last for ever. */
+  /** Returns whether the wait counts toward the blocked timeout. */
   default boolean blocks() {
     return this instanceof EverythingBlocked;
   }
 
-  /** Servers acted upon are on their way back. */
+  /** Restarted nodes are not ready yet. */
   record AwaitingReturn(List<NodeAssessment> servers) implements WaitReason {
     public AwaitingReturn {
       servers = List.copyOf(servers);
@@ -29,7 +29,7 @@ public sealed interface WaitReason {
     }
   }
 
-  /** Something is needed, and nothing of it is allowed now. */
+  /** All required actions are blocked. */
   record EverythingBlocked(List<BlockedNode> blocked) implements WaitReason {
     public EverythingBlocked {
       blocked = List.copyOf(blocked);
@@ -49,7 +49,7 @@ public sealed interface WaitReason {
     }
   }
 
-  /** Somebody else restarts servers of this cluster. */
+  /** Another tool or operator is restarting nodes of this cluster. */
   record AnotherRoll(String who) implements WaitReason {
     @Override
     public String sentence() {

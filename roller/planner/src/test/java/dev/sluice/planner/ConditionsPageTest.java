@@ -18,14 +18,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Writes docs/generated/roller-conditions.md: what is seen of a server, and what the classifier
- * really makes of it.
+ * Generates and verifies docs/generated/roller-conditions.md by running the classifier on examples.
  */
 class ConditionsPageTest {
 
   private static final Path PAGE = Path.of("../../docs/generated/roller-conditions.md");
 
-  /** Server 0 is looked at. */
+  /** Each scenario applies to node 0. */
   private static final Map<String, UnaryOperator<SimCluster>> SEEN = new LinkedHashMap<>();
 
   static {

@@ -229,7 +229,7 @@ class ConfigChecksTest {
         policy.configApprovals());
   }
 
-  /** Returns the first plan of a new roll in which node 1 has the configuration under test. */
+  /** Returns the first decision of a new roll in which node 1 has the configuration under test. */
   private RollDecision plan() {
     RollDecision plan =
         Planner.next(cluster.differs(1, compare()).view(), RollHistory.EMPTY, policy);

@@ -12,9 +12,7 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator;
 import org.junit.jupiter.api.Test;
 
-/**
- * What people reported about rolls elsewhere and no other test answers; the page names them all.
- */
+/** Tests the problems in docs/roller-field-reports.md that no other test covers. */
 @DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
 class FieldReportsTest {
 

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** A platform that would not let a server go is waited for, and its words are told. */
+/** Tests planning when the platform forbids a restart. */
 class ForbiddenByPlatformTest {
 
   private static final String WHY = "the disruption budget allows nothing now";

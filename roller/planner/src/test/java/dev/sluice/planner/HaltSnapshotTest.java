@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** When a roll that halted may begin again without a person. */
+/** Tests when a halted roll may start again without the operator. */
 class HaltSnapshotTest {
 
   private static final RestartReason REASON = new RestartReason.RevisionDiffers("a", "b");

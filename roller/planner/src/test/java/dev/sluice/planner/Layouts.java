@@ -21,7 +21,10 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/** Large clusters of brokers that are all outdated, all steady, with all replicas in sync. */
+/**
+ * Generates large clusters in which all brokers are ready and outdated and all replicas are in
+ * sync.
+ */
 final class Layouts {
 
   static final int PARTITIONS_PER_TOPIC = 100;
@@ -37,7 +40,9 @@ final class Layouts {
     this.chance = new SplittableRandom(seed);
   }
 
-  /** Each replica in another rack, racks and servers by chance; server s is in rack s % racks. */
+  /**
+   * Places each replica in a different random rack. Broker {@code b} is in rack {@code b % racks}.
+   */
   PartitionTable rackAware(int partitions, int racks, int replication, int minimum, int unaware) {
     PartitionTable.Builder builder = PartitionTable.builder();
     for (int i = 0; i < partitions; i++) {

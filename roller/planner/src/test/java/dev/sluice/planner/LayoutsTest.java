@@ -15,7 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How many batches layouts of the size of real clusters need: 100 servers, 100,000 partitions. */
+/**
+ * Tests batch counts and planning cost for clusters of at least 100 brokers and 100,000 partitions.
+ */
 class LayoutsTest {
 
   private static final int SERVERS = 100;
@@ -75,7 +77,7 @@ class LayoutsTest {
     long retained = used() - before;
     ClusterSnapshot view = layouts.view(partitions);
     RollPolicy policy = RollPolicy.DEFAULT.withMaxParallel(1_000);
-    Planner.next(view, RollHistory.EMPTY, policy); // once, for the compiler
+    Planner.next(view, RollHistory.EMPTY, policy); // JIT warm-up
     long start = System.nanoTime();
     RollDecision next = Planner.next(view, RollHistory.EMPTY, policy);
     long planned = System.nanoTime();
@@ -99,7 +101,9 @@ class LayoutsTest {
     return Planner.forecast(layouts.view(partitions), RollHistory.EMPTY, PARALLEL);
   }
 
-  /** A rack is one batch; two when a partition has two replicas in it; three when it has three. */
+  /**
+   * A rack needs as many batches as the largest number of replicas that one partition has in it.
+   */
   private static int fewestPossible(PartitionTable partitions) {
     int[] batches = {1, 1, 1};
     partitions.forEach(

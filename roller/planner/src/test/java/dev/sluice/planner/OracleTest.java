@@ -12,15 +12,11 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * The planner against a dumb one that tries everything, on clusters that are small enough for that.
- * The dumb one shares no code with it: it knows the rule and nothing of batches.
- */
+/** Compares the planner with an independent brute-force search on small clusters. */
 class OracleTest {
 
   private static final int SERVERS_MAX = 8;
 
-  /** A partition as the dumb planner sees it. */
   private record Dumb(Set<Integer> replicas, Set<Integer> inSync, int minimum) {
 
     boolean allows(Set<Integer> batch, Set<Integer> down) {
@@ -103,7 +99,7 @@ class OracleTest {
     return forecast.steps().size() - fewest(small, candidates);
   }
 
-  /** Tries every way to split the candidates. */
+  /** Tries every way to divide the candidates into batches. */
   private static int fewest(Small small, int candidates) {
     boolean[] safe = new boolean[1 << small.servers()];
     for (int mask = 1; mask < safe.length; mask++) {
@@ -132,7 +128,7 @@ class OracleTest {
     if (chance.nextInt(4) == 0) {
       int id = chance.nextInt(servers);
       down.add(id);
-      // Up to date, so that it is not part of the roll; absent in every sum all the same.
+      // The node is up to date and not part of the roll, but its replicas are still unavailable.
       cluster.notRunning("it crashes", id).current(id);
     }
     List<Dumb> partitions = new ArrayList<>();

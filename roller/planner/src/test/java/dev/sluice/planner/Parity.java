@@ -5,14 +5,16 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** Marks the test of a behaviour of the roller that people run today. */
+/** Marks a test that covers a behavior of Strimzi's {@code KafkaRoller}. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
 @interface Parity {
 
-  /** The lines of the checklist that the test answers. */
+  /** The checklist items that the test covers. */
   String[] value();
 
-  /** What differs, on purpose, and why that is better; empty: the same. */
+  /**
+   * The intentional difference from Strimzi and its reason, or empty if the behavior is the same.
+   */
   String better() default "";
 }

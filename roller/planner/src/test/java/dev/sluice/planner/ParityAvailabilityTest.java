@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** What partitions allow: A1 to A11. Every server wants a restart; which of them may go alone? */
+/** Tests which outdated brokers the ISR checks allow to restart (checklist items A1 to A11). */
 class ParityAvailabilityTest {
 
   private static List<Integer> rollable(SimCluster cluster, RollPolicy policy) {

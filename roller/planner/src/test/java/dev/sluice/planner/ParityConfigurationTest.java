@@ -23,7 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** What differs in a configuration, and what that means: 3.4 of the checklist. */
+/** Tests config comparison (checklist section 3.4). */
 class ParityConfigurationTest {
 
   private static final String OVERRIDDEN = "log.retention.ms";

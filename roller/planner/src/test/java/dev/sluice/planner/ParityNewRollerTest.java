@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Behaviours of the public draft of a new roller, 3.7 of the checklist. */
+/** Tests the behaviors in Strimzi's proposal for a new roller (checklist section 3.7). */
 class ParityNewRollerTest {
 
   private static final ConfigOperation CHANGE =
@@ -367,7 +367,8 @@ class ParityNewRollerTest {
     MaintenanceWindow window =
         new MaintenanceWindow(
             Set.of(DayOfWeek.SUNDAY), LocalTime.of(2, 0), Duration.ofMinutes(1), ZoneOffset.UTC);
-    SimCluster cluster = SimCluster.of().brokers(0, 1, 2, 3, 4, 5).allOutdated(); // on a Sunday
+    // The clock starts on a Sunday.
+    SimCluster cluster = SimCluster.of().brokers(0, 1, 2, 3, 4, 5).allOutdated();
     RollPolicy policy = RollPolicy.DEFAULT.withWindows(List.of(window));
     RollDecision early = Planner.next(cluster.view(), RollHistory.EMPTY, policy);
     assertThat(early.sentence()).contains("the next opens at 2026-03-01T02:00:00Z");
@@ -430,7 +431,8 @@ class ParityNewRollerTest {
   void a_server_that_was_meant_to_be_restarted_and_was_not_is_restarted_later() {
     SimCluster cluster = SimCluster.of().brokers(0, 1).allOutdated();
     RollDecision meant = Planner.next(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
-    RollHistory journalled = RollHistory.EMPTY.after(meant); // and the roller ended before it acted
+    // The roller crashes before executing the decision.
+    RollHistory journalled = RollHistory.EMPTY.after(meant);
     cluster.after(Duration.ofSeconds(30));
     Roll roll = Roll.of(cluster, RollPolicy.DEFAULT, journalled, (_, _) -> {});
     assertThat(roll.order()).containsExactly(0, 1);

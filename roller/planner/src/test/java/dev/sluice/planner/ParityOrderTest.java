@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Order, failures and recovery: P01 to P43. */
+/** Tests restart order, failures and log recovery (checklist items P01 to P43). */
 class ParityOrderTest {
 
   private static final ConfigOperation CHANGE =

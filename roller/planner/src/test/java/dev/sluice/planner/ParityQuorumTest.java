@@ -10,7 +10,7 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What the metadata quorum allows: Q1 to Q14. One controller wants a restart; may it? */
+/** Tests whether the quorum checks allow a controller to restart (checklist items Q1 to Q14). */
 class ParityQuorumTest {
 
   private static SimCluster quorum(int size) {
@@ -153,7 +153,7 @@ class ParityQuorumTest {
     assertThat(((RollDecision.Act) withLeader).targets()).containsOnlyKeys(2);
   }
 
-  /** Those that run are not touched: what is unseen may be well. */
+  /** Running voters are not restarted, because an unknown quorum may be healthy. */
   @Test
   void voters_that_do_not_run_are_started_together_when_nobody_describes_the_quorum() {
     SimCluster cluster = quorum(5).allOutdated().notRunning("killed", 3, 4, 5).quorumSilent(true);

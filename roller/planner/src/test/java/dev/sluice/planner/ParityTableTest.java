@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Every line of the checklist has a test, and docs/roller-parity.md says which. */
+/** Verifies that every Strimzi checklist item has a test, and generates docs/roller-parity.md. */
 class ParityTableTest {
 
   private static final Path TABLE = Path.of("../../docs/roller-parity.md");
@@ -31,7 +31,7 @@ class ParityTableTest {
   private static final String KUBERNETES = "roller/kubernetes/src/test/java/dev/sluice/kubernetes/";
   private static final String REAL = "tests/integration/src/test/java/dev/sluice/integration/";
 
-  /** Behaviours that need pods; their tests are of other modules. */
+  /** Behaviors that involve pods and are tested in other modules. */
   private static final List<PodRow> PODS =
       List.of(
           same(
@@ -166,7 +166,6 @@ class ParityTableTest {
     return new PodRow(behaviour, "", folder, test);
   }
 
-  /** A behaviour of pods, and the test of it in another module. */
   private record PodRow(String behaviour, String better, String folder, String test) {}
 
   private static Map<String, Method> tests() {

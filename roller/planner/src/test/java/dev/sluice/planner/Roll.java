@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/** Rolls a {@link SimCluster}: look, decide, act, look again, in virtual time. */
+/** Rolls a {@link SimCluster} in virtual time and records the decisions. */
 final class Roll {
 
   private static final int LOOKS_MAX = 2_000;
@@ -31,9 +31,9 @@ final class Roll {
   }
 
   /**
-   * Rolls until the end.
+   * Runs the roll until it completes or halts.
    *
-   * @param meanwhile what else happens, after each plan
+   * @param meanwhile called after each decision, before it is executed
    */
   static Roll of(
       SimCluster cluster,
@@ -68,7 +68,7 @@ final class Roll {
     return plans.getLast();
   }
 
-  /** Restarted servers, in order; those of one batch in order of their ids. */
+  /** Returns the IDs of the restarted nodes, ordered by batch and then by ID. */
   List<Integer> order() {
     return batches.stream().flatMap(List::stream).toList();
   }
@@ -77,7 +77,6 @@ final class Roll {
     return last() instanceof RollDecision.Done;
   }
 
-  /** Why it halted. */
   HaltReason halt() {
     return last() instanceof RollDecision.Halt(_, _, HaltReason why)
         ? why

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** A look ahead is what then happens, as long as nothing changes. */
+/** Tests that a plan predicts the roll of a cluster in which nothing else changes. */
 class RollPlanTest {
 
   private static final RollPolicy PARALLEL = RollPolicy.DEFAULT.withMaxParallel(4);

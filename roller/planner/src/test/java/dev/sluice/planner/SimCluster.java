@@ -29,7 +29,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/** A cluster that obeys at once, in words of the domain. */
+/** A mutable cluster fixture in which actions take effect immediately. */
 final class SimCluster {
 
   static final Instant START = Instant.parse("2026-03-01T00:00:00Z");
@@ -81,8 +81,6 @@ final class SimCluster {
     return new SimCluster();
   }
 
-  // --- given
-
   SimCluster brokers(int... ids) {
     return add(EnumSet.of(Role.BROKER), ids);
   }
@@ -129,7 +127,7 @@ final class SimCluster {
     return this;
   }
 
-  /** How far a voter is behind; a negative number: nobody knows. */
+  /** Sets the lag of a voter. A negative value means unknown. */
   SimCluster behind(int id, long millis) {
     lag.put(id, millis);
     return this;
@@ -328,8 +326,6 @@ final class SimCluster {
     return servers;
   }
 
-  // --- when
-
   ClusterSnapshot view() {
     SortedMap<Integer, NodeStatus> readings = new TreeMap<>();
     servers.forEach((id, server) -> readings.put(id, reading(server)));
@@ -416,7 +412,7 @@ final class SimCluster {
                         QuorumStatus.ANY_DIRECTORY,
                         each.getValue() < 0 ? QuorumStatus.NEVER : leading - each.getValue()))
             .toList();
-    // A cluster of brokers alone has its controllers where this view does not look.
+    // A cluster with only brokers has its controllers outside the snapshot.
     boolean elsewhere = voters.isEmpty();
     return new QuorumStatus(
         elsewhere ? OptionalInt.of(-2) : active < 0 ? OptionalInt.empty() : OptionalInt.of(active),

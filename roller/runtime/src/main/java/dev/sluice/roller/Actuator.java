@@ -4,25 +4,25 @@ import dev.sluice.planner.RollDecision;
 import java.util.List;
 import java.util.Optional;
 
-/** Does what was decided. */
+/** Applies the planner's decisions to a cluster. */
 public interface Actuator {
 
   /**
-   * Acts on all servers of a batch at once. Comes back when all is done, or after a bound while the
-   * rest goes on by itself: what became of it is seen by the next look.
+   * Executes the actions of a batch concurrently. Returns when all have completed or after a
+   * timeout; unfinished actions continue in the background.
    */
   List<Performed> perform(RollDecision.Act act) throws InterruptedException;
 
-  /** Gives partitions back to their preferred leaders, as far as possible. */
+  /** Runs a preferred leader election for the partitions on a best-effort basis. */
   void electPreferred(List<Observation.Astray> astray) throws InterruptedException;
 
-  /** What a server said last, for a person who has to find out why it does not come back. */
+  /** Returns the last lines of a node's log, for diagnosing a failed restart. */
   List<String> lastWords(int server);
 
   /**
-   * What became of an action.
+   * The result of an action on one node.
    *
-   * @param failure why it failed; empty when it did not, as far as is known
+   * @param failure the error message; empty if the action succeeded or is still running
    */
   record Performed(int server, Optional<String> failure) {}
 }

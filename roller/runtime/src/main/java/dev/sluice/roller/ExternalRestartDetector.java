@@ -10,10 +10,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * Notices that somebody else starts servers of a cluster that we roll: a process began that we did
- * not ask for. Used by the thread of the loop only.
- */
+/** Detects node restarts that this roll did not initiate. Use only on the roll thread. */
 final class ExternalRestartDetector {
 
   private final Duration quiet;
@@ -25,7 +22,9 @@ final class ExternalRestartDetector {
     this.quiet = quiet;
   }
 
-  /** The view, with whoever else was seen at work lately. */
+  /**
+   * Returns a copy of the snapshot that reports any external restart within the cooldown period.
+   */
   ClusterSnapshot look(ClusterSnapshot view, RollHistory memory) {
     view.servers()
         .forEach(

@@ -23,12 +23,14 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A journal of JSON lines. A line counts when its end is there: one that was torn off by a crash is
- * cut away before the next is written. Used by one thread, under the cluster's {@link RollLock}.
+ * Stores the journal in a JSON Lines file. A partial last line left by a crash is truncated on
+ * open.
+ *
+ * <p>Not thread-safe; use only while holding the cluster's {@link RollLock}.
  */
 public final class FileJournal implements Journal {
 
-  /** A journal of more bytes is set aside, once, when a roll begins. */
+  /** A larger journal is rotated when the next roll starts. One old file is kept. */
   public static final long BYTES_MAX = 64L << 20;
 
   private final ObjectMapper mapper = new ObjectMapper();
@@ -53,7 +55,7 @@ public final class FileJournal implements Journal {
     }
   }
 
-  /** Opens a journal; makes it, and its folder, when it is missing. */
+  /** Opens a journal, creating the file and its directory if necessary. */
   public static FileJournal open(Path file) throws IOException {
     Path folder = file.toAbsolutePath().getParent();
     if (folder != null) {
@@ -62,7 +64,9 @@ public final class FileJournal implements Journal {
     return new FileJournal(file);
   }
 
-  /** Every line of a journal, the oldest first, for whoever shows it; one may just be written. */
+  /**
+   * Reads all entries, oldest first, skipping a partial last line that may still be being written.
+   */
   public static void readLines(Path file, Consumer<JsonNode> reader) throws IOException {
     readLines(file, reader, false);
   }

@@ -8,14 +8,14 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * What outlives the roller: append-only, and on disk when a method returns.
+ * A write-ahead log that allows a roll to resume after the roller exits.
  *
- * <p>Every method throws {@link java.io.UncheckedIOException} when it could not write, and then
- * nothing may be acted upon.
+ * <p>Writes are durable on return. A failed write throws {@link java.io.UncheckedIOException}, and
+ * the caller must then not act.
  */
 public interface Journal extends Closeable {
 
-  /** The last roll, unless it came to its end. */
+  /** Returns the latest roll unless it finished. */
   Optional<Unfinished> unfinished();
 
   /** Returns the dynamic configs that Sluice set in any roll of this cluster. */
@@ -24,19 +24,20 @@ public interface Journal extends Closeable {
   /** Atomically replaces the result of {@link #managedConfigs}. */
   void saveManagedConfigs(ManagedConfigs configs);
 
-  /** A roll begins. */
+  /** Records the start of a roll. */
   void asked(RollRequest request);
 
-  /** A batch is about to be acted upon. */
+  /** Records a batch before it is executed. */
   void intends(RollDecision.Act act, RollHistory before, RollHistory after);
 
-  /** A roll ended, or paused until somebody asks again. */
+  /** Records that a roll finished, halted or stopped. */
   void ended(RollOutcome outcome, Instant at);
 
   /**
-   * A roll that did not come to its end.
+   * A roll that can be resumed.
    *
-   * @param memory what it knew; nothing when it halted, since a person has looked in between
+   * @param memory the history so far; empty after a halt, because the operator is expected to have
+   *     intervened
    */
   record Unfinished(RollRequest request, RollHistory memory) {}
 }

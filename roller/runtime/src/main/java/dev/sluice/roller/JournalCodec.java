@@ -13,7 +13,11 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The lines of a journal, wherever they are kept, and what follows from them. */
+/**
+ * Encodes journal entries and replays them to recover an unfinished roll.
+ *
+ * <p>The field names and values are a persistent format and must not change.
+ */
 public final class JournalCodec {
 
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
@@ -33,9 +37,10 @@ public final class JournalCodec {
   }
 
   /**
-   * What is about to be done.
+   * Encodes a batch that is about to be executed.
    *
-   * @param before what the lines before it tell; {@link RollHistory#EMPTY} when they are not kept
+   * @param before the history stored in earlier entries; {@link RollHistory#EMPTY} to store the
+   *     complete history
    */
   public static ObjectNode acts(RollDecision.Act act, RollHistory before, RollHistory after) {
     ObjectNode line = NODES.objectNode();
@@ -57,12 +62,12 @@ public final class JournalCodec {
         .put("sentence", outcome.sentence());
   }
 
-  /** The last roll, unless it came to its end. */
+  /** Returns the latest roll unless it finished. */
   public Optional<Unfinished> unfinished() {
     return Optional.ofNullable(last);
   }
 
-  /** Takes the next line in. */
+  /** Applies the next journal entry. */
   public void read(JsonNode line) {
     Unfinished before = last;
     switch (line.path(KIND).asText()) {
@@ -79,10 +84,10 @@ public final class JournalCodec {
           case "finished" -> last = null;
           case "halted" ->
               last = before == null ? null : new Unfinished(before.request(), RollHistory.EMPTY);
-          default -> {} // stopped: it goes on where it was
+          default -> {} // A stopped roll keeps its history.
         }
       }
-      default -> {} // of a later version, and not needed to go on
+      default -> {} // Other kinds of entries are not needed to resume.
     }
   }
 

@@ -5,12 +5,12 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * How a loop goes, beside its policy.
+ * Timing settings of the roll loop.
  *
- * @param pause between looks, at least; a look that takes longer is followed by a pause as long as
- *     itself, so that a large cluster is not kept busy by being looked at
- * @param quiet how long nobody else may have started a server before we act again
- * @param until no batch begins after it
+ * @param pause the minimum delay between observations; a slower observation is followed by an
+ *     equally long delay, to limit the load on large clusters
+ * @param quiet how long to wait after a restart that this roll did not initiate
+ * @param until the time after which no batch starts
  */
 public record LoopSettings(Duration pause, Duration quiet, Optional<Instant> until) {
 

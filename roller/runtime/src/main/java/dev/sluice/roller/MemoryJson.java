@@ -18,14 +18,18 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What a roll remembers, as JSON: only the servers of which it changed. */
+/**
+ * Encodes roll history as JSON deltas that contain only the changed nodes.
+ *
+ * <p>The field names and values are part of the journal format and must not change.
+ */
 final class MemoryJson {
 
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
   private MemoryJson() {}
 
-  /** What is to be laid over {@code before} to have {@code after}. */
+  /** Returns the delta that turns {@code before} into {@code after}. */
   static ObjectNode changes(RollHistory before, RollHistory after) {
     ObjectNode node = NODES.objectNode();
     put(node, "lastActed", after.lastActed());

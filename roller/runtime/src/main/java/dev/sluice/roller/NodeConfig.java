@@ -7,12 +7,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A server that the roll is about.
+ * A Kafka node that takes part in a roll.
  *
- * @param id in Kafka
- * @param roles that it is meant to have; those that it actually has are observed
- * @param address {@code host:port} that its clients use, a controller's listener of a server that
- *     is only a controller; empty when only Kafka knows it
+ * @param id the node ID
+ * @param roles the configured roles, which may differ from the observed ones
+ * @param address the {@code host:port} of the client listener, or of the controller listener on a
+ *     dedicated controller; empty to discover it from cluster metadata
  */
 public record NodeConfig(int id, Set<Role> roles, Optional<String> address) {
 

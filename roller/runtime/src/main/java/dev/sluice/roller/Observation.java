@@ -4,20 +4,20 @@ import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.util.List;
 
 /**
- * What one observation saw.
+ * The result of polling the cluster once.
  *
- * @param view what the planner decides on
- * @param astray partitions that are not led by their preferred replica although it is in sync, at
- *     most {@link #ASTRAY_MAX}
- * @param starving partitions that could do better and are below their minimum, at most {@link
+ * @param view the planner's input
+ * @param astray partitions whose preferred replica is in sync but not the leader, at most {@link
+ *     #ASTRAY_MAX}
+ * @param starving partitions below min ISR whose replication factor exceeds min ISR, at most {@link
  *     #STARVING_MAX}
  */
 public record Observation(ClusterSnapshot view, List<Astray> astray, List<String> starving) {
 
-  /** The most partitions that one election is held for. */
+  /** The maximum number of partitions considered for a preferred leader election. */
   public static final int ASTRAY_MAX = 10_000;
 
-  /** The most partitions that are named in a report. */
+  /** The maximum number of partitions listed in a report. */
   public static final int STARVING_MAX = 20;
 
   public Observation {
@@ -29,15 +29,14 @@ public record Observation(ClusterSnapshot view, List<Astray> astray, List<String
     return new Observation(view, List.of(), List.of());
   }
 
-  /** The same, seen differently. */
   Observation with(ClusterSnapshot other) {
     return new Observation(other, astray, starving);
   }
 
   /**
-   * A partition that another than its preferred replica leads.
+   * A partition that is not led by its preferred replica.
    *
-   * @param preferred the server that should lead it
+   * @param preferred the node ID of the preferred replica
    */
   public record Astray(String topic, int partition, int preferred) {}
 }

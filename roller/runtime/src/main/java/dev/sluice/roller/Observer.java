@@ -3,15 +3,13 @@ package dev.sluice.roller;
 import dev.sluice.planner.RollHistory;
 import dev.sluice.planner.RollPolicy;
 
-/** Sees the cluster. */
+/** Collects the cluster state that the planner needs. */
 @FunctionalInterface
 public interface Observer {
 
   /**
-   * Looks at everything that a decision needs, within a bound.
-   *
-   * @param memory together with the policy says whether partitions are needed, by far the most
-   *     expensive part
+   * Polls the cluster within a bounded time. The history and the policy determine whether
+   * partitions are described, which is by far the most expensive step.
    */
   Observation look(RollHistory memory, RollPolicy policy) throws InterruptedException;
 }

@@ -7,33 +7,33 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Whoever owns the processes of servers. Called by several threads at once; every call may block,
- * heeds interruption, and throws when it cannot tell: what a platform cannot tell is unknown, never
- * fine.
+ * Manages the processes of Kafka nodes.
+ *
+ * <p>Implementations must be thread-safe. Calls may block, must respond to interruption, and must
+ * throw instead of assuming that a node is healthy.
  */
 public interface Platform {
 
-  /** What it is, for people: {@code local processes}. */
+  /** Returns a human-readable name, such as {@code local processes}. */
   String name();
 
   /**
-   * What becomes of a server now.
+   * Returns the current status of a node's process.
    *
-   * @throws IOException if it cannot be told, with a message that can follow a colon
+   * @throws IOException if the status cannot be determined; the message is shown after a colon
    */
   PlatformStatus look(NodeConfig server) throws IOException, InterruptedException;
 
   /**
-   * Stops a server gracefully, gives it its time, and starts it; starts it when it does not run.
+   * Gracefully restarts a node, or starts it if it is not running.
    *
-   * @param process the beginning of the process, or of the phase without one, that was decided
-   *     upon. When another one runs already, somebody has restarted it and nothing is done: whoever
-   *     asks twice, not knowing what became of the first time, restarts once
-   * @throws IOException if it could not be asked for, or failed
+   * @param process the start time of the process or state on which the decision was based. If the
+   *     node has restarted since, the call does nothing, which makes retries safe.
+   * @throws IOException if the restart fails or cannot be requested
    */
   void restart(NodeConfig server, Optional<Instant> process)
       throws IOException, InterruptedException;
 
-  /** What a server said last, at most so many lines; empty when the platform cannot tell. */
+  /** Returns the last lines of a node's log, or an empty list if the platform has none. */
   List<String> lastWords(NodeConfig server, int most);
 }

@@ -4,22 +4,22 @@ import dev.sluice.planner.snapshot.RecoveryStatus;
 import java.io.IOException;
 
 /**
- * Knows whether a server replays its logs. Called by several threads at once; bounded by time-outs
- * of its own.
+ * Checks whether a node is in log recovery. Implementations must be thread-safe and enforce their
+ * own timeouts.
  */
 @FunctionalInterface
 public interface RecoveryProbe {
 
-  /** Nobody knows. Then a server that does not serve is never restarted for that alone. */
+  /** Always fails, so that a node is never restarted merely for being unresponsive. */
   RecoveryProbe NONE =
       _ -> {
         throw new IOException("no recovery probe is configured");
       };
 
   /**
-   * Looks.
+   * Returns the node's log recovery status.
    *
-   * @throws IOException if it cannot be told
+   * @throws IOException if the status cannot be determined
    */
   RecoveryStatus look(NodeConfig server) throws IOException, InterruptedException;
 }

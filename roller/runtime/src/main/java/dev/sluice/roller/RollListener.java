@@ -7,31 +7,31 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Hears of everything that a roll does, on the thread of the loop, which waits for it. */
+/** Receives the events of a roll synchronously on the roll thread. */
 public interface RollListener {
 
-  /** A look was taken, and took so long. */
+  /** Called after each observation with its duration. */
   default void looked(Duration took) {}
 
   /**
-   * How all of it will go, by the look whose plan is told next.
+   * Called before each decision with the plan for the rest of the roll.
    *
-   * @param ahead works it out, each time and on the thread that asks; for any thread
+   * @param ahead computes the plan on every call; may be called from any thread
    */
   default void foresaw(Supplier<RollPlan> ahead) {}
 
-  /** A look was taken and a plan was made of it. */
+  /** Called when the planner has made a decision. */
   default void decided(Observation look, RollDecision plan) {}
 
-  /** A second look spoke against a plan. */
+  /** Called when a batch fails the safety recheck. */
   default void dropped(RollDecision.Act act, List<BlockedNode> objections) {}
 
-  /** A batch is written down and acted upon now. */
+  /** Called after a batch is journaled and before it is executed. */
   default void acting(RollDecision.Act act) {}
 
-  /** It was acted upon. */
+  /** Called after a batch is executed. Its nodes may not be ready yet. */
   default void acted(RollDecision.Act act, List<Actuator.Performed> performed) {}
 
-  /** It is over. */
+  /** Called when the roll has finished, halted or stopped. */
   default void ended(RollOutcome outcome) {}
 }

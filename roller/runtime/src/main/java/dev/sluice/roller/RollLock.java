@@ -19,14 +19,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The right to act on one Kafka cluster, among all rollers of this machine: a lock of the operating
- * system on a file in the cluster's folder, gone with the process that holds it.
+ * A file lock that excludes other rollers on this host from a Kafka cluster. The operating system
+ * releases it when the process exits.
  */
 public final class RollLock implements Closeable {
 
   private static final int OWNER_MAX_BYTES = 256;
 
-  /** Whoever rolls may belong to any user. */
+  /** Rollers may run as different users. */
   private static final Set<PosixFilePermission> FOR_ALL =
       PosixFilePermissions.fromString("rw-rw-rw-");
 
@@ -37,10 +37,10 @@ public final class RollLock implements Closeable {
   }
 
   /**
-   * Takes it, or answers that somebody else has it.
+   * Acquires the lock without waiting.
    *
-   * @param folder of the cluster, by its id; made when it is missing
-   * @throws HeldException if another roller acts on the cluster
+   * @param folder the cluster's state directory, created if missing
+   * @throws HeldException if another roller holds the lock
    */
   public static RollLock take(Path folder) throws IOException {
     Files.createDirectories(folder);
@@ -53,8 +53,8 @@ public final class RollLock implements Closeable {
   }
 
   /**
-   * The same among all rollers of this machine, wherever each keeps its journal: on a file beside
-   * the temporary ones, named by the cluster.
+   * Acquires a lock in the temporary directory, which also excludes rollers that use a different
+   * state directory.
    */
   public static RollLock ofMachine(String clusterId) throws IOException {
     Path file = Path.of(System.getProperty("java.io.tmpdir"), "sluice-roll-" + clusterId + ".lock");
@@ -68,13 +68,16 @@ public final class RollLock implements Closeable {
     }
   }
 
-  /** Made in one step and opened in another: a kernel may forbid to make what others own. */
+  /**
+   * Creates and opens the file separately, because the kernel may reject {@code O_CREAT} on another
+   * user's file.
+   */
   private static FileChannel openOrMake(Path file) throws IOException {
     try {
       Files.createFile(file);
       Files.setPosixFilePermissions(file, FOR_ALL);
     } catch (FileAlreadyExistsException _) {
-      // Somebody rolled it before, or does so now.
+      // Created by an earlier or concurrent roll.
     }
     return FileChannel.open(
         file, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
@@ -110,7 +113,7 @@ public final class RollLock implements Closeable {
     try {
       return Optional.ofNullable(channel.tryLock());
     } catch (OverlappingFileLockException _) {
-      return Optional.empty(); // another one of this very process
+      return Optional.empty(); // Already held within this JVM.
     }
   }
 
@@ -120,7 +123,7 @@ public final class RollLock implements Closeable {
     return new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8);
   }
 
-  /** Another roller acts on the cluster. */
+  /** Thrown when another roller holds the lock. */
   public static final class HeldException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -22,8 +22,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * One roll: observe, decide, journal, act once, observe again. {@link #run} is called once, by one
- * thread; {@link #stopAfterBatch} by any.
+ * Runs a roll by repeatedly observing the cluster, planning, journaling and executing one batch.
+ *
+ * <p>Call {@link #run} only once. {@link #stopAfterBatch} may be called from any thread.
  */
 public final class RollLoop {
 
@@ -51,18 +52,18 @@ public final class RollLoop {
     this.otherHands = new ExternalRestartDetector(settings.quiet());
   }
 
-  /** From now on no batch begins; the one under way is followed to its end. */
+  /** Stops the roll once the current batch has completed. */
   public void stopAfterBatch(String why) {
     whyStop = why;
     stop.countDown();
   }
 
   /**
-   * Rolls until nothing is left to do, until it is not safe to go on, or until asked to stop.
+   * Runs until the roll finishes, halts or is stopped.
    *
-   * @param remembered what the journal knows of this roll
-   * @throws java.io.UncheckedIOException if the journal cannot be written; nothing was acted upon
-   *     since
+   * @param remembered the history recovered from the journal
+   * @throws java.io.UncheckedIOException if the journal cannot be written; no further action is
+   *     executed
    */
   public RollOutcome run(RollHistory remembered, RollPolicy policy) throws InterruptedException {
     RollHistory memory = remembered.withManagedConfigs(journal.managedConfigs());
@@ -115,7 +116,10 @@ public final class RollLoop {
     return look.with(otherHands.look(look.view(), memory));
   }
 
-  /** A plan that a fresh look speaks against is dropped as if it had not been made. */
+  /**
+   * Returns whether a fresh observation still allows the batch. A dropped batch is not added to the
+   * history.
+   */
   private boolean mayStillAct(RollDecision.Act act, RollHistory memory, RollPolicy policy)
       throws InterruptedException {
     Observation fresh = look(memory, policy);
@@ -148,7 +152,7 @@ public final class RollLoop {
     }
   }
 
-  /** Servers that came back lead again what they led before; others are left alone. */
+  /** Moves leadership back to brokers that have just returned from a restart. */
   private void giveBackLeadership(Observation look, RollDecision plan) throws InterruptedException {
     Set<Integer> back =
         plan.servers().stream()
@@ -165,7 +169,7 @@ public final class RollLoop {
     }
   }
 
-  /** Nobody is left half-way: a stop waits for servers that are on their way back. */
+  /** Defers a stop until restarted nodes have returned. */
   private static boolean mayStop(RollDecision.Hold hold) {
     return !(hold.why() instanceof WaitReason.AwaitingReturn);
   }

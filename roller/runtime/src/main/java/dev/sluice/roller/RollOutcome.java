@@ -6,16 +6,16 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** How a roll ended. */
+/** The outcome of a roll. */
 public sealed interface RollOutcome {
 
-  /** One sentence. */
+  /** Returns a one-sentence description. */
   String sentence();
 
-  /** In one word, for a journal and for metrics. */
+  /** Returns the stable identifier used in the journal and in metrics. */
   String label();
 
-  /** Nothing is left to do. */
+  /** No actions remain. */
   record Finished(RollDecision.Done done) implements RollOutcome {
     @Override
     public String sentence() {
@@ -29,9 +29,9 @@ public sealed interface RollOutcome {
   }
 
   /**
-   * It was not safe to go on.
+   * The roll could not continue safely.
    *
-   * @param lastWords of the servers that are to blame, by id
+   * @param lastWords the log tails of the nodes that caused the halt, by node ID
    */
   record Halted(RollDecision.Halt halt, SortedMap<Integer, List<String>> lastWords)
       implements RollOutcome {
@@ -50,7 +50,7 @@ public sealed interface RollOutcome {
     }
   }
 
-  /** Somebody asked to stop, or time was up; asked again, it goes on where it was. */
+  /** The roll stopped on request or at its deadline, and can be resumed. */
   record Stopped(String why) implements RollOutcome {
     @Override
     public String sentence() {

@@ -8,12 +8,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a roll did, as far as it is.
+ * A summary of a roll so far.
  *
- * @param batches in order
- * @param waited how long the roll waited for what, the longest first
- * @param starved partitions that could have done better and were seen below their minimum
- * @param longestLook how long the longest observation took
+ * @param batches the batches in execution order
+ * @param waited the time spent waiting, by reason
+ * @param starved partitions observed below min ISR whose replication factor exceeds min ISR
+ * @param longestLook the duration of the slowest observation
  */
 public record RollReport(
     Instant began,
@@ -29,9 +29,9 @@ public record RollReport(
   }
 
   /**
-   * Servers that were acted upon together.
+   * Actions that were executed together.
    *
-   * @param servers by id
+   * @param servers the actions, ordered by node ID
    */
   public record Batch(Instant at, RollStage stage, List<Action> servers) {
     public Batch {
@@ -40,11 +40,10 @@ public record RollReport(
   }
 
   /**
-   * What was done to one server.
+   * An action on one node.
    *
-   * @param what in words
-   * @param took until it was steady again; empty as long as it is not, and for changes
-   * @param failure what the platform or Kafka said against it
+   * @param took the time until the node was ready again; empty until then, and for config updates
+   * @param failure the error from the platform or Kafka, if any
    */
   public record Action(
       int server, String what, Optional<Duration> took, Optional<String> failure) {}

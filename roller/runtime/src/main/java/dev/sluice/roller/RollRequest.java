@@ -7,12 +7,12 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What somebody asked for.
+ * A request to roll a cluster.
  *
- * @param requestedAt a server that was started after it is done, as far as the reason goes
- * @param reason why to restart servers that need nothing otherwise; empty to bring servers to what
- *     is desired and no more
- * @param servers the only ones to act on; empty for all
+ * @param requestedAt nodes started after this time already satisfy the request
+ * @param reason the reason to restart nodes that are up to date; empty to apply pending changes
+ *     only
+ * @param servers the nodes to roll; empty for all
  */
 public record RollRequest(Instant requestedAt, Optional<String> reason, Set<Integer> servers) {
 
@@ -20,7 +20,7 @@ public record RollRequest(Instant requestedAt, Optional<String> reason, Set<Inte
     servers = Collections.unmodifiableSet(new TreeSet<>(servers));
   }
 
-  /** Whether both ask for the same thing, at whatever time. */
+  /** Returns whether two requests are equal apart from their time. */
   public boolean asksTheSameAs(RollRequest other) {
     return reason.equals(other.reason) && servers.equals(other.servers);
   }

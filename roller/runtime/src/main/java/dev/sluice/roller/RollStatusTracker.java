@@ -21,15 +21,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps what a roll did, and what it thinks now. Written by the thread of the loop; {@link
- * #current} is for any thread.
+ * Tracks the progress and current status of a roll.
+ *
+ * <p>Updated on the roll thread. {@link #current} may be called from any thread.
  */
 public final class RollStatusTracker implements RollListener {
 
-  /** The most batches that a report tells. */
   private static final int BATCHES_MAX = 10_000;
 
-  /** The most different things waited for that a report tells. */
   private static final int WAITED_MAX = 50;
 
   private final List<Batch> batches = new ArrayList<>();
@@ -44,11 +43,11 @@ public final class RollStatusTracker implements RollListener {
   private volatile @Nullable Current current;
 
   /**
-   * What is thought now.
+   * The current status of a roll.
    *
-   * @param plan made of the last look
-   * @param outcome once it is over
-   * @param ahead how the rest will go; worked out for the first who asks
+   * @param plan the latest decision
+   * @param outcome present once the roll has ended
+   * @param ahead the plan for the rest of the roll, computed on first use
    */
   public record Current(
       RollDecision plan,
@@ -56,7 +55,7 @@ public final class RollStatusTracker implements RollListener {
       Optional<RollOutcome> outcome,
       Supplier<Optional<RollPlan>> ahead) {}
 
-  /** Nobody may ask: then it is not worked out. Many may ask: then it is worked out once. */
+  /** Computes the plan on first use and caches it. */
   private static final class Once implements Supplier<Optional<RollPlan>> {
 
     private final Supplier<RollPlan> ahead;
@@ -73,7 +72,7 @@ public final class RollStatusTracker implements RollListener {
     }
   }
 
-  /** Empty before the first look. */
+  /** Returns the current status, or empty before the first decision. */
   public Optional<Current> current() {
     return Optional.ofNullable(current);
   }
@@ -159,7 +158,6 @@ public final class RollStatusTracker implements RollListener {
     }
   }
 
-  /** Changes the last action on a server. */
   private void change(int server, java.util.function.UnaryOperator<Action> change) {
     for (int i = batches.size() - 1; i >= 0; i--) {
       Batch batch = batches.get(i);
@@ -183,7 +181,10 @@ public final class RollStatusTracker implements RollListener {
     before = now;
   }
 
-  /** Without what changes from look to look. */
+  /**
+   * Describes a wait reason without details that change between observations, so that it can serve
+   * as a key.
+   */
   private static String said(WaitReason why) {
     return switch (why) {
       case WaitReason.AwaitingReturn(List<NodeAssessment> servers) ->

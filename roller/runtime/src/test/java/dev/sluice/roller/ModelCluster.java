@@ -27,7 +27,9 @@ import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Three combined servers that take a while to come back. Time passes with every look. */
+/**
+ * Simulates three combined nodes that take time to restart. Each observation advances the clock.
+ */
 final class ModelCluster implements Observer, Actuator {
 
   private static final Duration LOOK = Duration.ofSeconds(5);
@@ -40,7 +42,7 @@ final class ModelCluster implements Observer, Actuator {
   Instant now = Instant.parse("2026-01-01T00:00:00Z");
   Optional<Integer> failing = Optional.empty();
 
-  /** How far the servers' clocks are behind ours. */
+  /** How far the nodes' clocks are behind the roller's. */
   Duration behind = Duration.ZERO;
 
   Runnable beforeActing = () -> {};

@@ -9,7 +9,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-/** What may depend on what: the directions of the architecture page. */
+/** Enforces the allowed dependencies between modules. */
 @AnalyzeClasses(packages = Product.ROOT, importOptions = Product.class)
 class DirectionsTest {
 
@@ -119,7 +119,7 @@ class DirectionsTest {
           .resideInAPackage("io.fabric8..")
           .allowEmptyShould(true);
 
-  /** The witness of an audit reads what clients log: docs/adr/0081. */
+  /** The audit tool is exempt because it captures client logs through Logback. */
   @ArchTest
   static final ArchRule only_app_and_the_audits_witness_know_a_logging_back_end =
       noClasses()
@@ -137,7 +137,7 @@ class DirectionsTest {
   static final ArchRule modules_make_no_circle =
       slices().matching("dev.sluice.(*)..").should().beFreeOfCycles().allowEmptyShould(true);
 
-  /** Of the product, this module uses nothing but these. */
+  /** Restricts a module's dependencies on other Sluice packages. */
   private static ArchRule onlyOf(String module, String... allowed) {
     return noClasses()
         .that()

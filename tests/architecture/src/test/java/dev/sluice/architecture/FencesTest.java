@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A fence that nobody can run into is none: each sees an offender, and they see every module. */
+/** Verifies that the architecture rules detect violations and cover every module. */
 class FencesTest {
 
   private static final JavaClasses OFFENDERS =

@@ -8,12 +8,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 /**
- * Holds {@code docs/generated} against the code. To write the pages anew:
- *
- * <pre>mvn -Pquick -pl tests/architecture -am test -Dtest='GeneratedDocs*' -Dgenerate=true \
- *     -Dsurefire.failIfNoSpecifiedTests=false</pre>
- *
- * and look at what changed before it is committed.
+ * Verifies that {@code docs/generated} matches the code. Run {@link #COMMAND} to regenerate the
+ * pages, and review the diff before committing.
  */
 class GeneratedDocsTest {
 

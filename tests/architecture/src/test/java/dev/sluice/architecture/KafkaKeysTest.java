@@ -15,16 +15,15 @@ import org.apache.kafka.server.config.DynamicBrokerConfig;
 import org.junit.jupiter.api.Test;
 
 /**
- * The table of keys that the roller gives to the planner is Kafka's own. Written with {@code
- * -Dgenerate=true}; any drift fails.
+ * Verifies the planner's configuration key catalog against Kafka's definitions. Run with {@code
+ * -Dgenerate=true} to regenerate it.
  */
 class KafkaKeysTest {
 
   private static final Path TABLE =
-      Path.of(
-          "../../roller/planner/src/main/resources/dev/sluice/planner/config/kafka-4.4.0.tsv");
+      Path.of("../../roller/planner/src/main/resources/dev/sluice/planner/config/kafka-4.4.0.tsv");
 
-  /** Kafka has no table of this; these are the parts of it that a controller runs. */
+  /** Maintained by hand, because Kafka does not declare which keys a controller reads. */
   private static final List<String> READ_BY_CONTROLLERS =
       List.of(
           "advertised.listeners",
@@ -71,7 +70,6 @@ class KafkaKeysTest {
           "unclean.leader.election.",
           "unstable.");
 
-  /** Only controllers act on these. */
   private static final List<String> ONLY_BY_CONTROLLERS =
       List.of("controller.quorum.", "leader.imbalance.", "auto.leader.rebalance.enable");
 

@@ -18,7 +18,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Writes docs/generated/lifecycle.md by asking the function about every pair of specimens. */
+/**
+ * Renders {@code docs/generated/lifecycle.md} by applying every sample event to every sample state.
+ */
 final class LifecyclePage {
 
   private LifecyclePage() {}

@@ -16,7 +16,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 
-/** How things are called, and that every package says what null means in it. */
+/** Enforces naming conventions and {@code @NullMarked} packages. */
 @AnalyzeClasses(packages = Product.ROOT, importOptions = Product.class)
 class NamesTest {
 

@@ -5,7 +5,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.core.importer.Location;
 
-/** What the fences look at: every class of the product, no test of it. */
+/** Selects all non-test classes for the architecture rules. */
 final class Product implements ImportOption {
 
   static final String ROOT = "dev.sluice";

@@ -11,7 +11,9 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.Set;
 
-/** A pure module decides. It has no clock, no chance, no thread, no future, no log, no I/O. */
+/**
+ * Keeps the lifecycle and planner modules free of clocks, randomness, concurrency, logging and I/O.
+ */
 @AnalyzeClasses(packages = Product.ROOT, importOptions = Product.class)
 class PureModulesTest {
 

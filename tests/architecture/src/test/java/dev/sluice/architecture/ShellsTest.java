@@ -30,12 +30,13 @@ import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Test;
 
 /**
- * What the shells may not do: block an event loop, keep state in a static, decide in the wiring.
+ * Forbids blocking calls on event loops, mutable static state and lifecycle decisions in the app
+ * module.
  */
 @AnalyzeClasses(packages = Product.ROOT, importOptions = Product.class)
 class ShellsTest {
 
-  /** By owner: what waits for somebody else. */
+  /** Blocking method names by declaring class. */
   private static final Map<String, Set<String>> BLOCKING =
       Map.of(
           "java.lang.Thread", Set.of("sleep", "join"),

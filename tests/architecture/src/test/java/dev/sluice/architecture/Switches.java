@@ -13,9 +13,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Looks for {@code switch} in byte code, where two traces are left: a call that the JDK's {@code
- * SwitchBootstraps} links, which takes what is switched on (patterns), and a table named after the
- * enum (constants).
+ * Finds switches on lifecycle states in bytecode. Pattern switches call {@code SwitchBootstraps},
+ * and enum switches read a {@code $SwitchMap$} field.
  */
 final class Switches {
 
@@ -24,7 +23,7 @@ final class Switches {
 
   private Switches() {}
 
-  /** Whether some method of a class switches on the state of a cluster or of the proxy. */
+  /** Returns whether any method switches on a virtual cluster state or the proxy state. */
   static boolean areOnLifecycleStates(JavaClass owner) {
     return model(owner).methods().stream()
         .flatMap(Switches::code)

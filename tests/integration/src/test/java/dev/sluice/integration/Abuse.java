@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
 import java.util.function.Function;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** What somebody may do to a proxy who means no good, or whose program is broken. */
+/** Ways in which a malicious or broken client or broker can misbehave toward the proxy. */
 enum Abuse {
   NONSENSE(at -> (by, random) -> write(by, at.abused(), nonsense(random))),
   TLS_AT_A_PLAIN_PORT(at -> (by, _) -> write(by, at.abused(), hello())),
@@ -40,10 +40,10 @@ enum Abuse {
       at -> (by, random) -> pile(by, at.moody(), random), Mood.ANSWERS),
   SLOW_READERS_OF_LARGE_FETCHES(at -> (by, _) -> LargeTopic.readSlowly(by, at), 16);
 
-  /** More than the virtual cluster lets in. */
+  /** Exceeds the virtual cluster's connection limit. */
   private static final int MOST_HELD = 2 * AbuseStage.MOST_CONNECTIONS;
 
-  /** What harms no broker, whatever is in it; these are sent to real ones. */
+  /** APIs that cannot damage a real broker, whatever the request contains. */
   private static final List<ApiKeys> HARMLESS =
       List.of(
           ApiKeys.PRODUCE,
@@ -61,7 +61,7 @@ enum Abuse {
   private static final int AFTER_VERSION = 8;
   private static final int PILED = 50;
 
-  @SuppressWarnings("ImmutableEnumChecker") // Each is a lambda that holds nothing.
+  @SuppressWarnings("ImmutableEnumChecker") // The lambdas are stateless.
   private final Function<Targets, Abuser.Attempt> how;
 
   private final Mood mood;
@@ -86,9 +86,9 @@ enum Abuse {
   }
 
   /**
-   * Goes on until it is closed.
+   * Runs the scenario until the returned client is closed.
    *
-   * @param behind the moody one, as it is to be meanwhile
+   * @param behind the broker to switch to this scenario's behavior
    */
   Abuser begin(Targets at, MoodyUpstream behind) {
     behind.is(mood);
@@ -98,8 +98,6 @@ enum Abuse {
   String shown() {
     return name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }
-
-  // ---- what is sent --------------------------------------------------------------------------
 
   private static byte[] nonsense(SplittableRandom random) {
     return switch (random.nextInt(4)) {
@@ -114,7 +112,6 @@ enum Abuse {
     };
   }
 
-  /** The beginning of a TLS handshake. */
   private static byte[] hello() {
     return ByteBuffer.allocate(100)
         .put(new byte[] {22, 3, 1, 2, 0, 1, 0, 1, (byte) 0xFC, 3, 3})
@@ -139,9 +136,9 @@ enum Abuse {
   }
 
   /**
-   * A request with something wrong in it.
+   * Returns a randomly mutated request.
    *
-   * @param harmless of some APIs only, and it stays one of these
+   * @param harmless whether to choose from {@link #HARMLESS} and preserve the API key and version
    */
   private static byte[] broken(SplittableRandom random, boolean harmless) {
     var request = request(harmless ? HARMLESS : RandomFrames.APIS, random);
@@ -154,8 +151,6 @@ enum Abuse {
     }
     return broken;
   }
-
-  // ---- how it is sent ------------------------------------------------------------------------
 
   private static void write(Abuser by, Endpoint to, byte[] bytes) throws IOException {
     try (var socket = by.connect(to)) {
@@ -175,7 +170,7 @@ enum Abuse {
     readOn(socket);
   }
 
-  /** To the end, if that comes; else the connection is left as it is. */
+  /** Reads until EOF or a timeout, without closing the socket. */
   private static void readOn(Socket socket) throws IOException {
     var in = socket.getInputStream();
     var bytes = new byte[16 * 1024];
@@ -185,7 +180,7 @@ enum Abuse {
         read = in.read(bytes);
       }
     } catch (SocketTimeoutException _) {
-      // It has waited long enough.
+      // Many scenarios never reach EOF.
     }
   }
 

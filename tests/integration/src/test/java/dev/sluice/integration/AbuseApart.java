@@ -18,9 +18,10 @@ import java.nio.file.Path;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * The distribution on a processor of its own. On the other one: a Kafka server, and this JVM with
- * its clients, who are to notice nothing; and, whenever these want nothing, an abuser and the
- * servers that he abuses. So what the clients wait for is the proxy, whatever he keeps busy.
+ * Runs a proxy process on a dedicated CPU, so that latency changes can be attributed to the proxy.
+ *
+ * <p>The measured clients and their broker share a second CPU. The abusive client and the brokers
+ * that it targets run on that CPU at idle priority.
  */
 final class AbuseApart implements AutoCloseable {
 
@@ -29,7 +30,7 @@ final class AbuseApart implements AutoCloseable {
   private static final int SERVERS = 1;
   private static final int GATEWAYS = 5;
 
-  /** One gateway's bootstrap port and its server's. */
+  /** One bootstrap port and one port per node. */
   private static final int PORTS = 1 + SERVERS;
 
   private final EmbeddedCluster kafka = start();
@@ -42,7 +43,9 @@ final class AbuseApart implements AutoCloseable {
   private final SluiceProcess proxy;
 
   /**
-   * @param folder for its configuration and keys
+   * Starts the processes and waits until the proxy is ready.
+   *
+   * @param folder the directory for the proxy's configuration and keys
    */
   AbuseApart(Path folder) throws Exception {
     long here = ProcessHandle.current().pid();
@@ -64,7 +67,7 @@ final class AbuseApart implements AutoCloseable {
     try {
       await()
           .atMost(Clients.PATIENCE)
-          .ignoreExceptions() // Nobody listens yet.
+          .ignoreExceptions() // The management port may not be bound yet.
           .untilAsserted(() -> assertThat(get("/readyz")).contains("\"ready\":true"));
     } catch (ConditionTimeoutException e) {
       var said = proxy.said();
@@ -76,8 +79,6 @@ final class AbuseApart implements AutoCloseable {
   private static EmbeddedCluster start() throws InterruptedException {
     return EmbeddedCluster.start(LocalClusterConfig.combined(SERVERS));
   }
-
-  // ---- the proxy -----------------------------------------------------------------------------
 
   private String configuration(Path folder) {
     var issued = TestCertificateAuthority.create(folder, "abuse").issue("gateway", "ip:127.0.0.1");
@@ -136,14 +137,12 @@ final class AbuseApart implements AutoCloseable {
     return proxy.pid();
   }
 
-  // ---- who is where --------------------------------------------------------------------------
-
-  /** Of those who are to notice nothing. */
+  /** Returns the address of the virtual cluster that is not abused. */
   String bootstrapServers() {
     return gateway(0).toString();
   }
 
-  /** Those who are to notice nothing wait for no processor but the proxy's, from now on. */
+  /** Gives real-time priority to the measured clients and their broker. */
   void comeFirst() throws InterruptedException, IOException {
     var collector = new String[] {"VM Thread", "GC Thread"};
     Processor.comeFirst(ProcessHandle.current().pid(), "pulse", "kafka-producer-");
@@ -156,7 +155,6 @@ final class AbuseApart implements AutoCloseable {
     return abuser;
   }
 
-  /** Behind the proxy. */
   Targets proxied() {
     var at = gateway(1);
     return new Targets(
@@ -168,13 +166,12 @@ final class AbuseApart implements AutoCloseable {
         large.name());
   }
 
-  /** The same servers, while the proxy has nothing to do with it. */
+  /** Returns targets that bypass the proxy, for the control measurement. */
   Targets straight() {
     var at = RunningProxy.endpoints(abused.bootstrapServers()).getFirst();
     return new Targets(at, at, abuser.moody(), refusing, at, large.name());
   }
 
-  /** That nobody is left with the proxy but those who are to notice nothing. */
   void awaitLeft() {
     await()
         .atMost(Clients.PATIENCE)
@@ -196,7 +193,8 @@ final class AbuseApart implements AutoCloseable {
         abuser;
         large) {
       Processor.choose(
-          ProcessHandle.current().pid(), OF_ALL_OTHERS + "," + OF_THE_PROXY); // As before.
+          // Unpin the test JVM.
+          ProcessHandle.current().pid(), OF_ALL_OTHERS + "," + OF_THE_PROXY);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

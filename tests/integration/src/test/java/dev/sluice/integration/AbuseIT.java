@@ -26,13 +26,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever is done to one virtual cluster, the clients of another notice nothing of it. */
+/** Verifies that abuse of one virtual cluster does not affect the clients of another. */
 @ExtendWith(KafkaCluster.class)
 class AbuseIT {
 
-  /**
-   * Of clients that break, of brokers that do, and of those that are slow, for the ordinary run.
-   */
+  /** A broken client, a broken broker and a slow reader. */
   private static final Set<Abuse> FEW =
       EnumSet.of(
           Abuse.NONSENSE, Abuse.BROKEN_RESPONSES_OF_EVERY_API, Abuse.SLOW_READERS_OF_LARGE_FETCHES);
@@ -57,9 +55,9 @@ class AbuseIT {
   }
 
   /**
-   * One after the other.
+   * Runs the scenarios in sequence.
    *
-   * @param records of each producer that pass during each of them
+   * @param records the number of records per producer to send during each scenario
    */
   private void abuse(
       EmbeddedCluster kafka,
@@ -110,7 +108,6 @@ class AbuseIT {
     assertThat(noticed).as("what others noticed of %s", abuse).isEmpty();
   }
 
-  /** By whom, of which virtual cluster, for which cause connections have ended since. */
   private static List<String> since(Map<String, Long> before, AbuseStage stage) {
     return stage.ended().entrySet().stream()
         .map(one -> Map.entry(one.getKey(), one.getValue() - before.getOrDefault(one.getKey(), 0L)))
@@ -120,7 +117,8 @@ class AbuseIT {
   }
 
   /**
-   * But for warnings, of which transactions have some at all times: these are judged at the end.
+   * Returns incidents other than warnings, which transactions cause routinely and which are checked
+   * at the end.
    */
   private static Set<String> noticed(SortedMap<String, IntervalStats> laps) {
     var noticed = new TreeSet<String>();

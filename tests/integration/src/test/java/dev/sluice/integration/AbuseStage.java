@@ -27,9 +27,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * One proxy with a virtual cluster whose clients are to notice nothing, and others that are abused:
- * one in front of the same Kafka cluster, one of these that speaks TLS, one in front of what is no
- * broker, and one whose broker refuses.
+ * An in-process proxy with one healthy virtual cluster and four that are abused.
+ *
+ * <p>Two of the four target the same Kafka cluster, through a plaintext and a TLS gateway. The
+ * others target a {@link MoodyUpstream} and a closed port.
  */
 final class AbuseStage implements AutoCloseable {
 
@@ -38,7 +39,7 @@ final class AbuseStage implements AutoCloseable {
 
   private static final Duration SOON = Duration.ofSeconds(5);
 
-  /** So that those who only wait for something meet it while they are looked at. */
+  /** Timeouts that are short enough to expire during a scenario. */
   static final NetworkConfig IMPATIENT =
       new NetworkConfig(
           NetworkConfig.DEFAULT_WORKER_THREADS,
@@ -64,7 +65,9 @@ final class AbuseStage implements AutoCloseable {
   private final LargeTopic large;
 
   /**
-   * @param folder for keys
+   * Starts the proxy.
+   *
+   * @param folder the directory for TLS keys
    */
   AbuseStage(EmbeddedCluster kafka, NetworkConfig network, Path folder) throws Exception {
     proxy =
@@ -109,8 +112,6 @@ final class AbuseStage implements AutoCloseable {
     return upstream;
   }
 
-  // ---- where to be bad -----------------------------------------------------------------------
-
   Targets targets() {
     return new Targets(
         bootstrap(ABUSED),
@@ -125,9 +126,7 @@ final class AbuseStage implements AutoCloseable {
     return RunningProxy.endpoints(proxy.bootstrapServers(name)).getFirst();
   }
 
-  // ---- what came of it -----------------------------------------------------------------------
-
-  /** Connections of clients that have ended so far, by virtual cluster and cause. */
+  /** Returns client disconnect counts by virtual cluster and cause. */
   Map<String, Long> ended() {
     var ended = new TreeMap<String, Long>();
     for (Counter counter : proxy.registry().find("sluice.disconnects").counters()) {
@@ -142,7 +141,6 @@ final class AbuseStage implements AutoCloseable {
     return ended;
   }
 
-  /** That there is nobody any more at those that were abused. */
   void awaitLeft() {
     await()
         .atMost(Clients.PATIENCE)

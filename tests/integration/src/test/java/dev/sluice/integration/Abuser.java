@@ -17,12 +17,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Does the same bad thing over and over, some at a time, until it is closed. At a pace: what is
- * looked at is what the proxy does, and not how much of two cores is left for others.
+ * Repeats an abusive action on several threads until closed.
+ *
+ * <p>Attempts are paced so that they do not starve the other clients of CPU.
  */
 final class Abuser implements AutoCloseable {
 
-  /** One time. Every number has its own. */
+  /** One abusive action. The random generator is seeded with the attempt number. */
   @FunctionalInterface
   interface Attempt {
     void by(Abuser abuser, SplittableRandom random) throws IOException;
@@ -41,9 +42,6 @@ final class Abuser implements AutoCloseable {
   private final List<Thread> threads = new ArrayList<>();
   private volatile boolean over;
 
-  /**
-   * @param mostHeld how many connections it keeps open; the eldest are closed
-   */
   private Abuser(Attempt attempt, int mostHeld) {
     this.attempt = attempt;
     this.mostHeld = mostHeld;
@@ -62,7 +60,7 @@ final class Abuser implements AutoCloseable {
       try {
         attempt.by(this, new SplittableRandom(attempts.incrementAndGet()));
       } catch (IOException _) {
-        // That it is shown the door is what it has to expect.
+        // The proxy is expected to close abusive connections.
       } catch (RuntimeException | AssertionError e) {
         defects.add(e);
         return;
@@ -71,12 +69,12 @@ final class Abuser implements AutoCloseable {
     }
   }
 
-  /** A connection that is kept until there are too many. */
+  /** Opens a connection, closing the oldest one if too many are open. */
   Socket connect(Endpoint to) throws IOException {
     return connect(to, new Socket());
   }
 
-  /** The same, whose kernel takes about so many bytes that nobody reads. */
+  /** Opens a connection with the given {@code SO_RCVBUF}. */
   Socket connect(Endpoint to, int receiveBufferBytes) throws IOException {
     var socket = new Socket();
     socket.setReceiveBufferSize(receiveBufferBytes);
@@ -105,12 +103,10 @@ final class Abuser implements AutoCloseable {
     }
   }
 
-  /** How often it has been tried. */
   long attempts() {
     return attempts.get();
   }
 
-  /** How many connections that were. */
   long connections() {
     return connections.get();
   }
@@ -133,7 +129,7 @@ final class Abuser implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     synchronized (held) {
-      left = List.copyOf(held); // Some may have come in between.
+      left = List.copyOf(held); // The threads may have opened more sockets before they stopped.
     }
     for (var socket : left) {
       socket.close();

@@ -8,10 +8,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An {@link Abuser} and a {@link MoodyUpstream} in a process of their own. It first says where the
- * latter is; a line with an abuse and its {@link Targets} begins it, an empty one ends it, and is
- * answered with how often it was tried and with how many connections. It goes when its standard
- * input ends.
+ * Main class of a child process that runs an {@link Abuser} and a {@link MoodyUpstream}.
+ *
+ * <p>Prints the broker's address, then reads commands from standard input until EOF. A line with a
+ * scenario name and its {@link Targets} starts the scenario. An empty line stops it and prints the
+ * attempt and connection counts.
  */
 final class AbuserInChild {
 
@@ -35,6 +36,6 @@ final class AbuserInChild {
         }
       }
     }
-    System.exit(0); // Whatever its threads are at.
+    System.exit(0); // Do not wait for running threads.
   }
 }

@@ -7,10 +7,9 @@ import java.io.Writer;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
 
-/** Runs {@link AbuserInChild}. */
+/** Starts and controls an {@link AbuserInChild} process. */
 final class AbuserProcess implements AutoCloseable {
 
-  /** What came of an abuse. */
   record Counts(long attempts, long connections) {}
 
   private final Process process;
@@ -37,7 +36,6 @@ final class AbuserProcess implements AutoCloseable {
     return process.pid();
   }
 
-  /** Where its upstream is that is no broker. */
   Endpoint moody() {
     return moody;
   }

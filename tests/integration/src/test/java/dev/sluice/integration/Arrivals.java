@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 
-/** One after the other a client arrives, asks something, and leaves with its answer. */
+/** Repeatedly connects to an endpoint, completes an ApiVersions request and disconnects. */
 final class Arrivals implements AutoCloseable {
 
   private static final long PERIOD_NANOS = Duration.ofMillis(50).toNanos();
@@ -52,7 +52,7 @@ final class Arrivals implements AutoCloseable {
     return Duration.ofNanos(nanos).toMillis();
   }
 
-  /** Nobody was refused, or left without an answer. */
+  /** Stops probing and asserts that every attempt received a response. */
   void assertAllAnswered() throws InterruptedException {
     stopped.set(true);
     thread.join();
@@ -68,7 +68,7 @@ final class Arrivals implements AutoCloseable {
     assertThat(answered.get()).isPositive();
   }
 
-  /** The one who arrives now is the last. */
+  /** Stops probing without waiting for the current attempt. */
   @Override
   public void close() {
     stopped.set(true);

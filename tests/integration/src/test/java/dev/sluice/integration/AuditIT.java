@@ -20,16 +20,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Nothing is lost, duplicated or reordered, and no application sees an error. */
+/** Verifies that no record is lost, duplicated or reordered and that applications see no errors. */
 @ExtendWith(KafkaCluster.class)
 class AuditIT {
 
-  /**
-   * Where {@code tools/audit/clients/setup} puts clients in other languages, seen from this module.
-   */
+  /** The directory where {@code tools/audit/clients/setup} installs the non-Java clients. */
   static final Path PROGRAMS = Path.of("../..", "tools", "audit", "target", "clients");
 
-  /** Producers that are not slowed by transactions or their language: these keep to the rate. */
+  /** Counts only producers that sustain the target rate, which excludes transactional ones. */
   static final int OF_JAVA = 4;
 
   static final int OF_ALL = 10;
@@ -91,7 +89,9 @@ class AuditIT {
     }
   }
 
-  /** As many records as so many seconds are worth: a machine that is full takes longer. */
+  /**
+   * Waits for a record count instead of a fixed time, so that a busy machine sends the same load.
+   */
   private static void awaitLoad(Audit audit, int seconds, int producers) {
     long enough =
         audit.sent() + (long) seconds * LoadProfile.DEFAULT.recordsPerSecond() * producers;

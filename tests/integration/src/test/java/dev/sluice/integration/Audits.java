@@ -13,19 +13,19 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * Load, and the books of it, on the virtual cluster that is changed and on its neighbour.
+ * Concurrent audits of two virtual clusters in one proxy.
  *
- * @param orders of the one that is changed
- * @param neighbour of the one that is not
+ * @param orders the audit of the virtual cluster that is reloaded
+ * @param neighbour the audit of the unchanged virtual cluster
  */
 record Audits(Audit orders, Audit neighbour) implements AutoCloseable {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  /** At least so many producers keep to their rate, however full the machine is. */
+  /** The number of producers that sustain the target rate even on a busy machine. */
   private static final int PRODUCERS = 3;
 
-  /** All are warm when this comes back. */
+  /** Starts both audits and waits for their clients to warm up. */
   static Audits start(RunningProxy proxy, ClientSelection ofOrders, ClientSelection ofNeighbour)
       throws Exception {
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -45,7 +45,7 @@ record Audits(Audit orders, Audit neighbour) implements AutoCloseable {
     try {
       started.get().close();
     } catch (ExecutionException _) {
-      // It was never there.
+      // The audit failed to start, so there is nothing to close.
     }
   }
 
@@ -59,7 +59,7 @@ record Audits(Audit orders, Audit neighbour) implements AutoCloseable {
     return audit;
   }
 
-  /** Until so many more records of each producer have been sent. */
+  /** Waits until about this many more records per producer have been sent. */
   void awaitLoad(int records) {
     awaitLoad(orders, records);
   }

@@ -11,14 +11,14 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A program that a test runs to its end. It is killed when it takes longer than patience allows.
+ * A subprocess that has run to completion. A process that times out is killed and fails the test.
  *
- * @param exitStatus as the program gave it
- * @param output what it printed, standard error included
+ * @param exitStatus the exit status
+ * @param output the combined standard output and standard error
  */
 record Child(int exitStatus, String output) {
 
-  /** Runs a program; {@code input} goes to its standard input. */
+  /** Runs a command with the given standard input. */
   static Child run(List<String> command, String input) throws InterruptedException {
     try {
       var output = Files.createTempFile("sluice-child", ".out");
@@ -52,7 +52,7 @@ record Child(int exitStatus, String output) {
     }
   }
 
-  /** A main class of Kafka's own tools, in a JVM with the class path of this one. */
+  /** Runs a Kafka command-line tool in a new JVM with the test class path. */
   static Child kafkaTool(String mainClass, String input, String... arguments)
       throws InterruptedException {
     var command = new ArrayList<String>();
@@ -65,7 +65,6 @@ record Child(int exitStatus, String output) {
     return run(command, input);
   }
 
-  /** Where a program is on the path; empty where it is not installed. */
   static Optional<Path> find(String program) {
     return List.of(System.getenv().getOrDefault("PATH", "").split(":", -1)).stream()
         .map(folder -> Path.of(folder, program))

@@ -27,7 +27,7 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Java clients of one bootstrap address, in the words of the tests. */
+/** Creates Java clients for one bootstrap address and provides common operations on them. */
 final class Clients {
 
   static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -64,7 +64,7 @@ final class Clients {
     return new KafkaShareConsumer<>(all, new StringDeserializer(), new StringDeserializer());
   }
 
-  /** A new topic with three partitions on three brokers. */
+  /** Creates a uniquely named topic with three partitions and three replicas. */
   String topic() throws Exception {
     return topic(3, 3);
   }
@@ -79,8 +79,8 @@ final class Clients {
   }
 
   /**
-   * Brokers learn of a topic one after the other, and whoever is asked next may be the last. A
-   * broker that keeps a copy knows of it before it begins to.
+   * Waits until every broker has a replica of the topic, which implies that it has the topic's
+   * metadata.
    */
   static void awaitEverywhere(Admin admin, String topic) throws Exception {
     var brokers = done(admin.describeCluster().nodes()).stream().map(Node::id).toList();
@@ -98,7 +98,7 @@ final class Clients {
         .anyMatch(partition -> partition.topic().equals(topic));
   }
 
-  /** Produces so many records, numbered from 0, and waits until all are acknowledged. */
+  /** Produces records numbered from 0 and waits until all are acknowledged. */
   static void produce(KafkaProducer<String, String> producer, String topic, int count)
       throws Exception {
     var sent = new ArrayList<java.util.concurrent.Future<?>>();
@@ -110,7 +110,7 @@ final class Clients {
     }
   }
 
-  /** Polls until so many values have come, or patience has ended. */
+  /** Polls until at least {@code count} values have arrived or the timeout expires. */
   static List<String> consume(Consumer<String, String> consumer, int count) {
     var values = new ArrayList<String>();
     long until = System.nanoTime() + PATIENCE.toNanos();

@@ -24,9 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The page while real clusters with a real client go through a drain, a failure, reloads and a
- * roll, all of it asked for from the page where that can be. Pictures are kept in
- * target/screenshots.
+ * Drives the web dashboard through a drain, a failure, reloads and a roll of a real cluster.
+ *
+ * <p>Saves screenshots in {@code target/screenshots}.
  */
 @Tag("acceptance")
 class DashboardIT {
@@ -72,7 +72,7 @@ class DashboardIT {
     }
   }
 
-  /** Held up by a broker that has stopped to answer, and going on when it answers again. */
+  /** Pauses a broker so that the drain stays in progress long enough to be observed. */
   private void drain(RollBench bench) throws Exception {
     int active = bench.activeController();
     int frozen = IntStream.of(1, 2, 3).filter(id -> id != active).findFirst().orElseThrow();
@@ -99,7 +99,7 @@ class DashboardIT {
     browser.click("#details .close");
   }
 
-  /** Somebody else has its port when it is to start; then it is free. */
+  /** Occupies the port so that the start fails, then releases it and retries. */
   private void failure() throws Exception {
     try (var _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
       ask("orders", "start");
@@ -127,7 +127,6 @@ class DashboardIT {
     browser.awaitText("#counts", "2 serving");
   }
 
-  /** Servers that are restarted one after the other, on the page of their roll. */
   private void roll(RollBench bench) throws Exception {
     try (var roll = bench.run("--reason", "new certificates", "--serve", "0")) {
       roll.awaitErrors("shows what it does");
@@ -148,7 +147,7 @@ class DashboardIT {
     }
   }
 
-  /** A client that goes on and on, whatever becomes of it. */
+  /** Produces until closed and ignores delivery failures. */
   private final class Producing implements AutoCloseable {
 
     private final KafkaProducer<String, String> producer;
@@ -170,7 +169,7 @@ class DashboardIT {
           Thread.sleep(BETWEEN_RECORDS);
         }
       } catch (InterruptedException | InterruptException | IllegalStateException _) {
-        // It ends, or its producer has.
+        // Closed by the test.
       }
     }
 
@@ -188,7 +187,6 @@ class DashboardIT {
     browser.click("#ask-yes");
   }
 
-  /** Sees the plan first, and has it done. */
   private void plan(String aspect, String outcome) throws Exception {
     browser.click("#reload-plan");
     browser.awaitText("#ask[open] tbody", aspect);

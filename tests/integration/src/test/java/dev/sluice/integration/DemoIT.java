@@ -7,7 +7,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** {@code sluice demo} as a person runs it. */
+/** Runs {@code sluice demo} from the distribution. */
 @Tag("acceptance")
 class DemoIT {
 

@@ -55,14 +55,14 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Every API in every version that a broker offers makes a round trip through the proxy. */
+/** Sends every API version that a broker advertises through the proxy. */
 @ExtendWith(KafkaCluster.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EveryApiIT {
 
   private static final short VERSIONS_ASKED_IN = 3;
 
-  /** What brokers say to each other, though the broker's listener offers it. */
+  /** Inter-broker APIs that a broker also advertises on client listeners. */
   private static final List<ApiKeys> BETWEEN_BROKERS =
       List.of(
           ApiKeys.INITIALIZE_SHARE_GROUP_STATE,
@@ -105,7 +105,7 @@ class EveryApiIT {
   }
 
   private static IntStream versions(ApiKeys api, Range range) {
-    // Brokers announce versions of Produce that they refuse (KAFKA-18659).
+    // Brokers advertise old Produce versions that they reject (KAFKA-18659).
     int oldest = Math.max(range.oldest(), api.oldestVersion());
     return IntStream.rangeClosed(oldest, range.newest());
   }
@@ -129,13 +129,12 @@ class EveryApiIT {
         });
   }
 
-  /** Which errors an answer holds, and how many of each. */
   private static Map<Errors, Integer> errors(ApiKeys api, ApiMessage answer, short version) {
     var bytes = MessageUtil.toByteBufferAccessor(answer, version);
     return AbstractResponse.parseResponse(api, bytes, version).errorCounts();
   }
 
-  /** The emptiest request that a broker answers. */
+  /** Returns the smallest request to which a broker responds. */
   private static ApiMessage plainest(ApiKeys api, short version) {
     var request = api.messageType.newRequest();
     return switch (request) {
@@ -147,7 +146,7 @@ class EveryApiIT {
               .setOperation(AclOperation.ANY.code())
               .setPermissionType(AclPermissionType.ANY.code());
       case AddPartitionsToTxnRequestData add when version >= 4 -> {
-        // Brokers do not answer a batch of no transactions.
+        // Brokers do not respond to an empty batch of transactions.
         var one = new AddPartitionsToTxnRequestData.AddPartitionsToTxnTransaction();
         add.transactions().add(one.setTransactionalId("none"));
         yield add;
@@ -373,7 +372,7 @@ class EveryApiIT {
         .toList();
   }
 
-  /** A topic of one partition with two replicas: a leader, a follower and a stranger. */
+  /** Creates a single-partition topic on brokers 1 and 2, so that broker 3 is not a replica. */
   private TopicDescription led() throws Exception {
     var clients = new Clients(proxy.bootstrapServers("orders"));
     var name = "led-" + Uuid.randomUuid();

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The example filter, a jar of a stranger, in the distribution and on a real cluster. */
+/**
+ * Loads the example filter into the distribution as a third-party jar and runs it against a real
+ * cluster.
+ */
 @ExtendWith(KafkaCluster.class)
 class ExampleFilterIT {
 

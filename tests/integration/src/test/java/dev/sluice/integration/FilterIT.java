@@ -63,7 +63,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Two tenants under prefixes of their own beside somebody who sees all, on real brokers. */
+/**
+ * Tests the topic prefix filter on real brokers, with two tenants and an unfiltered virtual
+ * cluster.
+ */
 @ExtendWith(KafkaCluster.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class FilterIT {
@@ -140,7 +143,6 @@ class FilterIT {
     }
   }
 
-  /** What admins see of a group that is in use. */
   private void assertSeenAs(String name, String protocol) throws Exception {
     try (var tenant = a.admin();
         var everybody = all.admin()) {
@@ -289,7 +291,7 @@ class FilterIT {
         var consumer =
             a.consumer(name, Map.of(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed"))) {
       one.initTransactions();
-      other.initTransactions(); // Would fence the first if both had the same.
+      other.initTransactions(); // Without prefixes, this would fence the first producer.
       one.beginTransaction();
       other.beginTransaction();
       var _ = other.send(new ProducerRecord<>(name, "k", "aborted"));
@@ -367,7 +369,10 @@ class FilterIT {
     }
   }
 
-  /** An application that counts a tenant's records; both protocols run at once to save time. */
+  /**
+   * A Streams application that counts a tenant's records. Both group protocols run concurrently to
+   * save time.
+   */
   private final class Counting implements AutoCloseable {
     private final String in;
     private final String out;
@@ -464,7 +469,6 @@ class FilterIT {
     return Child.run(command, input);
   }
 
-  /** A topic that both tenants have under the same name. */
   private String bothHave(String base) throws Exception {
     var name = base + "-" + UUID.randomUUID();
     for (var tenant : List.of(a, b)) {

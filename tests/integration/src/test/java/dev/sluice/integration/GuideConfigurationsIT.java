@@ -15,8 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The configurations of pages of which no command makes use are run as well, and a client comes by
- * each. Names lead to this machine; only ports are others.
+ * Starts a proxy with each documented configuration that no documented command uses, and sends a
+ * record through it.
+ *
+ * <p>The example host names resolve to loopback; only the ports are replaced.
  */
 @Tag("acceptance")
 class GuideConfigurationsIT {
@@ -27,7 +29,7 @@ class GuideConfigurationsIT {
   private static final int PORTS = 5;
   private static final int MANAGEMENT = 4;
 
-  /** Of a page that shows only what else there is. */
+  /** Appended to examples that define no virtual cluster. */
   private static final String A_VIRTUAL_CLUSTER =
       """
       virtualClusters:

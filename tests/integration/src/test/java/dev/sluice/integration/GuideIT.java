@@ -20,23 +20,24 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The first pages are walked as a newcomer does: every command is typed into a shell, in the order
- * of the page, against one {@code sluice up}, and what is answered has the shape that the page
- * shows. Only ports are others.
+ * Runs the commands of the introductory and reload guides in order and compares their output with
+ * the documentation.
+ *
+ * <p>Only the ports are replaced.
  */
 class GuideIT {
 
   private static final int UP_PORTS = 104;
   private static final int OTHER = 100;
 
-  /** Of the proxy that a newcomer configures: its management, then a gateway that grows. */
+  /** The management and gateway ports of the proxy that the reader configures. */
   private static final int OWN_PORTS = 8;
 
   private static final int RELOAD_PORTS = 5;
 
   private static final String PROXY = "./sluice proxy -c sluice.yaml";
 
-  /** What cannot be typed here, and where else it is. */
+  /** Maps commands that cannot run here to the place where they are tested. */
   private static final Map<String, String> ELSEWHERE =
       Map.of(
           PROXY,
@@ -83,9 +84,7 @@ class GuideIT {
     }
   }
 
-  /**
-   * A file that says less of limits is running; the next one is looked at, then put in its place.
-   */
+  /** The guide previews a file with a higher connection limit and then applies it. */
   @Test
   @Tag("acceptance")
   void what_the_page_about_reloads_has_people_type_does_what_it_says() throws Exception {
@@ -126,7 +125,7 @@ class GuideIT {
             cluster.formatted("payments", port + 2, 10_000));
   }
 
-  /** The file that a page has people write, with addresses that are free here. */
+  /** Writes the tutorial's configuration file with free ports. */
   private void lay() throws IOException {
     var page = Files.readString(Path.of("../..", "docs", "guide", "first-steps.md"));
     var yaml = Pattern.compile("```yaml\\n(.*?)```", Pattern.DOTALL).matcher(page);
@@ -173,7 +172,7 @@ class GuideIT {
     }
   }
 
-  /** Somebody reads through each virtual cluster, so that there are connections to speak of. */
+  /** Consumes through each virtual cluster so that the commands have connections to report. */
   private final class Readers implements AutoCloseable {
 
     private final List<Process> readers = new ArrayList<>();

@@ -5,17 +5,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a page has people type, and what it says is answered, in its order. */
+/** The shell commands of a documentation page and their expected output, in page order. */
 record GuidePage(List<Typed> typed) {
 
   /**
-   * One command.
+   * A documented command.
    *
-   * @param answer lines; empty where the page shows none
+   * @param answer the documented output lines, or an empty list if the page shows none
    */
   record Typed(String command, List<String> answer) {
 
-    /** A comment behind it is for the reader. */
+    /** Parses a command line, removing any trailing comment. */
     private static Typed of(String line) {
       return new Typed(line.replaceAll("\\s+#\\s.*", "").strip(), new ArrayList<>());
     }
@@ -27,12 +27,15 @@ record GuidePage(List<Typed> typed) {
     return new GuidePage(typed);
   }
 
-  /** All that is fenced on a page, in its order. */
+  /** Returns the fenced code blocks of a page in order. */
   static List<Block> blocks(String name) {
     return Block.of(Path.of("../..").resolve(name));
   }
 
-  /** What one block has people type; none where it is something else. */
+  /**
+   * Returns the commands of an {@code sh} or {@code console} block, or an empty list for other
+   * blocks.
+   */
   static List<Typed> typed(Block block) {
     var typed = new ArrayList<Typed>();
     switch (block.language()) {
@@ -52,10 +55,7 @@ record GuidePage(List<Typed> typed) {
     }
   }
 
-  /**
-   * Numbers differ from run to run, and so do how wide a column is, and in which way connections of
-   * what clients ended.
-   */
+  /** Masks output that varies between runs, such as numbers, column widths and drain outcomes. */
   static String shape(String line) {
     return line.strip()
         .replaceAll("\\d[-\\d]*T[\\d:.]+Z", "#")

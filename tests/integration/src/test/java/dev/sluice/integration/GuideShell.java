@@ -16,13 +16,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * A shell in which what a page says is typed, and what is answered is held against it. {@code
- * sluice} is the distribution there.
+ * Runs documented commands in a shell that has the distribution on its path.
  *
- * @param folder where it is opened
- * @param environment variables beside those of this process
- * @param instead what stands in place of the addresses of the pages
- * @param hosts names that lead to this machine in there
+ * @param folder the working directory
+ * @param environment additional environment variables
+ * @param instead replacements for the addresses and names in the documentation
+ * @param hosts the host names that resolve to loopback in the shell
  */
 record GuideShell(
     Path folder,
@@ -31,12 +30,12 @@ record GuideShell(
     Map<String, String> instead,
     Optional<PrivateHosts> hosts) {
 
-  /** How far a drain has come is told each second, of which there may be none. */
+  /** Drain progress is printed once per second, so a fast drain may print none. */
   private static final Pattern PROGRESS = Pattern.compile(".* connections left, .*");
 
   private static final String STATUS = "exit status ";
 
-  /** What pages have people type when something has failed that has not failed here. */
+  /** Commands that recover from a failure that does not occur in the test. */
   private static final Set<String> REFUSED = Set.of("sluice retry orders");
 
   static GuideShell in(Path folder) throws IOException {
@@ -55,7 +54,6 @@ record GuideShell(
     return new GuideShell(folder, other, environment, instead, hosts);
   }
 
-  /** Whose {@code sluice} asks there. */
   GuideShell managedAt(String uri) {
     var more = new HashMap<>(environment);
     more.put("SLUICE_MANAGEMENT", uri);
@@ -67,19 +65,16 @@ record GuideShell(
     return with("localhost:" + port, "localhost:" + other);
   }
 
-  /** With another variable in its environment. */
   GuideShell having(String variable, String value) {
     var more = new HashMap<>(environment);
     more.put(variable, value);
     return new GuideShell(folder, limit, more, instead, hosts);
   }
 
-  /** Where names lead to this machine. */
   GuideShell within(PrivateHosts known) {
     return new GuideShell(folder, limit, environment, instead, Optional.of(known));
   }
 
-  /** What pages say there is something else here. */
   GuideShell with(String there, String here) {
     var more = new HashMap<>(instead);
     more.put(there, here);
@@ -87,8 +82,8 @@ record GuideShell(
   }
 
   /**
-   * Every line of the answer that the page shows is there, whatever its numbers; where it shows
-   * none the command does what it is told to.
+   * Asserts that a command prints every documented line, ignoring numbers, or that it succeeds if
+   * no output is documented.
    */
   void type(String page, Typed typed) throws IOException, InterruptedException {
     var said = said(typed.command() + "\necho \"" + STATUS + "$?\"");
@@ -108,12 +103,12 @@ record GuideShell(
         .doesNotContain("Unknown option", "not found", "\tat ");
   }
 
-  /** The command that runs a program where the names are known. */
+  /** Wraps a command so that it uses the private hosts file, if there is one. */
   List<String> inThere(List<String> program) {
     return hosts.map(known -> known.command(program)).orElse(program);
   }
 
-  /** All that a command prints, errors in their place. */
+  /** Runs a command and returns its combined standard output and standard error. */
   String said(String command) throws IOException, InterruptedException {
     var here = here(command);
     var output = Files.createTempFile(folder, "said", ".txt");
@@ -129,7 +124,7 @@ record GuideShell(
     }
   }
 
-  /** Begins what goes on until it is ended. */
+  /** Starts a command in the background. The caller must stop the process. */
   Process begin(String command, Path output) throws IOException {
     var builder =
         new ProcessBuilder(inThere(List.of("bash", "-c", here(command))))

@@ -47,9 +47,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Real clients behind a real haproxy that says for whom a connection is. It has the ports of the
- * gateway at an address of its own, and reaches the gateway from a third one, so that what filters
- * see can only come from the header.
+ * Tests the PROXY protocol with real clients behind HAProxy.
+ *
+ * <p>HAProxy listens on a second loopback address and connects from a third, so filters can learn
+ * the client's address only from the header.
  */
 @ExtendWith(KafkaCluster.class)
 class HaproxyIT {
@@ -72,7 +73,7 @@ class HaproxyIT {
     assumeTrue(program().isPresent(), "haproxy is not installed");
   }
 
-  /** Debian has it where the path of users does not lead. */
+  /** Debian installs HAProxy outside a regular user's path. */
   private static Optional<Path> program() {
     return Child.find("haproxy")
         .or(() -> Optional.of(Path.of("/usr/sbin/haproxy")).filter(Files::isExecutable));
@@ -107,9 +108,9 @@ class HaproxyIT {
     }
   }
 
-  // ---- in the words of the tests -------------------------------------------------------------
-
-  /** Produces and consumes at the balancer, with clients of Java and, if it is there, with kcat. */
+  /**
+   * Produces and consumes through HAProxy with the Java client and, if it is installed, with kcat.
+   */
   private void converse() throws Exception {
     var servers = BALANCER + ":" + port;
     TlsIT.converse(servers, Map.of());
@@ -145,7 +146,6 @@ class HaproxyIT {
                     mode)));
   }
 
-  /** One that ends with the test. */
   private record Balancer(Process process) implements AutoCloseable {
     @Override
     public void close() {
@@ -192,7 +192,7 @@ class HaproxyIT {
     }
   }
 
-  /** A filter that remembers from where Produce and Fetch requests came. */
+  /** Records the client addresses of Produce and Fetch requests. */
   private static final class Sources implements FilterFactory {
     private final Set<String> addresses = new ConcurrentSkipListSet<>();
 

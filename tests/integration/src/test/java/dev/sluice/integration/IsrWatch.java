@@ -20,8 +20,9 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
- * Looks at every partition ten times a second, with a client of its own, and notes which of those
- * that have a replica to spare was seen below its minimum.
+ * Polls partitions every 100 ms and records those that drop below {@code min.insync.replicas}.
+ *
+ * <p>Ignores partitions whose replication factor does not exceed the minimum.
  */
 final class IsrWatch implements AutoCloseable {
 
@@ -36,7 +37,7 @@ final class IsrWatch implements AutoCloseable {
   private final Thread thread;
   private volatile boolean closed;
 
-  /** From now on, of the topics that there are now. */
+  /** Starts monitoring the topics that currently exist. */
   IsrWatch(EmbeddedCluster kafka) throws Exception {
     admin =
         Admin.create(
@@ -66,7 +67,7 @@ final class IsrWatch implements AutoCloseable {
     thread = Thread.ofPlatform().daemon().name("isr-watch").start(this::watch);
   }
 
-  /** Partitions that were seen below their minimum, with what was seen. */
+  /** Returns each partition that was observed below its minimum, with its ISR at that time. */
   List<String> below() {
     return new ArrayList<>(below);
   }
@@ -99,7 +100,7 @@ final class IsrWatch implements AutoCloseable {
                       .forEach(each -> note(name, each, minima.getOrDefault(name, 0))));
       looks.incrementAndGet();
     } catch (ExecutionException | TimeoutException _) {
-      // The broker that was asked is on its way down: the next is asked at the next look.
+      // The broker may be shutting down; retry on the next poll.
     }
   }
 

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The Java client through the proxy. */
+/** Tests the Java producer, consumers, admin client and Kafka Streams through the proxy. */
 @ExtendWith(KafkaCluster.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class JavaClientIT {
@@ -255,7 +255,7 @@ class JavaClientIT {
       var retention =
           new AlterConfigOp(new ConfigEntry("retention.ms", "12345"), AlterConfigOp.OpType.SET);
       done(admin.incrementalAlterConfigs(Map.of(resource, List.of(retention))).all());
-      // Brokers learn of a change one after the other.
+      // Metadata reaches the brokers asynchronously.
       await()
           .atMost(Clients.PATIENCE)
           .ignoreExceptionsInstanceOf(ExecutionException.class)

@@ -8,8 +8,9 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Gives tests one real three-server cluster, shared by all of a run: whoever breaks it starts one
- * of their own. It ends with the run.
+ * Injects a three-node Kafka cluster that all tests of a run share.
+ *
+ * <p>Tests that disrupt a cluster must start their own.
  */
 public final class KafkaCluster implements ParameterResolver {
 

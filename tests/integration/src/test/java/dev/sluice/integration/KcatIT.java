@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** kcat, and with it librdkafka, through the proxy. */
+/** Tests librdkafka through the proxy, using kcat. */
 @ExtendWith(KafkaCluster.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class KcatIT {

@@ -17,8 +17,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The file that the page about moving over shows is run by Kroxylicious itself (from Maven Central,
- * as tools/bench/peers fetches it) and by Sluice, side by side, with a client behind each.
+ * Runs Kroxylicious and Sluice side by side with the configuration from the migration guide.
+ *
+ * <p>{@code tools/bench/peers/fetch} downloads Kroxylicious from Maven Central.
  */
 @Tag("acceptance")
 @ExtendWith(KafkaCluster.class)
@@ -29,12 +30,11 @@ class KroxyliciousGuideIT {
   private static final Path PEER = PEERS.resolve("kroxylicious");
   private static final Path CLASS_PATH = PEER.resolve("target").resolve("class-path");
 
-  /** Of one proxy: the gateway's, then one for each broker, then that of its management. */
+  /** Each proxy has a bootstrap port, three broker ports and a management port. */
   private static final int PORTS = 5;
 
   private static final int MANAGEMENT = 4;
 
-  /** Where the page has Kafka. */
   private static final String BROKER = "localhost:9092";
 
   @TempDir private Path folder;
@@ -84,7 +84,7 @@ class KroxyliciousGuideIT {
     }
   }
 
-  /** The same file at other ports. */
+  /** Writes the documented configuration with the given ports. */
   private void write(String name, String yaml, int port, String servers) throws IOException {
     assertThat(yaml).contains("port: 9190", "localhost:9192", BROKER);
     Files.writeString(

@@ -25,18 +25,17 @@ import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** What a slow reader asks for. It is removed when this is closed. */
+/** A topic with enough data for a large Fetch response. Closing deletes the topic. */
 final class LargeTopic implements AutoCloseable {
 
-  /** What there is, and what is asked for at once, in bytes. */
+  /** The size of the topic and of a single fetch. */
   static final int LARGE = 32 << 20;
 
   private static final int RECORD = 1_000_000;
 
-  /** The last that names topics by name. */
+  /** The last Fetch version that identifies topics by name. */
   private static final short FETCH_VERSION = 12;
 
-  /** What a slow reader takes at once, in bytes. */
   private static final int BITE = 64 * 1024;
 
   private static final int MOST_BITES = 100;
@@ -80,12 +79,11 @@ final class LargeTopic implements AutoCloseable {
     return name;
   }
 
-  /** The id of the server where it is. */
   int leader() {
     return leader;
   }
 
-  /** Asks for a large answer, takes some of it, and leaves the rest where it is. */
+  /** Fetches the whole topic and slowly reads only a part of the response. */
   static void readSlowly(Abuser by, Targets targets) throws IOException {
     var socket = by.connect(targets.largeAt(), BITE);
     RawClient.write(socket, fetch(targets.largeTopic()), FETCH_VERSION);

@@ -22,31 +22,31 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What one virtual cluster's clients wait for answers while another is abused, beside what they
- * wait while nobody is, and while the same is done to the same servers without the proxy: in turns,
- * within one run. What it tells is kept in docs/testing.md.
+ * Measures the latency of one virtual cluster while another is abused.
+ *
+ * <p>Each trial has three phases: no abuse, abuse through the proxy, and the same abuse sent
+ * directly to the brokers. The results are recorded in {@code docs/testing.md}.
  */
 class LatencyUnderAbuseIT {
 
-  /** Of each pulse, in each phase. */
+  /** Samples per probe and phase. */
   private static final int ANSWERS = Integer.getInteger("abuse.answers", 1_000);
 
-  /**
-   * For how many answers each kind goes on before the turns begin. Meanwhile the proxy's code for
-   * it is compiled, and the compiler wants the proxy's processor, too.
-   */
+  /** Samples to discard per scenario while the JIT compiler competes for the proxy's CPU. */
   private static final int WARMING = Integer.getInteger("abuse.warming", 5_000);
 
-  /** How often each kind has its turn then. */
+  /** Trials per scenario. */
   private static final int ROUNDS = Integer.getInteger("abuse.rounds", 5);
 
-  /** Is asserted where it is said: on a machine that does other things p99 tells of these. */
+  /**
+   * The maximum ratio of p99 latency to the baseline. Unlimited by default, because p99 is noisy on
+   * a shared machine.
+   */
   private static final double MOST_TIMES_QUIET =
       Double.parseDouble(System.getProperty("abuse.most", "Infinity"));
 
   @TempDir Path folder;
 
-  /** Both kinds of answers in one phase. */
   private record Waits(Answers produced, Answers roundTrips) {
     double produce() {
       return produced.quantile(0.99);
@@ -57,7 +57,6 @@ class LatencyUnderAbuseIT {
     }
   }
 
-  /** One kind's turn. */
   private record Turn(Waits quiet, Waits abused, Waits control) {
     double produceTimes() {
       return abused.produce() / quiet.produce();
@@ -120,7 +119,7 @@ class LatencyUnderAbuseIT {
             .collect(Collectors.toCollection(() -> EnumSet.noneOf(Abuse.class)));
   }
 
-  /** What it is like when the proxy meets this kind for the first time; it goes on for longer. */
+  /** Warms up a scenario and returns the latencies measured while the proxy was still cold. */
   private static Waits first(AbuseApart stage, Abuse abuse, Pulse producing, Pulse asking)
       throws IOException {
     stage.abuser().begin(abuse, stage.proxied());
@@ -172,7 +171,6 @@ class LatencyUnderAbuseIT {
     return new Waits(producing.taken(), asking.taken());
   }
 
-  /** As rows of a table. */
   private static void report(Map<Abuse, Waits> first, Map<Abuse, List<Turn>> turns) {
     turns.forEach(
         (abuse, all) -> {

@@ -11,9 +11,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.slf4j.LoggerFactory;
 
-/**
- * Watches every buffer of this process, and keeps what Netty says of those that nobody gave back.
- */
+/** Enables Netty's paranoid leak detection for the JVM and collects its reports until closed. */
 final class Leaks extends AppenderBase<ILoggingEvent> implements AutoCloseable {
 
   private static final int COLLECTIONS = 3;
@@ -22,7 +20,7 @@ final class Leaks extends AppenderBase<ILoggingEvent> implements AutoCloseable {
   private final ResourceLeakDetector.Level before = ResourceLeakDetector.getLevel();
 
   private Leaks() {
-    collect(); // What was lost before is not told as lost since.
+    collect(); // Flush leaks from earlier tests.
     ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.PARANOID);
     logger().addAppender(this);
     start();
@@ -49,7 +47,7 @@ final class Leaks extends AppenderBase<ILoggingEvent> implements AutoCloseable {
   private static void collect() {
     for (int i = 0; i < COLLECTIONS; i++) {
       System.gc();
-      // Leaks are reported when the next buffer is made.
+      // Netty reports leaks on the next allocation.
       ByteBufAllocator.DEFAULT.buffer(1).release();
     }
   }

@@ -13,17 +13,17 @@ import jdk.jfr.consumer.RecordedEvent;
 import jdk.jfr.consumer.RecordingStream;
 
 /**
- * How many of Netty's buffers of this process are held by somebody, of those that were given since
- * counting began: the allocator tells the flight recorder of each that it gives and takes back. In
- * a million the recorder misses a few that are taken back; each is known by its address, and counts
- * until that is given again.
+ * Counts the Netty buffers allocated since the start and not yet released, using the allocator's
+ * JFR events.
+ *
+ * <p>JFR misses a few releases per million. Such a buffer is counted until its address is reused.
  */
 final class LiveBuffers implements AutoCloseable {
 
   private static final String MARK = "dev.sluice.Mark";
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  /** Tells that everything that was recorded before has been counted. */
+  /** Signals that all earlier events have been processed. */
   @Name(MARK)
   @StackTrace(false)
   static final class Mark extends Event {
@@ -49,14 +49,14 @@ final class LiveBuffers implements AutoCloseable {
     return new LiveBuffers();
   }
 
-  /** As of now. */
+  /** Waits until pending events are processed and returns the number of live buffers. */
   long now() {
     long number = ++marks;
     await("the flight recorder has told mark " + number)
         .atMost(PATIENCE)
         .until(
             () -> {
-              // Again: what is written before the stream has begun is not told.
+              // Emit on every poll, because events are lost until the stream has started.
               var mark = new Mark();
               mark.number = number;
               mark.commit();

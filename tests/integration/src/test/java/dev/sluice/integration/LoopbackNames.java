@@ -6,7 +6,7 @@ import java.net.spi.InetAddressResolver;
 import java.net.spi.InetAddressResolverProvider;
 import java.util.stream.Stream;
 
-/** Lets names that end in {@code .sluice.test} lead to this machine, in the JVM of the tests. */
+/** Resolves host names that end in {@code .sluice.test} to loopback in the test JVM. */
 public final class LoopbackNames extends InetAddressResolverProvider {
 
   private static final String OURS = ".sluice.test";

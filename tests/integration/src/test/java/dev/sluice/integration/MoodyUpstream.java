@@ -17,22 +17,22 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** What no broker should be. What is claimed with it is that others do not notice. */
+/** A fake broker that misbehaves in a configurable way. */
 final class MoodyUpstream implements AutoCloseable {
 
-  /** What becomes of a request. */
+  /** The broker's reaction to a request. */
   enum Mood {
-    /** An answer of the right kind, of any content. */
+    /** Sends a well-formed response with random content. */
     ANSWERS,
-    /** Such an answer with something wrong in it. */
+    /** Sends a randomly mutated response. */
     ANSWERS_WRONGLY,
-    /** Half of an answer, and no more. */
+    /** Sends half of a response and keeps the connection open. */
     STOPS_WITHIN_AN_ANSWER,
-    /** Half of an answer and a reset. */
+    /** Sends half of a response and resets the connection. */
     RESETS,
     ENDS_ITS_SIDE,
     HANGS,
-    /** Answers to what nobody asked. */
+    /** Sends many responses to one request. */
     BABBLES
   }
 
@@ -59,12 +59,11 @@ final class MoodyUpstream implements AutoCloseable {
     return new Endpoint("127.0.0.1", listening.getLocalPort());
   }
 
-  /** From now on, also of connections that are there. */
+  /** Changes the behavior of both new and existing connections. */
   void is(Mood now) {
     mood = now;
   }
 
-  /** How many requests have come so far. */
   long served() {
     return served.get();
   }
@@ -76,7 +75,7 @@ final class MoodyUpstream implements AutoCloseable {
         open.add(socket);
         Thread.ofVirtual().start(() -> serve(socket));
       } catch (IOException _) {
-        return; // Closed.
+        return; // The server socket was closed.
       }
     }
   }
@@ -95,13 +94,13 @@ final class MoodyUpstream implements AutoCloseable {
         goesOn = answer(socket, request, new SplittableRandom(served.incrementAndGet()));
       }
     } catch (IOException _) {
-      // The proxy has ended it.
+      // The proxy closed the connection.
     } finally {
       open.remove(socket);
     }
   }
 
-  /** Whether the connection goes on. */
+  /** Handles a request and returns whether to keep the connection open. */
   private boolean answer(Socket socket, byte[] request, SplittableRandom random)
       throws IOException {
     var out = socket.getOutputStream();

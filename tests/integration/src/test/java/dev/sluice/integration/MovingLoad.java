@@ -28,9 +28,11 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A producer with five requests in flight and without idempotence, whose virtual cluster moves from
- * one Kafka cluster to another: a key for each partition, each with its own sequence. What groups,
- * producer ids and transactions are is known to one Kafka cluster alone: such clients do not move.
+ * Produces a numbered sequence to each partition while a virtual cluster moves between Kafka
+ * clusters.
+ *
+ * <p>The producer has up to five requests in flight and is not idempotent, because producer IDs,
+ * transactions and groups do not carry over to another Kafka cluster.
  */
 final class MovingLoad implements AutoCloseable {
 
@@ -104,7 +106,10 @@ final class MovingLoad implements AutoCloseable {
         .until(acknowledged::get, count -> count >= target);
   }
 
-  /** Ends the load: each record is in one of the places once, in its order, and none failed. */
+  /**
+   * Stops producing and asserts that every record was written exactly once across the clusters, and
+   * in order.
+   */
   void assertEachOnce(int moves, EmbeddedCluster... places) throws InterruptedException {
     stopped.set(true);
     thread.join(Clients.PATIENCE.toMillis());
@@ -130,7 +135,7 @@ final class MovingLoad implements AutoCloseable {
     assertThat(all.values().stream().mapToInt(List::size).sum()).isEqualTo(sent.get());
   }
 
-  /** All that is there, by key: values are {@code key/sequence}. */
+  /** Reads the whole topic and groups its {@code key/sequence} values by key. */
   private static Map<String, List<Integer>> values(EmbeddedCluster kafka) {
     var clients = new Clients(kafka.bootstrapServers());
     var settings = Map.<String, Object>of(ConsumerConfig.GROUP_PROTOCOL_CONFIG, "classic");

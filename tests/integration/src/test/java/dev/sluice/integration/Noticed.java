@@ -22,31 +22,31 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * What clients noticed of one event after the other, under load.
+ * The effect of a repeated event, such as a restart, on clients under load.
  *
- * @param laps of each event, what each client noticed from it on to the next
- * @param report of the whole
+ * @param laps for each event, the statistics by client up to the next event
+ * @param report the audit report of the whole run
  */
 record Noticed(List<SortedMap<String, IntervalStats>> laps, AuditReport report) {
 
-  /** The Java client's own notice that it was asked to pause, since 4.4. */
+  /** Matches the warning that the Java client logs when it is throttled, since Kafka 4.4. */
   static final Predicate<String> THROTTLE_NOTICE = kind -> kind.contains(" is throttled for ");
 
   private static final String SHARE = "java-share";
 
   private static final String READER = "-reader";
 
-  /** How much load passes before the first event, and after each, in seconds of its rate. */
+  /** The load to send after each event, in seconds at the target rate. */
   private static final int SECONDS_BETWEEN = 2;
 
   private static final int BASELINE_SECONDS = 6;
 
-  /** What happens to the clients. */
+  /** An operation whose effect on clients is measured. */
   interface Event {
     void happen(int number) throws Exception;
   }
 
-  /** Runs the load and lets it happen so many times. */
+  /** Runs an audit and triggers the event the given number of times. */
   static Noticed of(AuditPlan plan, int events, Event event) throws Exception {
     var laps = new ArrayList<SortedMap<String, IntervalStats>>();
     try (var audit = Audit.start(plan, new LogbackSource())) {
@@ -67,27 +67,30 @@ record Noticed(List<SortedMap<String, IntervalStats>> laps, AuditReport report) 
     }
   }
 
-  /** As many records as so many seconds of one producer are worth, of all together. */
+  /**
+   * Waits for the number of records that the producers send in the given time at the target rate.
+   */
   private static void awaitLoad(Audit audit, AuditPlan plan, int seconds) {
     long enough = audit.sent() + (long) seconds * plan.load().recordsPerSecond() * producers(plan);
     await().atMost(Duration.ofSeconds(20L * seconds)).until(audit::sent, sent -> sent >= enough);
   }
 
-  /** At least so many keep to the rate, whatever languages and transactions cost. */
+  /** Returns a lower bound for the number of producers that sustain the target rate. */
   private static int producers(AuditPlan plan) {
     return Math.max(1, plan.clients().names().size() / 3);
   }
 
-  /** What no event may do to any client. */
+  /** Returns the violations of the default audit thresholds. */
   List<String> breaches() {
     return AuditThresholds.DEFAULT.judge(report).breaches();
   }
 
   /**
-   * The same, but for two things that no proxy which closes a connection can keep from the Java
-   * client: the callback of an asynchronous commit that falls into its reconnect back-off, which
-   * says that one should retry; and a share group's redelivery of what was acquired over a
-   * connection that has ended.
+   * Returns the violations, except those that are unavoidable when a Java client's connection
+   * closes.
+   *
+   * <p>An asynchronous commit during the reconnect backoff fails with a retriable exception, and a
+   * share group redelivers the records acquired on the closed connection.
    */
   List<String> breachesOfClosing() {
     var breaches = breachesOtherThanExceptions();
@@ -99,10 +102,11 @@ record Noticed(List<SortedMap<String, IntervalStats>> laps, AuditReport report) 
   }
 
   /**
-   * What closed connections may do to no client of another language either. Each of them comes back
-   * in its own way and tells its application in its own way: sarama's consumer passes on every end
-   * of a connection, kafkajs' consumer begins anew where it committed last when its retries are
-   * over, kcat ends when all its connections are down at one time.
+   * Returns the violations, except those that are unavoidable when a non-Java client's connection
+   * closes.
+   *
+   * <p>The sarama consumer reports every disconnect, the kafkajs consumer restarts from its last
+   * commit when it runs out of retries, and kcat exits when all its connections are down.
    */
   List<String> breachesOfClosingPrograms() {
     var breaches = breachesOtherThanExceptions();
@@ -118,7 +122,7 @@ record Noticed(List<SortedMap<String, IntervalStats>> laps, AuditReport report) 
             .breaches());
   }
 
-  /** One line of the guide's table, to compare what is done to clients. */
+  /** Formats a row of the comparison table in the guide. */
   String row(String title) {
     var cells = new ArrayList<String>(List.of(title));
     for (var role : ClientReport.Role.values()) {
@@ -148,7 +152,7 @@ record Noticed(List<SortedMap<String, IntervalStats>> laps, AuditReport report) 
         .sum();
   }
 
-  /** Cancelled requests of an API, over all events. */
+  /** Returns the number of cancelled requests of an API over all events. */
   long cancelled(String api) {
     return laps.stream()
         .flatMap(lap -> lap.values().stream())
@@ -156,7 +160,7 @@ record Noticed(List<SortedMap<String, IntervalStats>> laps, AuditReport report) 
         .sum();
   }
 
-  /** How often this was noticed by clients, over all events. */
+  /** Sums a metric over all clients and events. */
   long count(AuditMetric measure) {
     return laps.stream()
         .flatMap(lap -> lap.values().stream())
@@ -164,12 +168,15 @@ record Noticed(List<SortedMap<String, IntervalStats>> laps, AuditReport report) 
         .sum();
   }
 
-  /** How often a client noticed this, over all events. */
+  /** Sums a metric of one client over all events. */
   long count(String client, AuditMetric measure) {
     return laps.stream().mapToLong(lap -> lapOf(lap, client).count(measure)).sum();
   }
 
-  /** The events in which some client's log has a warning of a kind that it had not before. */
+  /**
+   * Counts the events in which a client logged an unexpected warning that it had not logged before
+   * the first event.
+   */
   long eventsWithWarnings(Predicate<String> expected) {
     return laps.stream()
         .filter(
@@ -191,7 +198,10 @@ record Noticed(List<SortedMap<String, IntervalStats>> laps, AuditReport report) 
             .anyMatch(page -> page != null && page.kinds().containsKey(kind));
   }
 
-  /** Events in which some client paused for longer than its baseline and so much more. */
+  /**
+   * Counts the events in which a client's longest pause exceeded its baseline by more than the
+   * given duration.
+   */
   long eventsWithPauses(Duration beyondBaseline) {
     return laps.stream()
         .filter(
@@ -218,7 +228,7 @@ record Noticed(List<SortedMap<String, IntervalStats>> laps, AuditReport report) 
         .orElse(Duration.ZERO);
   }
 
-  /** The report and, in one line per client, what all events together came to. */
+  /** Formats the audit report, the pauses of each client and the incident counts. */
   String told(String title) {
     var lines = new ArrayList<String>();
     lines.add("== " + title + ": " + laps.size() + " events");

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** The sockets of this process, as the kernel tells them. */
+/** Reads the sockets of this process from {@code /proc}. */
 final class OpenSockets {
 
   private static final String ESTABLISHED = "01";
@@ -25,7 +25,7 @@ final class OpenSockets {
 
   private OpenSockets() {}
 
-  /** How many there are, of whatever kind. */
+  /** Returns the number of open sockets of any type. */
   static long count() {
     try (var open = Files.list(Path.of("/proc/self/fd"))) {
       return open.filter(OpenSockets::isSocket).count();
@@ -46,7 +46,7 @@ final class OpenSockets {
     }
   }
 
-  /** Those of this process that are no longer listening, with both ports: for a failure's text. */
+  /** Describes the non-listening TCP sockets for use in assertion messages. */
   static Set<String> connected() {
     var found = new TreeSet<String>();
     try (var open = Files.list(Path.of("/proc/self/fd"))) {
@@ -62,7 +62,7 @@ final class OpenSockets {
     return found;
   }
 
-  /** The accepted connections at these ports, each by what no other socket is called. */
+  /** Returns the inodes of the established connections on the given local ports. */
   static Set<String> acceptedAt(Set<Integer> ports) {
     var accepted = new HashSet<String>();
     for (var field : entries()) {

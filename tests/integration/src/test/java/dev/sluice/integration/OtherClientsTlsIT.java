@@ -20,10 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Clients that are not Java's, through a port that goes by host names: they show a certificate to
- * the gateway, and say to the broker who they are.
- */
+/** Tests non-Java clients with SNI routing, mutual TLS to the gateway and SASL to the broker. */
 @ExtendWith(SecureKafka.Given.class)
 class OtherClientsTlsIT {
 
@@ -44,7 +41,10 @@ class OtherClientsTlsIT {
     SaslIT.addUser(kafka);
   }
 
-  /** By PLAIN: brokers of today refuse the SCRAM of librdkafka before 2.6.1, which Debian has. */
+  /**
+   * Uses PLAIN because current brokers reject SCRAM from librdkafka before 2.6.1, which Debian
+   * ships.
+   */
   @Test
   void kcat_finds_its_broker_by_name_and_certificate_and_password(SecureKafka kafka)
       throws Exception {
@@ -88,8 +88,6 @@ class OtherClientsTlsIT {
       AuditIT.assertClean(report);
     }
   }
-
-  // ---- in the words of the tests -------------------------------------------------------------
 
   private VirtualClusterConfig gateway(SecureKafka kafka) {
     return SecureProxy.byHostName(

@@ -19,7 +19,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What comes beside the program is tried by the tools that it is for; no container engine is. */
+/**
+ * Checks the alerts, systemd units, shell completion and images. Does not need a container engine.
+ */
 @Tag("acceptance")
 class PackagingIT {
 
@@ -95,7 +97,7 @@ class PackagingIT {
     return Child.run(List.of(fish, "--no-config", "-c", asked), "").output();
   }
 
-  /** Step by step, with a folder in place of the root of its files. */
+  /** Emulates each Dockerfile instruction with a temporary directory as the file system root. */
   @Test
   void the_steps_of_the_image_lead_to_a_proxy_that_starts_and_ends_when_told_to() throws Exception {
     var root = Files.createDirectories(folder.resolve("root"));
@@ -121,7 +123,7 @@ class PackagingIT {
     startsAndEnds(Path.of(command.getFirst()), command.subList(1, command.size()));
   }
 
-  /** An archive is unpacked, as ADD does. */
+  /** Unpacks the distribution archive as {@code ADD} does. */
   private void add(String[] fromTo, Path root) throws Exception {
     var home = SluiceProcess.home();
     var context = Files.createDirectories(folder.resolve("context"));
@@ -148,7 +150,10 @@ class PackagingIT {
     assertThat(image.resolveSibling(image.getFileName() + "-image.tar.gz")).isNotEmptyFile();
   }
 
-  /** The script replaces itself by the JVM, so that a signal reaches that. */
+  /**
+   * Asserts that the launcher execs the JVM, so that signals reach it, and returns the path of the
+   * JVM.
+   */
   private static String startsAndEnds(Path script, List<String> arguments) throws Exception {
     try (var proxy = SluiceProcess.start(script, arguments.toArray(String[]::new))) {
       proxy.awaitErrors("Management API listens");
@@ -162,7 +167,7 @@ class PackagingIT {
 
   private void shell(Path root, String command) throws Exception {
     var programs = Files.createDirectories(folder.resolve("programs"));
-    // Makes nobody, and remembers whom.
+    // This stub only records the user name.
     var useradd =
         Files.writeString(
             programs.resolve("useradd"),
@@ -198,7 +203,7 @@ class PackagingIT {
     return MONITORING.resolve("prometheus-alerts.yaml").toString();
   }
 
-  /** Where a tool is; where it is not the test is skipped, and a line says so. */
+  /** Returns the path of a tool, or skips the test if the tool is not installed. */
   private static String tool(String name, String debianPackage) {
     var program = Child.find(name);
     if (program.isEmpty()) {

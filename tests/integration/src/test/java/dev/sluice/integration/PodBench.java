@@ -27,18 +27,20 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A real cluster whose servers are pods in an API server, as far as that can tell. */
+/**
+ * Presents the nodes of a local Kafka cluster as pods in a simulated or real Kubernetes API server.
+ */
 final class PodBench implements AutoCloseable {
 
-  /** As those of {@link RollBench}, with less time for a server that does not come back. */
+  /** The policy of {@link RollBench} with a shorter restart timeout. */
   static final String POLICY = RollBench.POLICY.replace("returnBudget: 90s", "returnBudget: 60s");
 
-  /** A controlled shutdown, on a full machine; who is killed comes back with an unclean log. */
+  /** Allows a controlled shutdown on a busy machine; a killed node would need log recovery. */
   private static final Duration STOP_LIMIT = Duration.ofSeconds(60);
 
   private static final int CONNECT_MILLIS = 500;
 
-  /** Servers run already; only objects are to be made. */
+  /** Covers only the creation of pod objects, because the nodes are already running. */
   private static final Duration PODS_LIMIT = Duration.ofSeconds(60);
 
   private static final Path MANIFESTS = Path.of("../..", "deploy", "kubernetes", "base");
@@ -52,11 +54,11 @@ final class PodBench implements AutoCloseable {
   private final Path file;
 
   /**
-   * Where the objects are.
+   * A running API server.
    *
-   * @param environment in which a roller finds it
-   * @param sim when it is one that does as told
-   * @param kubeconfig of somebody who may do everything
+   * @param environment the variables with which the roller connects to it
+   * @param sim the simulator, or empty for a real API server
+   * @param kubeconfig an administrator's kubeconfig
    */
   private record Api(
       KubernetesClient client,
@@ -65,7 +67,7 @@ final class PodBench implements AutoCloseable {
       Optional<SimApiServer> sim,
       Path kubeconfig) {
 
-    /** From outside: by a kubeconfig. */
+    /** Starts a simulated API server that the roller accesses with a kubeconfig. */
     static Api mock(Path folder) throws IOException {
       var server = new SimApiServer();
       var kubeconfig =
@@ -88,7 +90,10 @@ final class PodBench implements AutoCloseable {
           kubeconfig);
     }
 
-    /** From inside: by the account of a pod, which may do what the manifests grant. */
+    /**
+     * Starts a kube-apiserver that the roller accesses with the service account and role from the
+     * manifests.
+     */
     static Api real(Path folder) throws Exception {
       var server = RealApiServer.start(folder);
       var client = server.client("admin");
@@ -127,12 +132,12 @@ final class PodBench implements AutoCloseable {
     this.file = folder.resolve("roll.yaml");
   }
 
-  /** Behind a mock. */
+  /** Starts a cluster with a simulated API server. */
   static PodBench start(LocalClusterConfig plan, Path folder) throws Exception {
     return start(plan, Api.mock(folder), folder);
   }
 
-  /** Behind a real kube-apiserver, with the account of the manifests, as from inside a pod. */
+  /** Starts a cluster with a real kube-apiserver and in-cluster authentication. */
   static PodBench startReal(LocalClusterConfig plan, Path folder) throws Exception {
     return start(plan, Api.real(Files.createDirectory(folder.resolve("control-plane"))), folder);
   }
@@ -169,7 +174,7 @@ final class PodBench implements AutoCloseable {
                 POLICY));
   }
 
-  /** Those of the first revision: who revises before they are made has nothing to roll. */
+  /** Waits for the initial pods; an earlier revision update would leave nothing to roll. */
   private void awaitPods() {
     await("every pod is made, and ready")
         .atMost(PODS_LIMIT)
@@ -180,7 +185,6 @@ final class PodBench implements AutoCloseable {
                     .allSatisfy(pod -> assertThat(well(pod, "one")).isTrue()));
   }
 
-  /** Whether the pod of this name is well, and of this revision. */
   boolean well(String pod, String revision) {
     var found = client.pods().inNamespace(SimKubelet.NAMESPACE).withName(pod).get();
     return found != null
@@ -194,7 +198,10 @@ final class PodBench implements AutoCloseable {
             .anyMatch(each -> each.getType().equals("Ready") && each.getStatus().equals("True"));
   }
 
-  /** Servers of these roles become the pods of one StatefulSet. */
+  /**
+   * Creates a StatefulSet for the nodes with these roles, if any, and returns its entry in the roll
+   * configuration.
+   */
   private Optional<String> set(String name, Set<ProcessRole> roles) {
     var mine = kafka.servers().stream().filter(server -> server.roles().equals(roles)).toList();
     if (mine.isEmpty()) {
@@ -217,7 +224,6 @@ final class PodBench implements AutoCloseable {
     return kafka;
   }
 
-  /** The mock. */
   SimApiServer api() {
     return api.sim().orElseThrow();
   }
@@ -226,7 +232,7 @@ final class PodBench implements AutoCloseable {
     return client;
   }
 
-  /** Of somebody who may do everything. */
+  /** Returns an administrator's kubeconfig. */
   Path kubeconfig() {
     return api.kubeconfig();
   }
@@ -235,7 +241,7 @@ final class PodBench implements AutoCloseable {
     return kubelet;
   }
 
-  /** Every pod is to be made of another revision. */
+  /** Sets the update revision of every StatefulSet. */
   void revise(String revision) {
     servers.keySet().stream()
         .map(pod -> pod.substring(0, pod.lastIndexOf('-')))
@@ -251,7 +257,7 @@ final class PodBench implements AutoCloseable {
     return requireNonNull(servers.get(pod));
   }
 
-  /** Begins {@code sluice roll VERB}. */
+  /** Starts a {@code sluice roll} subcommand. */
   SluiceProcess sluice(String verb, String... more) throws IOException {
     var arguments = new ArrayList<>(List.of("roll", verb, "-c", file.toString()));
     arguments.addAll(List.of(more));
@@ -266,7 +272,7 @@ final class PodBench implements AutoCloseable {
     kafka.close();
   }
 
-  /** What runs in the pods. */
+  /** Backs each pod with a local Kafka process. */
   private final class Servers implements SimKubelet.Processes {
 
     private final Map<String, InetSocketAddress> addresses = new ConcurrentHashMap<>();

@@ -20,8 +20,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What the page about pods has people type is typed, with {@code sluice} and {@code kubectl},
- * against a real API server and real servers. Without a kubelet there are no logs to ask for.
+ * Runs the commands of the Kubernetes guide against a real API server and Kafka cluster.
+ *
+ * <p>Pod logs are unavailable because the kubelet is simulated.
  */
 @Tag("acceptance")
 class PodGuideIT {
@@ -31,12 +32,11 @@ class PodGuideIT {
   private static final String SERVE = "sluice roll serve";
   private static final String PATCH = "kubectl patch statefulset";
 
-  /** The StatefulSet of the page, and the one that there is. */
   private static final String PAGE_SET = "kafka-broker";
 
   private static final String SET = "combined";
 
-  /** What the answer has in it, by how a command begins. */
+  /** Expected output by command prefix. */
   private static final Map<String, String> ANSWERS =
       Map.ofEntries(
           Map.entry(PLAN, "runs revision 'combined-one'"),
@@ -54,7 +54,7 @@ class PodGuideIT {
           Map.entry("kubectl get event", "RollRestart"),
           Map.entry("kubectl auth can-i", "yes"));
 
-  /** As if Strimzi were there, as far as that matters. */
+  /** A minimal stand-in for Strimzi's CRD. */
   private static final String KAFKAS =
       """
       apiVersion: apiextensions.k8s.io/v1
@@ -119,7 +119,9 @@ class PodGuideIT {
     }
   }
 
-  /** What a roll says about a StatefulSet that does so itself is what the page has people type. */
+  /**
+   * Asserts that the roller rejects the RollingUpdate strategy and suggests the documented command.
+   */
   private static void isRefusedWith(String command, PodBench bench, GuideShell shell)
       throws Exception {
     done(
@@ -147,7 +149,7 @@ class PodGuideIT {
     return said;
   }
 
-  /** Until it acts, and then until it is told to stop. */
+  /** Asserts that the process acquires the lease and releases it on SIGTERM. */
   private void serve(PodBench bench, GuideShell shell, String command) throws Exception {
     var output = Files.createTempFile(folder, "serve", ".txt");
     var process = shell.begin("exec " + command, output);
@@ -178,7 +180,10 @@ class PodGuideIT {
         .orElse("");
   }
 
-  /** In a folder that has the manifests, with a cluster whose names are not those of the page. */
+  /**
+   * Creates a shell that has the manifests and maps the documented names to those of the test
+   * cluster.
+   */
   private GuideShell shell(PodBench bench) throws Exception {
     Files.createSymbolicLink(
         folder.resolve("kubectl"), RealApiServer.programs().resolve("kubectl").toRealPath());

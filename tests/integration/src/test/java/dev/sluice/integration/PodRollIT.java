@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Real servers behind pods that are objects of an API server, and nothing else, are rolled. */
+/** Rolls real Kafka nodes through the Kubernetes platform, with a simulated kubelet. */
 @Tag("acceptance")
 class PodRollIT {
 
@@ -43,7 +43,7 @@ class PodRollIT {
 
   private static final String LIST_OF_SETS = "GET /apis/apps/v1/namespaces/kafka/statefulsets";
 
-  /** The takeover happens somewhere in the first seconds of a roll. */
+  /** The leader is killed at a random time early in the roll. */
   private static final int MOMENT_MILLIS = 15_000;
 
   @TempDir private Path folder;
@@ -176,8 +176,6 @@ class PodRollIT {
         Arguments.of(new Fate.Crashes(1, "log.dirs is not writable"), "log.dirs is not writable"));
   }
 
-  // --- words of the tests
-
   private static void rollUnderLoad(PodBench bench) throws Exception {
     var plan = AuditPlan.of(bench.kafka().bootstrapServers());
     var clients = ClientSelection.parse("java-idempotent,java-consumer");
@@ -213,7 +211,7 @@ class PodRollIT {
             });
   }
 
-  /** What an end point of a process that serves answers. */
+  /** A response from a health endpoint of {@code sluice roll serve}. */
   private record Probe(int status, String body) {
 
     private static final Pattern ADDRESS = Pattern.compile("(http://\\S+)/readyz tells how it is");

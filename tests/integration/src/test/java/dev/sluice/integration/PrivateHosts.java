@@ -11,8 +11,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Lets names of a test lead to this machine for programs that it starts: each sees a file of hosts
- * of its own, in a mount namespace of its own. Linux, where such namespaces are allowed.
+ * Resolves test host names to loopback in child processes by mounting a private {@code /etc/hosts}.
+ *
+ * <p>Requires Linux user and mount namespaces.
  */
 final class PrivateHosts {
 
@@ -24,11 +25,7 @@ final class PrivateHosts {
     this.hosts = hosts;
   }
 
-  /**
-   * Writes the file.
-   *
-   * @param folder in which it stays
-   */
+  /** Writes a hosts file to the given directory. */
   static PrivateHosts with(Path folder, String... names) {
     var lines =
         Stream.concat(Stream.of("localhost"), Stream.of(names))
@@ -41,7 +38,7 @@ final class PrivateHosts {
     }
   }
 
-  /** Whether this machine allows it; where it does not, that is told. */
+  /** Returns whether mount namespaces are available, and prints the reason if they are not. */
   boolean isPossible() throws InterruptedException {
     if (Child.find("unshare").isPresent()) {
       var tried = Child.run(command(List.of("true")), "");
@@ -56,7 +53,10 @@ final class PrivateHosts {
     return false;
   }
 
-  /** The command that runs a program so. It is the program itself once that has begun. */
+  /**
+   * Wraps a command so that it uses this hosts file. The wrapper execs the command and keeps its
+   * PID.
+   */
   List<String> command(List<String> program) {
     var command =
         new ArrayList<>(
@@ -66,7 +66,9 @@ final class PrivateHosts {
     return command;
   }
 
-  /** Launchers of an audit's programs that run so, of those that are set up. */
+  /**
+   * Writes wrapped launchers for the installed audit clients and returns the new clients directory.
+   */
   Path launchers(Path programs, Path folder) {
     try {
       var bin = Files.createDirectories(folder.resolve("bin"));

@@ -10,15 +10,18 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 
-/** Which processor somebody's threads run on, by util-linux. */
+/** Sets CPU affinity and scheduling policies with {@code taskset} and {@code chrt}. */
 final class Processor {
 
-  /** The least of those priorities before which nobody else's turn comes. */
+  /** The lowest real-time priority, which still preempts all normal threads. */
   private static final String FIRST = "1";
 
   private Processor() {}
 
-  /** Whether there are two, the programs that lead to them, and who may use these. */
+  /**
+   * Returns whether there are at least two CPUs, both tools, and permission to use real-time
+   * scheduling.
+   */
   static boolean canBeChosen() throws InterruptedException {
     return Runtime.getRuntime().availableProcessors() > 1
         && Child.find("taskset").isPresent()
@@ -26,20 +29,22 @@ final class Processor {
         && Child.run(List.of("chrt", "-r", FIRST, "true"), "").exitStatus() == 0;
   }
 
-  /** All threads that are there, and those that these start, run on this one only. */
+  /** Pins the current and future threads of a process to the given CPUs. */
   static void choose(long pid, String which) throws InterruptedException {
     run("taskset", "-a", "-c", "-p", which, Long.toString(pid));
   }
 
-  /** These run only while nobody else wants to, or nearly so: see {@link #comeFirst}. */
+  /** Applies {@code SCHED_IDLE} to all threads of a process. */
   static void giveWay(long pid) throws InterruptedException {
     run("chrt", "-a", "-i", "-p", "0", Long.toString(pid));
   }
 
   /**
-   * Threads that are there now, by how their names begin (the kernel knows 15 characters), run as
-   * soon as they want to. That everybody else gives way does not do: now and then the kernel lets
-   * him run on, until the next tick.
+   * Applies {@code SCHED_RR} to the existing threads that match a name prefix (at most 15
+   * characters).
+   *
+   * <p>Idle priority for the competing threads is not enough, because the kernel sometimes lets
+   * them run until the next tick.
    */
   static void comeFirst(long pid, String... names) throws InterruptedException, IOException {
     var threads = Path.of("/proc", Long.toString(pid), "task");
@@ -56,7 +61,7 @@ final class Processor {
     try {
       return Files.readString(thread.resolve("comm"));
     } catch (IOException _) {
-      return ""; // It has ended meanwhile.
+      return ""; // The thread has exited.
     }
   }
 

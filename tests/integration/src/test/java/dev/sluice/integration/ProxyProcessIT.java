@@ -23,7 +23,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code sluice proxy} and what its parent sees of it. The Kafka cluster behind it is mute. */
+/**
+ * Tests the signal handling and exit status of {@code sluice proxy}, with a broker that never
+ * responds.
+ */
 class ProxyProcessIT {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -34,7 +37,7 @@ class ProxyProcessIT {
 
   @BeforeEach
   void listen() throws IOException {
-    // Connections are taken by the operating system; nobody ever reads them.
+    // Connections complete in the backlog and are never read.
     mute = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     port = FreePorts.inARow(3);
   }

@@ -16,25 +16,23 @@ import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks at a fixed rate, and notes how long each answer took from when the question was due: who is
- * late with one is late with those behind it, too.
+ * Sends requests at a fixed rate and measures latency from the scheduled send time, which avoids
+ * coordinated omission.
  */
 final class Pulse implements AutoCloseable {
 
   private static final long PERIOD_NANOS = 2_000_000;
   private static final int RECORD_BYTES = 200;
 
-  /** One question, and what is to be told when it is answered. */
   private interface Question {
     void ask(Answer then) throws IOException;
   }
 
-  /** The answer, or why there is none. */
   private interface Answer {
     void came(@Nullable Exception failure);
   }
 
-  /** How long answers took, in order of length; at least one. */
+  /** Sorted latency samples. Quantiles require at least one sample. */
   static final class Answers {
     private final long[] nanos;
 
@@ -47,7 +45,6 @@ final class Pulse implements AutoCloseable {
           all.stream().flatMapToLong(one -> Arrays.stream(one.nanos)).sorted().toArray());
     }
 
-    /** In milliseconds. */
     double quantile(double part) {
       return nanos[(int) Math.min(nanos.length - 1L, (long) (part * nanos.length))] / 1e6;
     }
@@ -71,7 +68,7 @@ final class Pulse implements AutoCloseable {
     thread = Thread.ofPlatform().daemon().name("pulse").start(this::beat);
   }
 
-  /** Records, one by one. */
+  /** Starts a probe that produces single records. */
   static Pulse producing(String servers, String topic) {
     var settings =
         Map.<String, Object>of(
@@ -90,7 +87,7 @@ final class Pulse implements AutoCloseable {
     var _ = producer.send(record, (_, failure) -> then.came(failure));
   }
 
-  /** The smallest request that a broker answers, one at a time. */
+  /** Starts a probe that sends one ApiVersions request at a time. */
   static Pulse roundTrips(String servers) throws IOException {
     var client = new RawClient(RunningProxy.endpoints(servers).getFirst());
     return new Pulse(
@@ -125,7 +122,7 @@ final class Pulse implements AutoCloseable {
     }
   }
 
-  /** Since this was last asked for. */
+  /** Returns the samples collected since the previous call. */
   Answers taken() {
     var before = took;
     took = new ConcurrentLinkedQueue<>();
@@ -136,7 +133,6 @@ final class Pulse implements AutoCloseable {
         new ArrayList<>(before).stream().mapToLong(Long::longValue).sorted().toArray());
   }
 
-  /** How many answers there are that nobody has taken. */
   int count() {
     return took.size();
   }

@@ -19,7 +19,10 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A producer that does not repeat itself safely goes on through drains, and nothing shows. */
+/**
+ * Drains and restarts the proxy under a non-idempotent producer, for which retries could duplicate
+ * records.
+ */
 @ExtendWith(KafkaCluster.class)
 class QuietDrainIT {
 
@@ -71,7 +74,7 @@ class QuietDrainIT {
     assertThat(sequences).isSorted().doesNotHaveDuplicates();
   }
 
-  /** Three keys, each with its sequence, as fast as acknowledgements allow within reason. */
+  /** Produces a numbered sequence to each of three partitions. */
   private static final class Load implements AutoCloseable {
 
     private static final int KEYS = 3;

@@ -12,7 +12,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.MessageUtil;
 
-/** Says any API in any version, and understands the answer, with Kafka's own message classes. */
+/** A blocking client that sends any API version using Kafka's generated message classes. */
 final class RawClient implements AutoCloseable {
 
   private static final int PATIENCE_MILLIS = 30_000;
@@ -26,7 +26,9 @@ final class RawClient implements AutoCloseable {
     socket.setSoTimeout(PATIENCE_MILLIS);
   }
 
-  /** Sends a request and reads its response, to the last byte. */
+  /**
+   * Sends a request and returns its response. Fails on a wrong correlation ID or trailing bytes.
+   */
   ApiMessage ask(ApiMessage request, short version) throws IOException {
     var api = ApiKeys.forId(request.apiKey());
     send(api, request, version);
@@ -52,7 +54,7 @@ final class RawClient implements AutoCloseable {
     write(frame(api, request, version, ++correlationId));
   }
 
-  /** Sends a request from a socket of somebody else, who reads the answer. */
+  /** Writes a request to the given socket without reading the response. */
   static void write(Socket socket, ApiMessage request, short version) throws IOException {
     socket
         .getOutputStream()
@@ -75,7 +77,7 @@ final class RawClient implements AutoCloseable {
     return frame.put(headerBytes).put(bodyBytes).array();
   }
 
-  /** Sends bytes, be they a request or not. */
+  /** Writes arbitrary bytes. */
   void write(byte[] bytes) throws IOException {
     socket.getOutputStream().write(bytes);
   }

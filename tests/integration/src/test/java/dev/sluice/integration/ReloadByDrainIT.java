@@ -7,7 +7,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A virtual cluster is moved to another Kafka cluster and back, under a producer. */
+/**
+ * Moves a virtual cluster back and forth between two Kafka clusters while a producer is running.
+ */
 @ExtendWith(KafkaCluster.class)
 class ReloadByDrainIT {
 

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A virtual cluster is reloaded under load; its clients hardly notice, its neighbour does not. */
+/**
+ * Reloads a virtual cluster under load and checks its clients, a neighboring virtual cluster and
+ * resource usage.
+ */
 @ExtendWith(KafkaCluster.class)
 class ReloadIT {
 
@@ -36,25 +39,24 @@ class ReloadIT {
           "java-plain,java-idempotent,java-transactional,java-classic,java-consumer,java-streams");
   private static final ClientSelection SOME = ClientSelection.parse("java-plain,java-classic");
 
-  /** What applications may see of a handover is looked at by kind. */
+  /** Exceptions are checked separately by type. */
   private static final AuditThresholds LIMITS =
       AuditThresholds.DEFAULT.with(AuditMetric.EXCEPTIONS, Long.MAX_VALUE);
 
-  /** The callback of an asynchronous commit, whose connection ended: it says that one may retry. */
+  /** Reported to the callback of an asynchronous commit when its connection closes. */
   private static final String COMMITTED_LATER = "exceptions: RetriableCommitFailedException.*";
 
   /**
-   * The consumer of KIP-848 (4.4.0) looks on one thread whether it may set its position, and sets
-   * it, while another begins to validate that since its leader has another address. Polled again it
-   * reads on where it was.
+   * A race in the KIP-848 consumer of Kafka 4.4.0. One thread updates the position while another
+   * starts validating it because the leader's address changed. The next poll resumes at the correct
+   * offset.
    */
   private static final String POSITION_RACE =
       "exceptions: IllegalStateException: Cannot set a new position without a valid .*";
 
-  /** What a client says that found a port closed. */
   private static final String REFUSED = "could not be established";
 
-  /** Of the neighbour nothing at all may end. */
+  /** The neighboring virtual cluster must not lose any connection or request. */
   private static final AuditThresholds NOTHING =
       AuditThresholds.DEFAULT
           .with(AuditMetric.REBOOTSTRAPS, 0)
@@ -62,10 +64,9 @@ class ReloadIT {
           .with(AuditMetric.DISCONNECTS, 0)
           .with(AuditMetric.ERRORS, 0);
 
-  /** Records of each producer that pass after a reload before the next. */
+  /** Counted per producer. */
   private static final int RECORDS_BETWEEN = LoadProfile.DEFAULT.recordsPerSecond() / 2;
 
-  /** Records that are moved between a move and another reload. */
   private static final int MOVED_BETWEEN = 150;
 
   @Test
@@ -93,18 +94,17 @@ class ReloadIT {
     }
   }
 
-  /** What is done after each pair of reloads. */
+  /** Runs after each pair of reloads. */
   private interface Beside extends AutoCloseable {
     void next() throws Exception;
 
-    /** All of it came to what it should. */
     default void assertWell() throws InterruptedException {}
 
     @Override
     default void close() {}
   }
 
-  /** A cluster of its own goes from one Kafka cluster to the other, under load. */
+  /** Moves a third virtual cluster between two Kafka clusters under load. */
   private static final class Moves implements Beside {
     private final ReloadStage stage;
     private final EmbeddedCluster here;
@@ -137,7 +137,10 @@ class ReloadIT {
     }
   }
 
-  /** So many of each kind, one after the other; at the end the proxy is as after the first. */
+  /**
+   * Alternates in-place and handover reloads, then asserts that resource usage returns to its
+   * baseline.
+   */
   private static void alternate(
       EmbeddedCluster kafka,
       int ofEach,
@@ -198,7 +201,7 @@ class ReloadIT {
     }
   }
 
-  /** What cannot be prepared is noticed by nobody but whoever sent it. */
+  /** Asserts that a configuration that fails to initialize does not affect clients. */
   private static void refuse(ReloadStage stage, Audit audit) throws Exception {
     var orders = stage.orders();
     var usual = audit.lap();
@@ -219,7 +222,9 @@ class ReloadIT {
     Audits.awaitLoad(audit, RECORDS_BETWEEN);
   }
 
-  /** What clients noticed and had not before: transactions make them warn at all times. */
+  /**
+   * Returns the incidents, except baseline warnings and those that transactions cause routinely.
+   */
   private static List<String> beyond(
       Map<String, IntervalStats> usual, Map<String, IntervalStats> now) {
     return now.entrySet().stream()

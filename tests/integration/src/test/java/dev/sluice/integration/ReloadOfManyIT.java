@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What a reload costs where there are many clusters, and where there were many reloads. */
+/** Tests reloads with many virtual clusters, and resource usage after many reloads. */
 @ExtendWith(KafkaCluster.class)
 class ReloadOfManyIT {
 
@@ -63,7 +63,7 @@ class ReloadOfManyIT {
     }
   }
 
-  /** That nothing followed from something, as at the end of the start-up, is no action. */
+  /** Skips ignored events, such as the completion of startup. */
   private static void note(Queue<String> stepped, LifecycleSnapshot after, TransitionResult step) {
     if (!(step instanceof TransitionResult.Stayed)) {
       stepped.add(after.name());
@@ -90,7 +90,10 @@ class ReloadOfManyIT {
     }
   }
 
-  /** In place, by handover there and back, one added and removed, one that cannot be prepared. */
+  /**
+   * Covers an in-place switch, two handovers, an added and removed cluster, and a failed
+   * initialization.
+   */
   private static void round(
       Proxy proxy, VirtualClusterConfig here, VirtualClusterConfig guest, int otherPorts)
       throws Exception {

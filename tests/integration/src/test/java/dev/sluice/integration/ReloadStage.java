@@ -20,8 +20,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Virtual clusters of one proxy: {@code orders} is changed in place and by handover, {@code moving}
- * goes from one Kafka cluster to another by drain, {@code neighbour} is left alone.
+ * An in-process proxy with three virtual clusters for reload tests.
+ *
+ * <p>{@link #ORDERS} is reloaded in place and by handover, {@link #MOVING} moves between Kafka
+ * clusters by drain, and {@link #NEIGHBOUR} never changes.
  */
 final class ReloadStage implements AutoCloseable {
 
@@ -55,9 +57,7 @@ final class ReloadStage implements AutoCloseable {
     return orders;
   }
 
-  // ---- reloads that come to what was asked for -----------------------------------------------
-
-  /** Of several things that may change in place, one after the other. */
+  /** Alternates between changing the connection limit and the drain timeout. */
   void changeInPlace() throws Exception {
     changes++;
     orders =
@@ -68,13 +68,13 @@ final class ReloadStage implements AutoCloseable {
     assertThat(departure.counted().noticed()).as("%s", departure).isZero();
   }
 
-  /** There, and next time back again. */
+  /** Alternates between two ranges of node ports. */
   void changeByHandover() throws Exception {
     boolean isHome = orders.gateways().getFirst().nodeStartPort() == nodesFirst;
     takeOver(Reloads.withNodesFrom(orders, isHome ? nodesElsewhere : nodesFirst));
   }
 
-  /** Something was refused before, and is accepted now. */
+  /** Applies a configuration by handover and asserts that no Produce request was lost. */
   void takeOver(VirtualClusterConfig next) throws Exception {
     orders = next;
     var departure = switched(Way.HANDOVER);
@@ -83,7 +83,7 @@ final class ReloadStage implements AutoCloseable {
     assertThat(departure.counted().unanswered()).doesNotContainKey("Produce");
   }
 
-  /** Nothing is noticed but that nobody serves for a moment. */
+  /** Points the migrating virtual cluster at another Kafka cluster and asserts a clean drain. */
   void moveTo(EmbeddedCluster kafka) throws Exception {
     moving = Reloads.withServers(moving, RunningProxy.endpoints(kafka.bootstrapServers()));
     Reloads.movedUnderLoad(reload(orders), MOVING);
@@ -99,9 +99,7 @@ final class ReloadStage implements AutoCloseable {
     return Reloads.reload(proxy.proxy(), next, moving, neighbour);
   }
 
-  // ---- reloads that do not -------------------------------------------------------------------
-
-  /** Each time that it is asked for it is tried, and told why it is not done. */
+  /** Submits a configuration twice and asserts that both attempts fail with the given cause. */
   void assertRefused(VirtualClusterConfig bad, String cause) throws Exception {
     for (int time = 0; time < 2; time++) {
       var report = reload(bad);
@@ -112,19 +110,16 @@ final class ReloadStage implements AutoCloseable {
     }
   }
 
-  // ---- what can be seen ----------------------------------------------------------------------
-
-  /** Where new clients of the one that is changed arrive. */
+  /** Returns the bootstrap address of {@link #ORDERS}. */
   Endpoint bootstrap() {
     return orders.gateways().getFirst().bootstrapAddress();
   }
 
-  /** Where its first node was at the beginning: clients may know this place for a while. */
+  /** Returns the initial address of the first node, which clients may still have cached. */
   Endpoint firstNodeAtFirst() {
     return new Endpoint(bootstrap().host(), nodesFirst);
   }
 
-  /** How many connections of a virtual cluster have ended so far. */
   double disconnects(String name) {
     return proxy
         .registry()
@@ -136,7 +131,7 @@ final class ReloadStage implements AutoCloseable {
         .sum();
   }
 
-  /** The sockets of the clients of the one that is left alone. */
+  /** Returns the socket inodes of the neighbor's client connections. */
   Set<String> neighbourSockets() {
     int first = neighbour.gateways().getFirst().bootstrapAddress().port();
     return OpenSockets.acceptedAt(

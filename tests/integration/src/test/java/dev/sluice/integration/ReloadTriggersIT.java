@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Everything that makes a running {@code sluice proxy} take another configuration. */
+/** Tests each way of triggering a reload in a running {@code sluice proxy}. */
 class ReloadTriggersIT {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -32,7 +32,7 @@ class ReloadTriggersIT {
 
   @BeforeEach
   void listen() throws IOException {
-    // Connections are taken by the operating system; nobody ever reads them.
+    // Connections complete in the backlog and are never read.
     mute = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     port = FreePorts.inARow(3);
   }
@@ -80,7 +80,10 @@ class ReloadTriggersIT {
     }
   }
 
-  /** Files lead through {@code ..data}, which leads to the folder of a version. */
+  /**
+   * The kubelet updates a ConfigMap volume by pointing the {@code ..data} symlink at a new
+   * directory.
+   */
   @Test
   void a_swapped_config_map_is_taken() throws Exception {
     var data = folder.resolve("..data");

@@ -20,7 +20,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Changes of configurations, and reloads that have to come out right. */
+/** Configuration changes and assertions for reload tests. */
 final class Reloads {
 
   private static final long PATIENCE_SECONDS = 60;
@@ -42,7 +42,7 @@ final class Reloads {
     return report;
   }
 
-  /** The one cluster that was switched, by this way. */
+  /** Asserts that a virtual cluster was switched in the given mode and returns its report. */
   static ClusterReport switched(ReloadReport report, String name, Way way) {
     assertThat(report.verdict()).as(shown(report)).isEqualTo(Verdict.APPLIED);
     var cluster = of(report, name);
@@ -53,7 +53,10 @@ final class Reloads {
     return cluster;
   }
 
-  /** To another Kafka cluster, quietly. */
+  /**
+   * Asserts that a virtual cluster with connected clients moved to another Kafka cluster after a
+   * clean drain.
+   */
   static void movedUnderLoad(ReloadReport report, String name) {
     var moved = switched(report, name, Way.DRAIN);
     assertThat(moved.outcome().orElseThrow())
@@ -106,7 +109,7 @@ final class Reloads {
         spec.name(), spec.drain(), servers, spec.gateways(), spec.limits());
   }
 
-  /** The bootstrap address stays; nodes are presented on other ports. */
+  /** Changes the node ports and keeps the bootstrap address. */
   static VirtualClusterConfig withNodesFrom(VirtualClusterConfig spec, int port) {
     var gateway = spec.gateways().getFirst();
     var moved =

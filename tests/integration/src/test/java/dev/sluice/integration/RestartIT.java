@@ -31,7 +31,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A virtual cluster is restarted under load, and neither its clients nor its neighbour notice. */
+/**
+ * Restarts a virtual cluster under load and checks its clients and those of a neighboring virtual
+ * cluster.
+ */
 @ExtendWith(KafkaCluster.class)
 class RestartIT {
 
@@ -41,34 +44,31 @@ class RestartIT {
   private static final ClientSelection NEIGHBOURS =
       ClientSelection.parse("java-plain,java-classic");
 
-  /** What a client may notice is looked at by kind. */
+  /** Exceptions are checked separately by type. */
   private static final AuditThresholds LIMITS =
       AuditThresholds.DEFAULT
           .with(AuditMetric.REBOOTSTRAPS, 0)
           .with(AuditMetric.EXCEPTIONS, Long.MAX_VALUE);
 
-  /** The client's own notice of a pause, which the pause needs. */
+  /** Logged by the client when the drain throttles it. */
   private static final String PAUSED =
       "warnings: NetworkClient: Connection to node .* is throttled .*";
 
   /**
-   * The callback of an asynchronous commit that was asked for in the 50 ms in which the Java client
-   * does not connect to a coordinator again: it asks nobody, and says that one should retry. No
-   * proxy that closes a connection can keep it from that.
+   * The Java client fails an asynchronous commit locally during its 50 ms reconnect backoff. This
+   * is unavoidable when the coordinator connection closes.
    */
   private static final String COMMITTED_LATER = "exceptions: RetriableCommitFailedException.*";
 
-  /** Some connection has ended. */
   private static final String ENDED = "disconnects: .*";
 
   /**
-   * A consumer's Fetch that crossed the end of its connection: one in a few restarts, more on a
-   * busy machine. It is asked again and nothing is read twice; only a connection that is kept
-   * spares it.
+   * A Fetch request occasionally races with the close. The consumer retries it without reading
+   * duplicates.
    */
   private static final String FETCHED_AGAIN = "cancelled: FETCH";
 
-  /** What {@link #COMMITTED_LATER} is about, where it was sent already when the end came. */
+  /** An OffsetCommit request that had already been sent when the connection closed. */
   private static final String COMMIT_CUT = "cancelled: OFFSET_COMMIT";
 
   private static final List<String> ALLOWED =
@@ -76,7 +76,7 @@ class RestartIT {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  /** How much load there is between two restarts, in records of each producer. */
+  /** Counted per producer. */
   private static final long BETWEEN = 2L * LoadProfile.DEFAULT.recordsPerSecond();
 
   @Test

@@ -16,10 +16,10 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 
-/** A real cluster and the commands that roll it, in words of the tests. */
+/** Starts a local Kafka cluster and runs {@code sluice roll} commands against it. */
 final class RollBench implements AutoCloseable {
 
-  /** Patience of a small cluster on a machine that may be full. */
+  /** Timeouts for a small cluster on a machine that may be busy. */
   static final String POLICY =
       """
       policy:
@@ -34,9 +34,9 @@ final class RollBench implements AutoCloseable {
   private static final String WITHOUT_NEWS = "";
 
   /**
-   * Controllers let a broker register anew once the session of its last process is over: of Kafka's
-   * own 9 s a roll of a small cluster consists. Shorter than this, a full machine looks like a
-   * broker that died.
+   * A restarted broker can register only after its previous session expires, so Kafka's default of
+   * 9 seconds dominates a small roll. A lower value than this fences healthy brokers on a busy
+   * machine.
    */
   private static final String SESSION_MILLIS = "6000";
 
@@ -57,7 +57,6 @@ final class RollBench implements AutoCloseable {
     return bench;
   }
 
-  /** Whose brokers are registered anew as soon as may be. */
   static LocalClusterConfig quick(LocalClusterConfig plan) {
     return plan.withProperty("broker.session.timeout.ms", SESSION_MILLIS);
   }
@@ -66,12 +65,12 @@ final class RollBench implements AutoCloseable {
     return kafka;
   }
 
-  /** Writes the configuration, with these lines at its end. */
+  /** Writes a roll configuration for the process platform, followed by the given YAML. */
   void configure(String more) throws IOException {
     configure("platform: { process: { folder: '%s' } }".formatted(kafka.folder()), more);
   }
 
-  /** Writes the configuration, with servers that somebody else owns. */
+  /** Writes a roll configuration for the given platform. */
   void configure(String platform, String more) throws IOException {
     Files.writeString(
         file,
@@ -84,7 +83,7 @@ final class RollBench implements AutoCloseable {
                 platform, kafka.bootstrapServers(), kafka.controllerBootstrapServers(), more));
   }
 
-  /** Begins {@code sluice roll run}, with a result in JSON. */
+  /** Starts {@code sluice roll run} with JSON output. */
   SluiceProcess run(String... more) throws IOException {
     var arguments = new ArrayList<>(List.of("roll", "run", "-c", file.toString(), "-o", "json"));
     arguments.addAll(List.of(more));
@@ -97,14 +96,14 @@ final class RollBench implements AutoCloseable {
     return new ObjectMapper().readTree(told(arguments));
   }
 
-  /** What {@code sluice roll status} tells by the journal. */
+  /** Returns the output of {@code sluice roll status}, which reads the journal. */
   String status(String... more) throws IOException, InterruptedException {
     var arguments = new ArrayList<>(List.of("roll", "status", "-c", file.toString()));
     arguments.addAll(List.of(more));
     return told(arguments);
   }
 
-  /** What a command printed that did what it was told to. */
+  /** Runs {@code sluice}, asserts that it succeeds and returns its standard output. */
   static String told(List<String> arguments) throws IOException, InterruptedException {
     try (var process = SluiceProcess.start(arguments.toArray(String[]::new))) {
       if (process.exitStatus() != 0) {
@@ -114,7 +113,7 @@ final class RollBench implements AutoCloseable {
     }
   }
 
-  /** The servers that a report says were acted upon, batch by batch. */
+  /** Returns the node IDs of each batch in a roll result. */
   static List<List<Integer>> batches(JsonNode result) {
     var batches = new ArrayList<List<Integer>>();
     for (var batch : result.path("report").path("batches")) {
@@ -129,7 +128,7 @@ final class RollBench implements AutoCloseable {
     return new ObjectMapper().readTree(process.out());
   }
 
-  /** How often each server was started. */
+  /** Returns the number of process starts by node ID. */
   Map<Integer, Integer> starts() {
     var starts = new TreeMap<Integer, Integer>();
     kafka.facts().forEach(facts -> starts.put(facts.id(), facts.starts()));
@@ -154,7 +153,6 @@ final class RollBench implements AutoCloseable {
     }
   }
 
-  /** What the roller's journal has. */
   String journal() throws IOException {
     var file = folder.resolve("state").resolve(kafka.clusterId()).resolve("journal.jsonl");
     return Files.exists(file) ? Files.readString(file) : WITHOUT_NEWS;

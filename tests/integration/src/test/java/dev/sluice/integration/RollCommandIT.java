@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Servers that are restarted by commands, and what a roll tells of itself from beside. */
+/** Rolls a cluster through the {@code command} platform and checks {@code sluice roll status}. */
 @Tag("acceptance")
 class RollCommandIT {
 
@@ -44,7 +44,7 @@ class RollCommandIT {
     }
   }
 
-  /** With these no server starts, and only the first finds out. */
+  /** Asserts that an invalid broker configuration takes down only one node, and returns its ID. */
   private static int halted(RollBench bench) throws Exception {
     try (var roll = bench.run()) {
       assertThat(roll.exitStatus(ROLL_LIMIT)).as(roll.said()).isEqualTo(3);
@@ -60,7 +60,7 @@ class RollCommandIT {
 
   private static void finished(RollBench bench, int down) throws Exception {
     try (var roll = bench.run("--serve", "0")) {
-      roll.awaitErrors("SERVER "); // a table comes with an action that the journal has
+      roll.awaitErrors("SERVER "); // The table is printed after the action is journaled.
       var served = SERVED.matcher(roll.said());
       assertThat(served.find()).as(roll.said()).isTrue();
       assertThat(last(bench).path("kind").asText()).isEqualTo("acts");
@@ -88,7 +88,6 @@ class RollCommandIT {
     }
   }
 
-  /** The last line of the journal, as {@code roll status} has it. */
   private static JsonNode last(RollBench bench) throws Exception {
     var lines = new ObjectMapper().readTree(bench.status("-o", "json")).path("journal");
     assertThat(lines.size()).as("lines of the journal").isPositive();

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the pages about rolls have people type is typed, against a cluster with such servers. */
+/**
+ * Runs the {@code sluice roll} commands from the guides against a cluster with the documented node
+ * IDs.
+ */
 @Tag("acceptance")
 class RollGuideIT {
 

@@ -24,20 +24,23 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Real clusters are rolled under load: nothing is lost, duplicated or refused. */
+/** Rolls real clusters under load and verifies that no record is lost, duplicated or rejected. */
 class RollIT {
 
   private static final Duration ROLL_LIMIT = Duration.ofMinutes(8);
 
-  /** A moment in a roll is somewhere in this time after its beginning or its last moment. */
+  /** The width of the window in which each roller process is killed at random. */
   private static final int MOMENT_SECONDS = 7;
 
   private static final int LOUD_ENOUGH = 20;
 
-  /** A coordinator that moves refuses a commit, which a consumer of Kafka's repeats. */
+  /** Commits fail while the group coordinator moves, and the consumer retries them. */
   private static final String COMMITS_ARE_REPEATED = "java-consumer: exceptions";
 
-  /** What brokers answer under the same name when a transaction's coordinator is on its way. */
+  /**
+   * Brokers also return NOT_ENOUGH_REPLICAS, with this message, while a transaction coordinator
+   * moves.
+   */
   private static final String NOT_VERIFIED = "Unable to verify the partition";
 
   private final Queue<String> tooFew = new ConcurrentLinkedQueue<>();
@@ -77,7 +80,6 @@ class RollIT {
     }
   }
 
-  /** Audits through the proxy and past it. */
   private static List<AuditPlan> bothWays(RollBench bench, RunningProxy proxy) {
     var direct = AuditPlan.of(bench.kafka().bootstrapServers());
     return List.of(
@@ -104,7 +106,6 @@ class RollIT {
     }
   }
 
-  /** The sample of the ordinary run: three servers, both ways, and a roller that dies meanwhile. */
   @Test
   void a_roller_killed_at_three_moments_finishes_and_restarts_nothing_twice() throws Exception {
     try (var bench = RollBench.start(LocalClusterConfig.combined(3), folder);
@@ -148,7 +149,7 @@ class RollIT {
     void happen() throws Exception;
   }
 
-  /** Audits run meanwhile, each its own way, and a watch of its own on every partition. */
+  /** Runs an action while the audits generate load and the ISR of every partition is monitored. */
   private void underLoad(RollBench bench, List<AuditPlan> plans, Event event) throws Exception {
     var clients = ClientSelection.parse("java-idempotent,java-consumer");
     var load = new LoadProfile(50, 200);
@@ -187,7 +188,7 @@ class RollIT {
         .isEmpty();
   }
 
-  /** The audit's own, which also hears of refusals for want of replicas. */
+  /** Returns a log source that also records NOT_ENOUGH_REPLICAS errors. */
   private LogSource listeningLogs() {
     var logs = new LogbackSource();
     var names = Set.of("NOT_ENOUGH_REPLICAS", "NotEnoughReplicas");

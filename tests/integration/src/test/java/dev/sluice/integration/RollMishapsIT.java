@@ -22,16 +22,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What goes wrong during a roll of a real cluster, and what the roll makes of it. */
+/**
+ * Tests how a roll of a real cluster handles failed nodes, interruptions and configuration changes.
+ */
 @Tag("acceptance")
 class RollMishapsIT {
 
   private static final Duration ROLL_LIMIT = Duration.ofMinutes(8);
 
-  /** Within which the first action elsewhere, or the reason for none, has to come. */
+  /** The time within which the roller must act on another node or report why it is waiting. */
   private static final Duration REACTION_LIMIT = Duration.ofSeconds(15);
 
-  /** All facts but the partitions in 10 s, partitions in at most 30 s more. */
+  /** Allows 30 seconds to describe partitions and 10 seconds for the other probes. */
   private static final int LONGEST_LOOK_SECONDS = 40;
 
   private static final String DYNAMIC = "log.retention.ms";
@@ -71,7 +73,7 @@ class RollMishapsIT {
           assertThat(second.exitStatus(ROLL_LIMIT)).as(second.said()).isEqualTo(1);
           assertThat(second.said()).contains("found another roller");
         }
-        roll.signal("TERM"); // SIGINT is ignored by what a shell started in the background
+        roll.signal("TERM"); // Background processes started by a shell ignore SIGINT.
         assertThat(roll.exitStatus(ROLL_LIMIT)).as(roll.said()).isEqualTo(1);
         assertThat(roll.said()).contains("stopped: the process received");
         assertThat(RollBench.batches(RollBench.result(roll))).hasSize(1);
@@ -113,7 +115,7 @@ class RollMishapsIT {
     }
   }
 
-  /** Here one would be enough for a majority; with three of five down it would not. */
+  /** One controller would restore the majority here, but a larger quorum may need several. */
   @Test
   void controllers_without_a_leader_say_so_and_those_that_are_down_are_started_together()
       throws Exception {
@@ -192,7 +194,7 @@ class RollMishapsIT {
     }
   }
 
-  /** A value at one broker hides that of the cluster until it is taken away. */
+  /** Sets a per-broker value, which takes precedence over the cluster-wide default. */
   private static void override(Admin admin, int broker) throws Exception {
     admin
         .incrementalAlterConfigs(
@@ -213,7 +215,7 @@ class RollMishapsIT {
         .value();
   }
 
-  /** A broker that is asked and just then stopped or fenced does not answer: the next look may. */
+  /** Retries on errors, because a request may go to the paused or fenced broker. */
   private static void awaitInSync(Admin admin, String topic, int size) {
     await(topic + " has " + size + " in sync")
         .atMost(Duration.ofSeconds(90))

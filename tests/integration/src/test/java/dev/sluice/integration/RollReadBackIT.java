@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A change that a running broker does not apply is made by a restart. */
+/** Verifies that the roller restarts a broker that does not apply a dynamic update. */
 @Tag("acceptance")
 class RollReadBackIT {
 

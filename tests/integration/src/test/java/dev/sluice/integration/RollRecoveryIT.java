@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A broker that was killed replays its logs while the roll begins. */
+/** Starts a roll while a broker is in log recovery after an unclean shutdown. */
 @Tag("acceptance")
 class RollRecoveryIT {
 
@@ -36,14 +36,14 @@ class RollRecoveryIT {
   private static final int PARTITIONS = 24;
 
   /**
-   * In each partition. Small ones in great number take long to replay and little to write: each is
-   * read, indexed anew, and has the state of its producers written and forced to disk.
+   * Many small segments are quick to write and slow to recover, because each needs new indexes and
+   * a flushed producer snapshot.
    */
   private static final int SEGMENTS = 300;
 
   private static final int RECORD_BYTES = 1_000;
 
-  /** Further apart than a segment may span, so that each record begins one. */
+  /** Exceeds {@code segment.ms}, so that every record starts a new segment. */
   private static final int MILLIS_APART = 10;
 
   private static final Pattern SEEN_REPLAYING =
@@ -53,7 +53,7 @@ class RollRecoveryIT {
 
   @TempDir private Path folder;
 
-  /** What the roll said of the replay at one moment. */
+  /** A progress line logged by the roller. */
   private record Seen(Instant at, int logs, int segments) {}
 
   @Test
@@ -78,7 +78,7 @@ class RollRecoveryIT {
     }
   }
 
-  /** What is on disk is known to be there only after an hour: until then all of it is replayed. */
+  /** Delays the recovery point checkpoint by an hour, so that every segment must be recovered. */
   private static LocalClusterConfig plan() {
     return LocalClusterConfig.separate(3, BROKERS)
         .withProperty("log.flush.offset.checkpoint.interval.ms", "3600000")
@@ -117,7 +117,7 @@ class RollRecoveryIT {
         .toList();
   }
 
-  /** How long the longest load of logs took, by the server's own log. */
+  /** Returns the longest log loading time that the broker logged. */
   private static Duration replay(RollBench bench) throws IOException {
     var log = bench.kafka().server(KILLED).logFile();
     var longest = Duration.ZERO;

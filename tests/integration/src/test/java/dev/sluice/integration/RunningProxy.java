@@ -23,10 +23,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** A proxy in this JVM, with virtual clusters on ports that were free a moment ago. */
+/** Runs a proxy in the test JVM, with virtual clusters on free ports. */
 final class RunningProxy implements AutoCloseable {
 
-  /** A cluster that fails takes nobody else with it. */
+  /** Keeps the other virtual clusters serving when one fails. */
   static final FailurePolicy REMAINING =
       new FailurePolicy(FailurePolicy.Serve.REMAINING, Optional.empty());
 
@@ -40,7 +40,9 @@ final class RunningProxy implements AutoCloseable {
     this.registry = registry;
   }
 
-  /** Virtual clusters of these names in front of a Kafka cluster, all serving. */
+  /**
+   * Starts the named virtual clusters in front of a Kafka cluster and waits until they are serving.
+   */
   static RunningProxy inFrontOf(EmbeddedCluster kafka, String... names) {
     return inFrontOf(kafka, DrainConfig.DEFAULT, names);
   }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What clients say of themselves passes through to the broker, also when it is said anew. */
+/** Verifies that SASL authentication and re-authentication pass through to the broker. */
 @ExtendWith(SecureKafka.Given.class)
 class SaslIT {
 
@@ -127,7 +127,6 @@ class SaslIT {
     return settings;
   }
 
-  /** Of all metrics of this name, whichever connection they are about. */
   private static double count(KafkaProducer<String, String> producer, String name) {
     return producer.metrics().values().stream()
         .filter(metric -> metric.metricName().name().equals(name))

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * One real server that speaks TLS, asks for certificates and authenticates clients, each at a
- * listener of its own; and an authority that all of a run trust. It ends with the run.
+ * A single-node Kafka cluster with TLS, mutual TLS and SASL listeners, and its CA. Shared by all
+ * tests of a run.
  */
 final class SecureKafka implements AutoCloseable {
 
@@ -38,7 +38,6 @@ final class SecureKafka implements AutoCloseable {
   static final String SASL = "SASL";
   static final String PASSWORD = "not-secret";
 
-  /** After so long a client has to say anew who it is. */
   static final int REAUTHENTICATION_MILLIS = 3_000;
 
   private static final String PLAIN_LOGIN =
@@ -50,7 +49,7 @@ final class SecureKafka implements AutoCloseable {
       "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required"
           + " unsecuredLoginStringClaim_sub=\"broker\";";
 
-  /** Gives it to tests. */
+  /** Injects the shared broker into tests. */
   static final class Given implements ParameterResolver {
 
     @Override
@@ -130,12 +129,11 @@ final class SecureKafka implements AutoCloseable {
     return authority;
   }
 
-  /** Where a test may keep files of its own. */
+  /** Returns a temporary directory that tests may write files to. */
   Path folder() {
     return folder;
   }
 
-  /** The brokers at one of its listeners. */
   List<Endpoint> at(String listener) {
     return Arrays.stream(cluster.bootstrapServers(listener).split(",", -1))
         .map(server -> server.split(":", 2))
@@ -143,14 +141,11 @@ final class SecureKafka implements AutoCloseable {
         .toList();
   }
 
-  // ---- what the proxy is told ----------------------------------------------------------------
-
-  /** What a gateway shows: a pair of PEM files, the key encrypted. */
+  /** Returns gateway settings with a PEM certificate and an encrypted private key. */
   TlsConfig shown() {
     return shown(new TrustConfig.Platform());
   }
 
-  /** The same, in this version of TLS only. */
   TlsConfig shownWith(String protocol) {
     var spec = shown();
     return new TlsConfig(
@@ -160,7 +155,6 @@ final class SecureKafka implements AutoCloseable {
         AllowDenyList.USUAL);
   }
 
-  /** The same, and clients show a certificate. */
   TlsConfig shownAndAsked() {
     return shown(new TrustConfig.Stored(trusted(), ClientAuth.REQUIRED));
   }
@@ -174,7 +168,7 @@ final class SecureKafka implements AutoCloseable {
     return new TlsConfig(Optional.of(pair), trust, AllowDenyList.USUAL, AllowDenyList.USUAL);
   }
 
-  /** What brokers are believed by, and nothing is shown to them. */
+  /** Returns upstream settings that trust the test CA and present no certificate. */
   TlsConfig trusting() {
     return new TlsConfig(
         Optional.empty(),
@@ -183,13 +177,16 @@ final class SecureKafka implements AutoCloseable {
         AllowDenyList.USUAL);
   }
 
-  /** Whoever shows whatever is believed. */
+  /** Returns upstream settings that skip certificate verification. */
   TlsConfig trustingAnybody() {
     return new TlsConfig(
         Optional.empty(), new TrustConfig.Insecure(), AllowDenyList.USUAL, AllowDenyList.USUAL);
   }
 
-  /** The same as {@link #trusting}, and brokers are shown a certificate from a JKS store. */
+  /**
+   * Returns upstream settings that trust the test CA and present a certificate from a JKS key
+   * store.
+   */
   TlsConfig trustingAndShowing() {
     var keys = client.store(folder.resolve("proxy.jks"), "JKS", PASSWORD);
     var store =
@@ -211,7 +208,6 @@ final class SecureKafka implements AutoCloseable {
         Optional.of(new PasswordSource.Given(PASSWORD)));
   }
 
-  /** What clients show that show a certificate. */
   IssuedCertificate client() {
     return client;
   }
@@ -220,9 +216,7 @@ final class SecureKafka implements AutoCloseable {
     return folder.resolve("trust.p12");
   }
 
-  // ---- what clients are told -----------------------------------------------------------------
-
-  /** A Java client that trusts the authority. */
+  /** Returns Java client settings that trust the test CA. */
   Map<String, String> trustingClient() {
     return Map.of(
         "security.protocol",
@@ -233,7 +227,7 @@ final class SecureKafka implements AutoCloseable {
         PASSWORD);
   }
 
-  /** The same, which shows a certificate. */
+  /** Returns Java client settings that trust the test CA and present a certificate. */
   Map<String, String> showingClient() {
     var settings = new HashMap<>(trustingClient());
     settings.put(

@@ -13,14 +13,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Virtual clusters in front of {@link SecureKafka}. */
+/** Builds virtual cluster configurations for TLS tests. */
 final class SecureProxy {
 
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
 
   private SecureProxy() {}
 
-  /** At ports of its own. */
+  /** Returns a plaintext virtual cluster for a single broker, on free ports. */
   static VirtualClusterConfig byPort(String name, List<Endpoint> brokers) {
     int port = FreePorts.inARow(2);
     return new VirtualClusterConfig(
@@ -38,7 +38,7 @@ final class SecureProxy {
         LimitsConfig.DEFAULT);
   }
 
-  /** At a port that it may share, by names that lead to this machine. */
+  /** Returns a virtual cluster that is routed by SNI, with host names that resolve to loopback. */
   static VirtualClusterConfig byHostName(
       String name, List<Endpoint> brokers, int port, TlsConfig shown) {
     return byPort(name, brokers)

@@ -28,8 +28,10 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * An acknowledgement that a broker may not take names the leader. A broker says so when the offsets
- * of the group were altered since it gave the records out: then what it knows of them is fenced.
+ * Verifies that the proxy rewrites the leader endpoint in ShareAcknowledge responses.
+ *
+ * <p>Altering the group's offsets after a fetch fences the share partition, which makes the broker
+ * include the endpoint.
  */
 @ExtendWith(KafkaCluster.class)
 class ShareAcknowledgeIT {
@@ -84,7 +86,7 @@ class ShareAcknowledgeIT {
     }
   }
 
-  /** A group begins with what is written after it was made: something is until it comes. */
+  /** Produces until a record is consumed, because a new share group starts at the latest offset. */
   private static void makeGroup(Clients clients, String group, String topic) {
     try (var consumer = clients.shareConsumer(group);
         var producer = clients.producer(Map.of())) {
@@ -99,7 +101,7 @@ class ShareAcknowledgeIT {
     }
   }
 
-  /** A broker that has just begun with a group may answer that it has nothing yet. */
+  /** Retries because a broker may return no records while it initializes the share partition. */
   private long fetchOne(RawClient raw, String group, Uuid topic) {
     return await()
         .atMost(Clients.PATIENCE)
@@ -107,7 +109,7 @@ class ShareAcknowledgeIT {
         .getFirst();
   }
 
-  /** Begins a session of its own. */
+  /** Fetches in a new share session. */
   private List<Long> acquired(RawClient raw, String group, Uuid topic) throws IOException {
     var request =
         new ShareFetchRequestData()

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.slf4j.LoggerFactory;
 
-/** Rules for records, and the audit log, as Java clients and kcat meet them. */
+/** Tests the produce validation and audit log filters with the Java client and kcat. */
 @ExtendWith(KafkaCluster.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ShippedFiltersIT {
@@ -48,7 +48,7 @@ class ShippedFiltersIT {
   private RunningProxy proxy;
   private Clients clients;
 
-  /** What the audit log was told, with all that belongs to it. */
+  /** Records log messages with their key-value pairs. */
   private static final class Lines extends AppenderBase<ILoggingEvent> {
     private final Queue<String> told = new ConcurrentLinkedQueue<>();
 

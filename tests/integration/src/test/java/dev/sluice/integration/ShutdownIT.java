@@ -36,8 +36,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * {@code sluice proxy} in front of real brokers, with two virtual clusters under load: one is
- * drained while the other notices nothing, and then the process is told to end.
+ * Drains one of two virtual clusters under load and then shuts down the proxy process with SIGTERM.
  */
 @ExtendWith(KafkaCluster.class)
 class ShutdownIT {
@@ -88,9 +87,6 @@ class ShutdownIT {
     }
   }
 
-  // ---- a neighbour ---------------------------------------------------------------------------
-
-  /** Patient is drained and comes back; brief is its neighbour. */
   private void assertThatTheOtherNoticesNothingOfADrain(Audit brief, Audit patient)
       throws Exception {
     awaitLoad(brief);
@@ -103,9 +99,10 @@ class ShutdownIT {
     awaitLoad(patient);
   }
 
-  // ---- the end -------------------------------------------------------------------------------
-
-  /** Each cluster has a client that goes quiet for nobody, so that it takes all of its time. */
+  /**
+   * Connects a stalled client to each virtual cluster, so that both drains run until their
+   * timeouts.
+   */
   private void assertThatASignalEnds(SluiceProcess proxy) throws Exception {
     try (var _ = StubbornClient.at(port);
         var _ = StubbornClient.at(port + 4)) {
@@ -124,7 +121,7 @@ class ShutdownIT {
         .allMatch(line -> line.contains("QUIESCED="));
   }
 
-  /** The numbers of the lines that tell a transition to a state, because of the shutdown. */
+  /** Returns the indexes of the log lines that report a transition to the state during shutdown. */
   private static List<Integer> moves(List<String> said, String state) {
     return Stream.iterate(0, i -> i < said.size(), i -> i + 1)
         .filter(i -> said.get(i).contains(" to=" + state + " "))
@@ -146,7 +143,10 @@ class ShutdownIT {
         .orElseThrow();
   }
 
-  /** Nobody serves for a while: clients notice that, and a group begins anew where it committed. */
+  /**
+   * Allows exceptions and redelivery, because a group resumes from its last commit after the
+   * outage.
+   */
   private static void assertThatNothingIsLost(AuditReport report) {
     var limits =
         AuditThresholds.DEFAULT
@@ -161,8 +161,6 @@ class ShutdownIT {
     var event = Objects.requireNonNull(producer.windows().get(AuditPhase.EVENT));
     assertThat(event.kinds()).as(table).doesNotContainKey("cancelled: PRODUCE");
   }
-
-  // ---- in the words of these tests -----------------------------------------------------------
 
   private Audit audit(EmbeddedCluster kafka, String name) throws InterruptedException {
     var plan =
@@ -196,7 +194,7 @@ class ShutdownIT {
     try {
       return ask(HttpRequest.newBuilder(management("/readyz")).build()).contains("\"ready\":true");
     } catch (IOException _) {
-      return false; // Nobody is there yet.
+      return false; // The management port is not bound yet.
     }
   }
 
@@ -247,7 +245,7 @@ class ShutdownIT {
         .formatted(name, drainTimeout, kafka.bootstrapServers(), port);
   }
 
-  /** Has been served, and then never ends a request that it has begun. */
+  /** Completes one request and then leaves a second one partially sent. */
   private record StubbornClient(RawClient client) implements AutoCloseable {
 
     static StubbornClient at(int port) throws IOException {

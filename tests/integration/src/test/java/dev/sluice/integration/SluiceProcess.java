@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** The distribution, running in a process of its own. Closing kills it if it still runs. */
+/** Runs the built distribution in a child process. Closing kills the process. */
 final class SluiceProcess implements AutoCloseable {
 
   private static final Duration START_LIMIT = Duration.ofSeconds(90);
@@ -28,7 +28,7 @@ final class SluiceProcess implements AutoCloseable {
     this.errors = errors;
   }
 
-  /** Where it was built. */
+  /** Returns the root directory of the distribution. */
   static Path home() {
     try (var folders = Files.newDirectoryStream(Path.of("../..", "app", "target"), "sluice-*")) {
       for (var folder : folders) {
@@ -47,7 +47,7 @@ final class SluiceProcess implements AutoCloseable {
     return start(home().resolve("bin").resolve("sluice"), arguments);
   }
 
-  /** With more variables in its environment. */
+  /** Starts {@code sluice} with additional environment variables. */
   static SluiceProcess start(Map<String, String> environment, String... arguments)
       throws IOException {
     return start(environment, home().resolve("bin").resolve("sluice"), arguments);
@@ -57,7 +57,7 @@ final class SluiceProcess implements AutoCloseable {
     return start(Map.of(), script, arguments);
   }
 
-  /** With these variables in its environment. */
+  /** Starts the given launcher with additional environment variables. */
   static SluiceProcess start(Map<String, String> environment, Path script, String... arguments)
       throws IOException {
     var command = new ArrayList<String>(List.of(script.toString()));
@@ -71,7 +71,7 @@ final class SluiceProcess implements AutoCloseable {
     return new SluiceProcess(builder.start(), output, errors);
   }
 
-  /** Waits until it has printed something. */
+  /** Waits until standard output or standard error contains the string. */
   void awaitOutput(String expected) {
     await(expected)
         .atMost(START_LIMIT)
@@ -83,7 +83,7 @@ final class SluiceProcess implements AutoCloseable {
             });
   }
 
-  /** Waits until it has told one of these. */
+  /** Waits until standard output or standard error contains any of the strings. */
   void awaitErrors(String... expected) {
     await(String.join(" or ", expected))
         .atMost(START_LIMIT)
@@ -97,7 +97,7 @@ final class SluiceProcess implements AutoCloseable {
             });
   }
 
-  /** All that it printed, errors last. */
+  /** Returns standard output followed by standard error. */
   String said() {
     try {
       return Files.readString(output) + Files.readString(errors);
@@ -114,7 +114,6 @@ final class SluiceProcess implements AutoCloseable {
     return process.pid();
   }
 
-  /** Every process that it started, and those that these started. */
   List<ProcessHandle> children() {
     return process.toHandle().descendants().toList();
   }
@@ -124,12 +123,11 @@ final class SluiceProcess implements AutoCloseable {
     Child.run(List.of("kill", "-" + name, Long.toString(process.pid())), "");
   }
 
-  /** Its exit status, once it has ended. */
+  /** Waits for the process to exit and returns its exit status. */
   int exitStatus() throws InterruptedException {
     return exitStatus(END_LIMIT);
   }
 
-  /** Lets it run for so long, and answers whether it ended meanwhile. */
   boolean endsWithin(Duration time) throws InterruptedException {
     return process.waitFor(time.toMillis(), TimeUnit.MILLISECONDS);
   }

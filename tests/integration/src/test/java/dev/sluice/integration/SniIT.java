@@ -25,7 +25,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Two virtual clusters share a port; one is reloaded under load, and the other shows nothing. */
+/** Reloads one of two virtual clusters that share an SNI port while both are under load. */
 @ExtendWith(SecureKafka.Given.class)
 class SniIT {
 
@@ -40,7 +40,7 @@ class SniIT {
           .with(AuditMetric.DISCONNECTS, 0)
           .with(AuditMetric.WARNINGS, 0);
 
-  /** What clients may notice that have to connect anew, but not: lost, repeated, reordered. */
+  /** Allows the side effects of reconnecting, but no lost, duplicated or reordered records. */
   private static final AuditThresholds NO_HARM =
       AuditThresholds.DEFAULT
           .with(AuditMetric.EXCEPTIONS, Long.MAX_VALUE)

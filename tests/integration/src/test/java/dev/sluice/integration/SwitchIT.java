@@ -34,9 +34,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * The upstream connections of all clients are switched by a reload, under load, and no client
- * notices. The ordinary run has five such switches in {@link RestartIT}: a restart is one to the
- * same configuration.
+ * Verifies that replacing the upstream connections under load does not affect clients.
+ *
+ * <p>{@link RestartIT} covers this in the default build, because a restart is a switch to the same
+ * configuration.
  */
 @ExtendWith(KafkaCluster.class)
 class SwitchIT {
@@ -45,7 +46,7 @@ class SwitchIT {
   private static final int SWITCHES = 5;
   private static final int MANY_SWITCHES = 50;
 
-  /** Producers that keep to their rate. */
+  /** The number of producers that sustain the target rate. */
   private static final int PRODUCERS = 4;
 
   private static final Duration LONG_POLL = Duration.ofSeconds(60);
@@ -86,7 +87,7 @@ class SwitchIT {
           Clients.produce(producer, topic, 10);
           assertThat(Clients.consume(consumer, 10)).hasSize(10);
         }
-        // What a consumer says at its end waits behind its polls.
+        // A graceful close would wait behind the pending long polls.
         consumer.close(CloseOptions.timeout(Duration.ZERO));
       }
     }
@@ -125,9 +126,7 @@ class SwitchIT {
     await().atMost(Clients.PATIENCE).until(audit::sent, sent -> sent >= enough);
   }
 
-  // ---- by reload -----------------------------------------------------------------------------
-
-  /** A reload in place to its end: the bootstrap servers come in another order. */
+  /** Reorders the bootstrap servers and waits for the in-place switch to complete. */
   private static DrainReport reload(RunningProxy proxy) throws Exception {
     var reconfiguration = proxy.proxy().reconfiguration();
     var spec = proxy.proxy().virtualCluster(NAME).orElseThrow().spec();

@@ -6,14 +6,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Where somebody may be bad.
+ * The endpoints that abuse scenarios connect to.
  *
- * @param abused in front of Kafka
- * @param secured the same with TLS
- * @param moody in front of what is no broker
- * @param refused in front of nobody
- * @param largeAt where there is a large topic's leader
- * @param largeTopic its name
+ * @param abused a plaintext endpoint backed by Kafka
+ * @param secured a TLS endpoint backed by Kafka
+ * @param moody an endpoint backed by a faulty broker
+ * @param refused an endpoint whose upstream refuses connections
+ * @param largeAt the endpoint of the large topic's leader
+ * @param largeTopic the name of the large topic
  */
 record Targets(
     Endpoint abused,
@@ -23,7 +23,7 @@ record Targets(
     Endpoint largeAt,
     String largeTopic) {
 
-  /** As words of a line. */
+  /** Returns the fields separated by spaces. */
   String words() {
     return Stream.of(abused, secured, moody, refused, largeAt, largeTopic)
         .map(Object::toString)

@@ -22,7 +22,7 @@ import org.apache.kafka.common.resource.ResourcePatternFilter;
 import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
 
-/** Access control lists of tenants, on a cluster that has an authorizer. */
+/** Tests ACL operations through the topic prefix filter on a cluster with an authorizer. */
 class TenantAclsIT {
 
   private static final AclBinding ORDERS = on(ResourceType.TOPIC, "orders", PatternType.LITERAL);
@@ -72,7 +72,7 @@ class TenantAclsIT {
         .withProperty("super.users", "User:ANONYMOUS");
   }
 
-  /** A broker learns of what the controller has written a moment later. */
+  /** ACL changes reach the broker asynchronously. */
   private static void awaitLists(Admin admin, AclBinding... expected) {
     await()
         .atMost(Clients.PATIENCE)

@@ -23,13 +23,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A tenant under a prefix loses nothing either; what others see of it is {@link FilterIT}'s. */
+/** Runs the delivery audit through the topic prefix filter. */
 @ExtendWith(KafkaCluster.class)
 class TenantAuditIT {
 
   private static final int SECONDS = 60;
 
-  /** Records of each producer, in the ordinary run. */
   private static final int A_FEW = 50;
 
   @Test
@@ -50,7 +49,9 @@ class TenantAuditIT {
     both(kafka, ClientSelection.parse("java-consumer"), A_FEW);
   }
 
-  /** Both are under load at once, and everything of both is called the same. */
+  /**
+   * Audits two tenants concurrently with identical topic names, group IDs and transactional IDs.
+   */
   private static void both(EmbeddedCluster kafka, ClientSelection clients, int records)
       throws Exception {
     var run = UUID.randomUUID().toString();
@@ -87,7 +88,7 @@ class TenantAuditIT {
     }
   }
 
-  /** Both at once: either takes its time. */
+  /** Waits for the audits concurrently to save time. */
   private static void warm(Audit... audits) throws Exception {
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var warming =
@@ -111,7 +112,6 @@ class TenantAuditIT {
     return Audit.start(plan, new LogbackSource());
   }
 
-  /** What there is at an address, in Kafka's own lists. */
   private record Names(
       SortedSet<String> topics, SortedSet<String> groups, SortedSet<String> transactionalIds) {
 
@@ -128,7 +128,7 @@ class TenantAuditIT {
       }
     }
 
-    /** Those that begin with a prefix, without it. */
+    /** Returns only the names that start with the prefix, with the prefix removed. */
     Names under(String prefix) {
       return new Names(
           under(topics, prefix), under(groups, prefix), under(transactionalIds, prefix));

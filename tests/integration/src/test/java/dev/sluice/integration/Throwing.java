@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A filter that cannot be made. */
+/** A filter factory that always fails to create its filter. */
 final class Throwing implements FilterFactory {
 
   static final String WHY = "a licence that nobody has";

@@ -19,9 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The page about TLS is walked from its top: what it has people type is typed, each configuration
- * is run as it stands, and clients come by it. Its names lead to this machine; only ports are
- * others.
+ * Runs the commands and configurations of the TLS guide in order and connects clients to each
+ * configuration.
+ *
+ * <p>The example host names resolve to loopback; only the ports are replaced.
  */
 @Tag("acceptance")
 class TlsGuideIT {
@@ -33,7 +34,6 @@ class TlsGuideIT {
   private static final int SHARED = 5;
   private static final int MANAGEMENT = 6;
 
-  /** The listener that speaks TLS, and wants to know who comes. */
   private static final String ASKING = "ASKING";
 
   private static final String[] NAMES = {
@@ -47,7 +47,7 @@ class TlsGuideIT {
     "broker-1.payments.kafka.example"
   };
 
-  /** A request for the versions of APIs, whose answer begins with four bytes of length. */
+  /** An ApiVersions v0 frame, escaped for {@code printf}. */
   private static final String ASK_VERSIONS =
       "\\x00\\x00\\x00\\x0d\\x00\\x12\\x00\\x00\\x00\\x00\\x00\\x07\\x00\\x03abc";
 
@@ -91,7 +91,7 @@ class TlsGuideIT {
     }
   }
 
-  /** What follows a configuration is typed while that runs. */
+  /** Runs the commands that follow a configuration while a proxy is serving that configuration. */
   private void walk(List<Block> blocks) throws Exception {
     issue("proxy", "DNS:proxy.example");
     issue("management", "DNS:proxy.example");
@@ -125,7 +125,7 @@ class TlsGuideIT {
     return block.language().equals("yaml");
   }
 
-  /** What the next configuration names. */
+  /** Returns whether the block creates files that the next configuration needs. */
   private static boolean makesFiles(Block block) {
     return block.whole().contains("$ openssl");
   }
@@ -154,7 +154,7 @@ class TlsGuideIT {
     }
   }
 
-  /** By what a configuration is about. */
+  /** Checks the feature that the configuration demonstrates. */
   private void come(String yaml, SluiceProcess proxy) throws Exception {
     if (yaml.contains("sniHostIdentifiesNode")) {
       for (var name : List.of("orders", "payments")) {
@@ -192,7 +192,7 @@ class TlsGuideIT {
     assertThat(consumed).as("through " + servers + ", after: " + produced).contains("hello\n");
   }
 
-  /** How many bytes come back, of the first few. */
+  /** Sends raw bytes and returns the number of bytes received, up to five. */
   private int answered(String sent) throws Exception {
     var command =
         "exec 3<>/dev/tcp/proxy.example/%d && printf '%s' >&3; timeout 20 head -c 5 <&3 | wc -c"
@@ -200,7 +200,7 @@ class TlsGuideIT {
     return Integer.parseInt(shell.said(command).strip());
   }
 
-  /** A client of Java with the settings that the page shows. */
+  /** Connects a Java client with the documented properties. */
   private void java(Block block) throws Exception {
     var settings =
         Files.writeString(
@@ -227,9 +227,7 @@ class TlsGuideIT {
     }
   }
 
-  /**
-   * What somebody else's authority would have done: a key and a certificate by that of the page.
-   */
+  /** Uses the guide's CA to issue a certificate that the guide assumes the reader already has. */
   private void issue(String name, String names) throws Exception {
     var said =
         shell.said(

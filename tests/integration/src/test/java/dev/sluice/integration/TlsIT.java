@@ -20,7 +20,7 @@ import org.apache.kafka.common.errors.SslAuthenticationException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** TLS between real clients, the proxy and a real broker. */
+/** Tests TLS between real clients, the proxy and a real broker. */
 @ExtendWith(SecureKafka.Given.class)
 class TlsIT {
 
@@ -134,8 +134,6 @@ class TlsIT {
     }
   }
 
-  // ---- in the words of the tests -------------------------------------------------------------
-
   static RunningProxy running(VirtualClusterConfig... specs) {
     var proxy = RunningProxy.start(List.of(specs), RunningProxy.REMAINING);
     proxy.awaitServing();
@@ -150,7 +148,6 @@ class TlsIT {
     return Child.run(command, input);
   }
 
-  /** Makes a topic, produces and consumes. */
   static void converse(String servers, Map<String, String> settings) throws Exception {
     var topic = topic(servers, settings);
     var clients = new Clients(servers);

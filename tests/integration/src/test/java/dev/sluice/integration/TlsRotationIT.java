@@ -33,21 +33,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Certificates and stores change under a running {@code sluice proxy}, under load. */
+/** Replaces the certificate and trust store of a running {@code sluice proxy} under load. */
 @ExtendWith(SecureKafka.Given.class)
 class TlsRotationIT {
 
   private static final Duration START_LIMIT = Duration.ofSeconds(60);
 
-  /**
-   * Of a certificate that was rotated on disk 5 s are promised; a machine that is full is slower.
-   */
+  /** The documented limit is 5 seconds; this allows for a busy machine. */
   private static final Duration ROTATED_WITHIN = Duration.ofSeconds(20);
 
   private static final ClientSelection CLIENTS = ClientSelection.parse("java-plain,java-classic");
   private static final int RECORDS_BETWEEN = 50;
 
-  /** Nobody notices anything. */
   private static final AuditThresholds NOTHING =
       AuditThresholds.DEFAULT
           .with(AuditMetric.REBOOTSTRAPS, 0)
@@ -99,7 +96,9 @@ class TlsRotationIT {
     System.out.println("ROTATED in " + (System.nanoTime() - since) / 1_000_000 + " ms");
   }
 
-  /** The same is tried again when it is sent again. */
+  /**
+   * Submits each invalid configuration twice, to check that a repeated request is evaluated again.
+   */
   private void assertRefusedAndThenTaken(SecureKafka kafka, Audit audit) throws Exception {
     var stranger = TestCertificateAuthority.create(folder, "stranger").root();
     stranger.trustStore(folder.resolve("stranger.p12"), "PKCS12", SecureKafka.PASSWORD);
@@ -122,8 +121,6 @@ class TlsRotationIT {
     Audits.awaitLoad(audit, RECORDS_BETWEEN);
   }
 
-  // ---- in the words of the tests -------------------------------------------------------------
-
   private static IssuedCertificate issued(SecureKafka kafka, String name) {
     return kafka.authority().issue(name + "-" + System.nanoTime(), "ip:127.0.0.1");
   }
@@ -133,7 +130,9 @@ class TlsRotationIT {
     issued.privateKey(folder.resolve("tls.key"));
   }
 
-  /** What the gateway shows to who comes now, whoever believes it. */
+  /**
+   * Returns the certificate that the gateway presents on a new connection, without verifying it.
+   */
   private Certificate shownNow() throws Exception {
     var context = SSLContext.getInstance("TLS");
     context.init(null, new TrustManager[] {new Credulous()}, null);

@@ -16,7 +16,9 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The roller lists topics as what can be configured: a topic that is left out is not protected. */
+/**
+ * Verifies that ListConfigResources returns every topic, which the roller's safety checks rely on.
+ */
 @ExtendWith(KafkaCluster.class)
 class TopicNamesIT {
 

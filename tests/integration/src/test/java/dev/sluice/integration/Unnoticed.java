@@ -14,12 +14,12 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** That clients under load noticed nothing at all of what happened. */
+/** Asserts that an event had no visible effect on audited clients. */
 final class Unnoticed {
 
   /**
-   * What transactions make clients warn of at all times: the one before is not complete yet when
-   * the first batches come, and what was sent behind those is out of order.
+   * Transactional producers routinely log these errors when the previous transaction is still
+   * completing: the first batches are rejected, and the following ones are then out of sequence.
    */
   private static final Pattern USUAL =
       Pattern.compile(
@@ -31,9 +31,8 @@ final class Unnoticed {
   private Unnoticed() {}
 
   /**
-   * Nothing lost, repeated or reordered in the whole run; in the event no exception, failed
-   * callback, cancelled request, ended connection, rebalance, error, re-bootstrap or warning of any
-   * client.
+   * Asserts that no record was lost, duplicated or reordered, and that the event phase had no
+   * incidents other than routine warnings.
    */
   static void assertUnnoticed(AuditReport report) {
     var verdict = AuditThresholds.DEFAULT.judge(report);
@@ -56,12 +55,11 @@ final class Unnoticed {
             .collect(Collectors.toSet());
   }
 
-  /** Whether a client warns of this without any event, too. */
+  /** Returns whether the client also logs this warning in normal operation. */
   static boolean isUsual(ClientReport client, String kind) {
     return isUsual(client.client(), kind);
   }
 
-  /** The same, of the client of this name. */
   static boolean isUsual(String client, String kind) {
     return TRANSACTIONAL.contains(client) && USUAL.matcher(kind).matches();
   }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** {@code sluice up} as a person runs it. */
+/** Runs {@code sluice up} from the distribution. */
 class UpIT {
 
   private static final Pattern MANAGEMENT = Pattern.compile("management +(http://\\S+)");

@@ -9,21 +9,21 @@ import java.time.Duration;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 
 /**
- * What this process has open, and what of it is counted.
+ * A snapshot of the resources that this process uses, for detecting leaks.
  *
- * @param sockets of the whole process, but those that listen at ports that were left
- * @param threads of the proxy
- * @param series of metrics, but those of a kind of request: each begins with the first such request
- * @param buffers of Netty that are held
+ * @param sockets the open sockets, excluding retired listeners
+ * @param threads the proxy's threads
+ * @param series the metric series, excluding the per-API series, which are registered lazily
+ * @param buffers the unreleased Netty buffers
  */
 record Usage(long sockets, long threads, long series, long buffers) {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  /** The most that {@link LiveBuffers} may count too many. */
+  /** The maximum overcount of {@link LiveBuffers}. */
   private static final long MISSED_BUFFERS = 4;
 
-  /** Under load sockets come and go. */
+  /** Allows for short-lived connections under load. */
   private static final long PASSING_SOCKETS = 12;
 
   static Usage of(RunningProxy running, LiveBuffers buffers) {
@@ -42,26 +42,27 @@ record Usage(long sockets, long threads, long series, long buffers) {
     return new Usage(OpenSockets.count() - lingering, threads, series, buffers.now());
   }
 
-  /** After a client has come and gone: what is made once for all has been made. */
+  /** Measures after one client connection, so that lazily created resources are included. */
   static Usage afterOneClient(RunningProxy running, Endpoint where, LiveBuffers buffers)
       throws IOException {
     long before = OpenSockets.count();
     try (var client = new RawClient(where)) {
       var _ = client.ask(new ApiVersionsRequestData(), (short) 0);
     }
-    // Some others may have gone since: what the proxy asked when it began, for instance.
+    // The count may drop further if other sockets, such as those for broker discovery, have
+    // closed.
     await("it has gone").atMost(PATIENCE).until(OpenSockets::count, now -> now <= before);
     return of(running, buffers);
   }
 
-  /** Under load; what only grows is seen all the same. */
+  /** Asserts that usage has not grown between two snapshots taken under load. */
   void assertNoLessThan(Usage later) {
     assertThat(later.sockets).as("sockets").isLessThanOrEqualTo(sockets + PASSING_SOCKETS);
     assertThat(later.threads).as("threads").isEqualTo(threads);
     assertThat(later.series).as("series").isEqualTo(series);
   }
 
-  /** Without load; what clients have left may take a moment. */
+  /** Waits for usage to return to this snapshot after the load has stopped. */
   void awaitAgain(RunningProxy running, LiveBuffers live) {
     await()
         .atMost(PATIENCE)

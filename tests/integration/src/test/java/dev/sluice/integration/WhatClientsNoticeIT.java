@@ -30,8 +30,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What clients notice when their virtual cluster is restarted, or drained and started again: the
- * figures of the guide. Of the ordinary run {@link RestartIT} has a few.
+ * Measures how virtual cluster restarts and drains affect clients, and prints the figures used in
+ * the guide.
+ *
+ * <p>{@link RestartIT} runs a shorter check in the default build.
  */
 @ExtendWith(KafkaCluster.class)
 class WhatClientsNoticeIT {
@@ -41,7 +43,7 @@ class WhatClientsNoticeIT {
   private static final int FEW = 5;
   private static final int DRAINS = 10;
 
-  /** Of fifty events two may show; of five none. */
+  /** Allows two outliers in fifty events and none in five. */
   private static final int OF_SO_MANY_ONE_MAY_SHOW = 25;
 
   private static final Duration LIMIT = Duration.ofSeconds(30);
@@ -49,7 +51,7 @@ class WhatClientsNoticeIT {
   private static final Duration ABSENCE = Duration.ofSeconds(5);
   private static final Path PROGRAMS = Path.of("../..", "tools", "audit", "target", "clients");
 
-  /** For comparison: what the same load notices of itself. */
+  /** Control case: the same load without any event. */
   @Test
   @Tag("acceptance")
   void java_clients_notice_nothing_of_nothing(EmbeddedCluster kafka) throws Exception {
@@ -104,7 +106,10 @@ class WhatClientsNoticeIT {
     assertThat(noticed.breachesOfClosingPrograms()).isEmpty();
   }
 
-  /** A reader with whoever writes for it: nobody else's connections are told of the restart. */
+  /**
+   * Runs each consumer with only the producer that it needs, so that other clients cannot influence
+   * the restart.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -169,20 +174,21 @@ class WhatClientsNoticeIT {
       throws Exception {
     var noticed = drains(kafka, DrainStrategy.QUIET);
 
-    // A group that finds nobody for seconds begins anew where it committed last: it reads again.
+    // After several seconds of downtime, a classic group resumes from its last commit and reads
+    // duplicates.
     assertThat(noticed.breachesOfClosing())
         .allMatch(breach -> breach.startsWith("java-classic: duplicated"));
     assertThat(noticed.cancelled("PRODUCE")).isZero();
   }
 
-  /** For comparison: what is seen when nobody takes care. */
+  /** Control case: connections are closed without quiescing. */
   @Test
   @Tag("acceptance")
   void connections_that_are_closed_at_once_are_noticed(EmbeddedCluster kafka) throws Exception {
     assertThat(drains(kafka, DrainStrategy.AT_ONCE).cancelled("PRODUCE")).isPositive();
   }
 
-  /** For comparison: what is seen when a proxy stops reading, waits, and closes. */
+  /** Control case: the proxy stops reading, waits, and then closes. */
   @Test
   @Tag("acceptance")
   void connections_that_are_closed_unread_are_noticed(EmbeddedCluster kafka) throws Exception {
@@ -229,7 +235,7 @@ class WhatClientsNoticeIT {
         .atMost(LIMIT)
         .until(() -> view(proxy).life().state() instanceof VirtualClusterState.Stopped);
     System.out.println(reported(proxy, begun));
-    Thread.sleep(ABSENCE); // What is shown is an absence of this length.
+    Thread.sleep(ABSENCE); // The outage is part of the scenario.
     of(proxy.proxy().start(NAME));
     awaitCalm(proxy);
   }

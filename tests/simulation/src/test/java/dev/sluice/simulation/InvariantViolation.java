@@ -1,22 +1,18 @@
 package dev.sluice.simulation;
 
-/** Something happened that must never happen. */
+/** Thrown when a simulation violates an invariant. */
 public final class InvariantViolation extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
   private final String invariant;
 
-  /**
-   * @param invariant its name
-   * @param found what was found instead
-   */
   public InvariantViolation(String invariant, String found) {
     super("expected " + invariant + "; found: " + found);
     this.invariant = invariant;
   }
 
-  /** The name of the invariant. */
+  /** Returns the name of the violated invariant. */
   public String invariant() {
     return invariant;
   }

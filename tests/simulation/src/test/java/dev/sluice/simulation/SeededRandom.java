@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Chance that a seed decides. */
+/** A deterministic source of randomness for simulations. */
 public final class SeededRandom {
 
   private final SplittableRandom random;
@@ -13,27 +13,27 @@ public final class SeededRandom {
     random = new SplittableRandom(seed);
   }
 
-  /** From 0 to below 1. */
+  /** Returns a value in [0, 1). */
   public double next() {
     return random.nextDouble();
   }
 
-  /** Once in so many times. */
+  /** Returns true with probability {@code 1/n}. */
   public boolean onceIn(int times) {
     return random.nextInt(times) == 0;
   }
 
-  /** From {@code least} to {@code most}, both included. */
+  /** Returns a value from {@code min} to {@code max}, inclusive. */
   public int between(int least, int most) {
     return random.nextInt(least, most + 1);
   }
 
-  /** A whole number of milliseconds, both ends included. */
+  /** Returns a duration from {@code min} to {@code max} milliseconds, inclusive. */
   public Duration millis(int least, int most) {
     return Duration.ofMillis(between(least, most));
   }
 
-  /** One of these; there is at least one. */
+  /** Returns a random element of a non-empty list. */
   public <T> T oneOf(List<T> choices) {
     return choices.get(random.nextInt(choices.size()));
   }

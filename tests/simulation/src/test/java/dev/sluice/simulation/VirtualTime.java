@@ -5,12 +5,12 @@ import java.time.Instant;
 import java.util.PriorityQueue;
 
 /**
- * A clock that moves only from one thing to the next. Things of the same instant happen in the
- * order in which they were asked for.
+ * A simulated clock that jumps from one scheduled task to the next. Tasks due at the same time run
+ * in submission order.
  */
 public final class VirtualTime {
 
-  /** The most that may wait at once: more is a world that floods itself. */
+  /** Detects simulations that schedule tasks without bound. */
   public static final int MAX_WAITING = 100_000;
 
   private record Due(Instant at, long order, Runnable what) implements Comparable<Due> {
@@ -29,7 +29,7 @@ public final class VirtualTime {
     return now;
   }
 
-  /** Asks for something at a time; one in the past happens now, after what is due already. */
+  /** Schedules a task. If the time has passed, it runs after the tasks that are already due. */
   public void at(Instant when, Runnable what) {
     if (waiting.size() == MAX_WAITING) {
       throw new IllegalStateException(
@@ -38,20 +38,19 @@ public final class VirtualTime {
     waiting.add(new Due(when.isBefore(now) ? now : when, asked++, what));
   }
 
-  /** Asks for something after a while. */
   public void after(Duration delay, Runnable what) {
     at(now.plus(delay), what);
   }
 
-  /** Runs what is due until a time, which it then is. */
+  /** Runs all tasks due by {@code end}, then advances the clock to it. */
   public void runUntil(Instant end) {
     while (runNext(end)) {
-      // Each may have asked for more.
+      // Tasks may schedule further tasks.
     }
     now = end;
   }
 
-  /** Runs one thing that is due until a time, if there is any; says whether there was. */
+  /** Runs the next task due by {@code end} and returns whether there was one. */
   public boolean runNext(Instant end) {
     var next = waiting.peek();
     if (next == null || next.at().isAfter(end)) {

@@ -15,8 +15,10 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * One audit: load, and the books of it. Its methods are called by one thread, in the order {@link
- * #start}, {@link #awaitWarm}, {@link #enter}, {@link #finish}, {@link #close}.
+ * Runs Kafka clients under load and verifies the records that they produce and consume.
+ *
+ * <p>Not thread-safe. Call {@link #start}, {@link #awaitWarm}, {@link #enter}, {@link #finish} and
+ * {@link #close} in that order.
  */
 public final class Audit implements AutoCloseable {
 
@@ -40,10 +42,10 @@ public final class Audit implements AutoCloseable {
   }
 
   /**
-   * Makes the topics; the clients are those of {@link #awaitWarm}.
+   * Creates the topics. Clients are started by {@link #awaitWarm}.
    *
-   * @param logs where the log of the Java clients is read
-   * @throws IllegalStateException if the cluster did not do what an audit needs
+   * @param logs the source of the Java clients' log output
+   * @throws IllegalStateException if the topics cannot be created
    */
   public static Audit start(AuditPlan plan, LogSource logs) throws InterruptedException {
     RunName any = RunName.any();
@@ -58,17 +60,16 @@ public final class Audit implements AutoCloseable {
     }
   }
 
-  /** Clients that were asked for and cannot run, and why. */
+  /** Returns the selected clients that cannot run, each with the reason. */
   public List<String> skipped() {
     return crew.skipped();
   }
 
   /**
-   * Starts the clients one by one, raises the load until all keep up with it, then begins the
-   * baseline.
+   * Starts the clients one at a time, ramps up the load and enters the baseline phase.
    *
-   * @param told is given a line for every step of it
-   * @return clients that made no progress within {@link AuditPlan#warmLimit}
+   * @param told receives a message for each step
+   * @return the clients that made no progress within {@link AuditPlan#warmLimit}
    */
   public List<String> awaitWarm(Consumer<String> told) throws InterruptedException {
     List<String> cold =
@@ -78,18 +79,18 @@ public final class Audit implements AutoCloseable {
     return cold;
   }
 
-  /** What comes from now on belongs to this window. */
+  /** Attributes subsequent records and incidents to the given phase. */
   public void enter(AuditPhase window) {
     crew.books().forEach(book -> book.enter(window));
     log.nobody().enter(window);
   }
 
-  /** How many records were sent so far, of all producers. */
+  /** Returns the number of records sent by all producers. */
   public long sent() {
     return crew.channels().stream().mapToLong(channel -> channel.written().sent()).sum();
   }
 
-  /** How often this was noticed so far, by all clients. */
+  /** Returns the number of incidents of this type across all clients. */
   public long noticed(AuditMetric measure) {
     return crew.books().stream()
         .mapToLong(
@@ -100,14 +101,14 @@ public final class Audit implements AutoCloseable {
         .sum();
   }
 
-  /** What each client noticed since this was last asked for. */
+  /** Returns each client's statistics since the previous call. */
   public SortedMap<String, IntervalStats> lap() {
     var laps = new TreeMap<String, IntervalStats>();
     crew.books().forEach(book -> laps.put(book.client(), book.noticed().lap()));
     return laps;
   }
 
-  /** Ends the load, reads everything once more, waits for readers that are behind, and reports. */
+  /** Stops the load, verifies the topics, waits for lagging consumers and returns the report. */
   public AuditReport finish() throws InterruptedException {
     aboard.rest();
     unproven.addAll(
@@ -122,7 +123,7 @@ public final class Audit implements AutoCloseable {
     return new AuditReport(reports(), crew.skipped(), unproven);
   }
 
-  /** Ends whatever still runs and removes the topics. */
+  /** Stops any remaining clients and deletes the topics. */
   @Override
   public void close() {
     try {

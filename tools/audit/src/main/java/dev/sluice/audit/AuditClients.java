@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The clients of one run, with their topics and books. Used by the thread of its audit. */
+/** The clients of one audit, with their topics and ledgers. Not thread-safe. */
 final class AuditClients {
 
   private final AuditPlan plan;
@@ -44,7 +44,7 @@ final class AuditClients {
     return List.copyOf(skipped);
   }
 
-  /** In the order in which they come aboard: a producer before who reads from it. */
+  /** Returns the clients in start order, with each producer before its consumers. */
   List<PendingClient> berths() {
     return berths;
   }

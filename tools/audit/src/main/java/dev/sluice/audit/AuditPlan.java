@@ -7,20 +7,18 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * What an audit is to do. A value: every {@code with…} answers a changed copy.
+ * The immutable configuration of an audit.
  *
- * @param bootstrapServers where the clients begin
- * @param witnessServers where the audit makes its topics and reads them at the end; the same
- *     address unless what stands between is not to be trusted with the proof
- * @param clients which clients: see {@link ClientSelection}
- * @param load how much each producer sends
- * @param partitions of each topic
- * @param warmLimit how long all of {@link WarmUp} may take
- * @param programs the folder in which clients in other languages were set up, if they were
- * @param settings of the Java clients besides their own, such as those of TLS
- * @param security of the clients in other languages; empty: plain text
- * @param names a part of the names of all topics, groups and transactional ids; empty: one that no
- *     other audit has
+ * @param bootstrapServers the address used by the audited clients
+ * @param witnessServers the address used to create and verify topics, which may bypass the proxy
+ * @param clients the clients to run
+ * @param load the load of each producer
+ * @param partitions the number of partitions per topic
+ * @param warmLimit the maximum duration of the warm-up
+ * @param programs the directory in which the external clients are installed
+ * @param settings additional Java client properties, such as TLS settings
+ * @param security the credentials of external clients, or empty for plaintext
+ * @param names the infix of topic, group and transactional IDs, or empty for a random one
  */
 public record AuditPlan(
     String bootstrapServers,
@@ -37,7 +35,7 @@ public record AuditPlan(
   private static final int PARTITIONS = 3;
   private static final Duration WARM_LIMIT = Duration.ofMinutes(4);
 
-  /** The Java clients at the default load. */
+  /** Returns a configuration that runs all Java clients at the default load. */
   public static AuditPlan of(String bootstrapServers) {
     return new AuditPlan(
         bootstrapServers,
@@ -52,7 +50,7 @@ public record AuditPlan(
         Optional.empty());
   }
 
-  /** With a way for the witness that leads past what is audited. */
+  /** Returns a copy that verifies topics through an address that bypasses the audited system. */
   public AuditPlan withWitness(String servers) {
     return changed(draft -> draft.witnessServers = servers);
   }
@@ -70,23 +68,26 @@ public record AuditPlan(
   }
 
   /**
-   * With clients in other languages, as {@code tools/audit/clients/setup} made them in this folder.
+   * Returns a copy that uses the external clients installed by {@code tools/audit/clients/setup}.
    */
   public AuditPlan withPrograms(Path folder) {
     return changed(draft -> draft.programs = Optional.of(folder));
   }
 
-  /** With Java clients that are set up like this, and a witness that is not. */
+  /** Returns a copy with additional Java client properties. The verifier does not use them. */
   public AuditPlan withSettings(Map<String, String> ofClients) {
     return changed(draft -> draft.settings = Map.copyOf(ofClients));
   }
 
-  /** With clients in other languages that prove who they are. */
+  /** Returns a copy whose external clients authenticate. */
   public AuditPlan withSecurity(ClientSecurity ofPrograms) {
     return changed(draft -> draft.security = Optional.of(ofPrograms));
   }
 
-  /** With names that another audit may have, too, where they are not the same there. */
+  /**
+   * Returns a copy with fixed resource names, so that audits of isolated tenants can use the same
+   * ones.
+   */
   public AuditPlan withNames(String part) {
     return changed(draft -> draft.names = Optional.of(part));
   }
@@ -97,7 +98,6 @@ public record AuditPlan(
     return draft.plan(this);
   }
 
-  /** What can be another in a copy. */
   private static final class Draft {
     private String witnessServers;
     private ClientSelection clients;

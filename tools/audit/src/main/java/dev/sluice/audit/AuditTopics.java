@@ -21,15 +21,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.RetriableException;
 
-/** The topics and groups of one run, through an Admin client of the audit's own. */
+/** Manages the topics and groups of one audit through a dedicated Admin client. */
 final class AuditTopics implements AutoCloseable {
 
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
-  /** Of the first question, before any load: an address where nobody answers is told soon. */
+  /** Short, so that an unreachable address is reported quickly. */
   private static final Duration GREETING_LIMIT = Duration.ofSeconds(10);
 
-  /** What is still asked for then is not waited for. */
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
 
   private static final Duration ASKED_AGAIN_AFTER = Duration.ofMillis(50);
@@ -50,7 +49,7 @@ final class AuditTopics implements AutoCloseable {
                 run.client("witness-topics")));
   }
 
-  /** Replicated as far as brokers are there, so that a roll finds what it finds in earnest. */
+  /** Creates topics with up to three replicas, so that a roll behaves as it would in production. */
   void create(Collection<String> topics, int partitions) throws InterruptedException {
     int brokers = done(admin.describeCluster().nodes(), GREETING_LIMIT).size();
     short replicas = (short) Math.clamp(brokers, 1, MOST_REPLICAS);
@@ -66,10 +65,9 @@ final class AuditTopics implements AutoCloseable {
   }
 
   /**
-   * A controller tells of a topic before each of its leaders has heard that it leads. A producer
-   * that is not idempotent reorders what it has in flight over such a refusal, and nobody but Kafka
-   * would be to blame. Only a leader says where its log ends; a broker that has not heard of a
-   * topic is asked again.
+   * Waits until every partition leader responds to ListOffsets. Topic creation completes before the
+   * leaders are ready, and the resulting retries would make non-idempotent producers reorder
+   * records.
    */
   private void awaitLeaders(Collection<String> topics, int partitions) throws InterruptedException {
     Map<TopicPartition, OffsetSpec> ends = new HashMap<>();
@@ -97,7 +95,7 @@ final class AuditTopics implements AutoCloseable {
         && said.getCause() instanceof RetriableException;
   }
 
-  /** A share group begins where it is told to by its configuration, not by its members. */
+  /** A share group's start offset is a group configuration, not a client property. */
   void beginEarliest(String shareGroup) throws InterruptedException {
     var earliest =
         new AlterConfigOp(
@@ -110,7 +108,7 @@ final class AuditTopics implements AutoCloseable {
             .all());
   }
 
-  /** Removes what was made; what is left is told. */
+  /** Deletes the topics and returns an error message on failure. */
   Optional<String> remove(Collection<String> topics) throws InterruptedException {
     try {
       done(admin.deleteTopics(topics).all());

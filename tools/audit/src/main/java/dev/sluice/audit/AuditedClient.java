@@ -1,23 +1,23 @@
 package dev.sluice.audit;
 
 /**
- * One client that is audited. Its owner calls these on one thread and, but for the rate, in this
- * order and each once.
+ * A client under audit. The owner calls {@link #start}, {@link #rest} and {@link #leave} once each,
+ * in that order and never concurrently.
  */
 interface AuditedClient {
 
-  /** Begins; returns at once. */
+  /** Starts the client without blocking. */
   void start();
 
-  /** Sends at this rate from now on; a reader reads what comes. */
+  /** Sets the produce rate. Consumers ignore it. */
   default void keepTo(int recordsPerSecond) {}
 
   /**
-   * Sends nothing more and waits, boundedly, until what was sent is answered. A reader goes on
-   * reading.
+   * Stops sending and waits, with a timeout, for outstanding acknowledgements. Consumers keep
+   * polling.
    */
   void rest() throws InterruptedException;
 
-  /** Leaves as an application would; waits boundedly. */
+  /** Closes the client gracefully, with a timeout. */
   void leave() throws InterruptedException;
 }

@@ -3,14 +3,14 @@ package dev.sluice.audit;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/** Waiting for what other threads bring about, with a limit. */
+/** Polls a condition with a timeout. */
 final class Await {
 
   private static final Duration LOOK = Duration.ofMillis(50);
 
   private Await() {}
 
-  /** Whether it came to pass within the limit. */
+  /** Returns whether the condition became true before the timeout. */
   static boolean await(Duration limit, BooleanSupplier condition) throws InterruptedException {
     long until = System.nanoTime() + limit.toNanos();
     while (!condition.getAsBoolean()) {

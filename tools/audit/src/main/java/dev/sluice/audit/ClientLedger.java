@@ -3,20 +3,17 @@ package dev.sluice.audit;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.ClientIncidents;
 
-/** What is kept of one client. */
+/** Tracks the records and incidents of one client. */
 sealed interface ClientLedger permits ProducerTopic, ConsumerLedger {
 
-  /** The name of the client. */
+  /** Returns the client name. */
   String client();
 
   ClientIncidents noticed();
 
-  /**
-   * How many records were sent after the last one that is known to be written or, of a reader, that
-   * it saw.
-   */
+  /** Returns the number of records sent after the last acknowledged or consumed record. */
   long behind();
 
-  /** What comes from now on belongs to this window. */
+  /** Attributes subsequent records and incidents to the given phase. */
   void enter(AuditPhase window);
 }

@@ -8,16 +8,16 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Which clients take part. A reader brings the producer that it reads from.
+ * The clients selected for an audit. Selecting a consumer also selects its producer.
  *
- * @param names of the clients, in the order in which they are told
+ * @param names the client names, in the order given
  */
 public record ClientSelection(Set<String> names) {
 
   /** Every Java client. */
   public static final ClientSelection JAVA = new ClientSelection(JavaClientType.names());
 
-  /** Every client in another language. */
+  /** Every non-Java client. */
   public static final ClientSelection PROGRAMS = new ClientSelection(ExternalClientType.names());
 
   public static final ClientSelection ALL =
@@ -28,7 +28,9 @@ public record ClientSelection(Set<String> names) {
     this(new LinkedHashSet<>(names));
   }
 
-  /** Reads {@code all}, {@code java}, {@code others} and names of clients, parted by commas. */
+  /**
+   * Parses a comma-separated list of client names, {@code all}, {@code java} and {@code others}.
+   */
   public static ClientSelection parse(String text) {
     var names = new LinkedHashSet<String>();
     for (String word : text.split(",", -1)) {

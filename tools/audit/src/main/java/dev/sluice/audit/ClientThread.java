@@ -2,10 +2,10 @@ package dev.sluice.audit;
 
 import java.time.Duration;
 
-/** The thread of one client, which ends when it is told to. */
+/** A daemon thread that runs one client until it is stopped. */
 final class ClientThread {
 
-  /** A client that has not left by then is left behind: its thread is a daemon. */
+  /** The thread is interrupted and abandoned after this time. */
   private static final Duration LEAVE_LIMIT = Duration.ofSeconds(40);
 
   private final Thread thread;
@@ -19,12 +19,11 @@ final class ClientThread {
     thread.start();
   }
 
-  /** Whether the work is to go on. */
   boolean goesOn() {
     return !ending;
   }
 
-  /** Tells the work to end and waits, boundedly. */
+  /** Signals the task to stop and waits for it, with a timeout. */
   void end() throws InterruptedException {
     ending = true;
     thread.join(LEAVE_LIMIT);

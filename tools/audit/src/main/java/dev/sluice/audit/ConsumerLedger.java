@@ -8,12 +8,10 @@ import dev.sluice.audit.ledger.ClientReport.Role;
 import dev.sluice.audit.ledger.ConsumedSequences;
 
 /**
- * The book of one reader.
+ * Tracks the records and incidents of one consumer.
  *
- * @param client its name
- * @param from what it reads
- * @param reading how it reads, and what it saw
- * @param noticed what it was made to notice
+ * @param client the client name
+ * @param from the topic being consumed
  */
 record ConsumerLedger(String client, ProducerTopic from, Reading reading, ClientIncidents noticed)
     implements ClientLedger {
@@ -23,7 +21,6 @@ record ConsumerLedger(String client, ProducerTopic from, Reading reading, Client
     return new ConsumerLedger(client, from, reading, new ClientIncidents());
   }
 
-  /** A record arrived. */
   void saw(int partition, byte[] value) {
     reading.seen().saw(partition, value);
     noticed.progressed(System.nanoTime());

@@ -12,12 +12,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** A client that is a program of its own. It never outlives its owner: its input ends with it. */
+/**
+ * A client that runs as a child process. It exits when its standard input closes, so it cannot
+ * outlive the audit.
+ */
 final class ExternalClient implements AuditedClient {
 
   private static final Duration LEAVE_LIMIT = Duration.ofSeconds(40);
 
-  /** A program's own child may hold its error output open for ever: it is not waited for longer. */
+  /**
+   * Limits the wait for standard error, which a grandchild process could keep open indefinitely.
+   */
   private static final Duration LAST_WORDS_LIMIT = Duration.ofSeconds(5);
 
   private final ClientLedger book;
@@ -38,7 +43,7 @@ final class ExternalClient implements AuditedClient {
     events = Thread.ofVirtual().name("audit-child " + book.client()).start(this::listen);
   }
 
-  /** Starts the program, which then waits for its order. */
+  /** Launches the process, which then waits for the start command. */
   static ExternalClient launch(
       ClientLedger book, Path launcher, ExternalClientProtocol.Start order) {
     try {
@@ -157,7 +162,7 @@ final class ExternalClient implements AuditedClient {
     }
   }
 
-  /** What a program writes besides the protocol is kept for the one case that it ends badly. */
+  /** Keeps the last line of standard error for failure messages. */
   private void drainErrors() {
     try (BufferedReader lines = process.errorReader(UTF_8)) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {

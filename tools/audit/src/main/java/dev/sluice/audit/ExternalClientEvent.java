@@ -2,26 +2,26 @@ package dev.sluice.audit;
 
 import dev.sluice.audit.ledger.LogLine;
 
-/** What a client program tells, one line each. */
+/** An event reported by an external client on one line of its standard output. */
 sealed interface ExternalClientEvent {
 
-  /** A record was given to the client. */
+  /** A record was passed to the producer. */
   record Sent(long sequence) implements ExternalClientEvent {}
 
-  /** The client said that it is written. */
+  /** A record was acknowledged. */
   record Acknowledged(long sequence) implements ExternalClientEvent {}
 
-  /** A record was read. */
+  /** A record was consumed. */
   record Seen(int partition, String value) implements ExternalClientEvent {}
 
   /** An error reached the application. */
   record Excepted(String text) implements ExternalClientEvent {}
 
-  /** The client wrote into its log. */
+  /** The client library logged a message. */
   record Logged(LogLine.Level level, String text) implements ExternalClientEvent {}
 
   record Rebalanced() implements ExternalClientEvent {}
 
-  /** Everything is answered, and the client left. */
+  /** The client completed all requests and closed. */
   record Done() implements ExternalClientEvent {}
 }

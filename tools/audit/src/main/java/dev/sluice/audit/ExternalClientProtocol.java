@@ -7,9 +7,8 @@ import dev.sluice.audit.ledger.LogLine;
 import java.util.Optional;
 
 /**
- * What is said between the audit and a client program: one JSON object a line, commands on its
- * standard input, events on its standard output. The end of its input ends a program, so that none
- * outlives the audit. {@code tools/audit/clients/README.md} tells it to who writes one.
+ * The JSON Lines protocol of external clients, with commands on standard input and events on
+ * standard output. See {@code tools/audit/clients/README.md}.
  */
 final class ExternalClientProtocol {
 
@@ -19,16 +18,14 @@ final class ExternalClientProtocol {
   private ExternalClientProtocol() {}
 
   /**
-   * What a program is to do.
+   * The command that configures and starts a client.
    *
    * @param role {@code producer} or {@code reader}
-   * @param bootstrap where to begin
-   * @param topic what to write or read
-   * @param client its client id, and the group of a reader
-   * @param producer the name in the stamp of each record
-   * @param rate records per second, to begin with
-   * @param size bytes of each value
-   * @param security empty: it speaks plain text
+   * @param client the client ID, also used as a consumer's group ID
+   * @param producer the producer name in each record's payload
+   * @param rate the initial number of records per second
+   * @param size the size of each value in bytes
+   * @param security the credentials, or empty for plaintext
    */
   record Start(
       String role,
@@ -63,14 +60,13 @@ final class ExternalClientProtocol {
       return node.toString();
     }
 
-    /** Without what the security has of secrets. */
+    /** Omits the credentials. */
     @Override
     public String toString() {
       return "Start[" + role + ", " + client + ", " + topic + "]";
     }
   }
 
-  /** A producer is to keep to this rate from now on. */
   static String rate(int recordsPerSecond) {
     return JSON.createObjectNode().put("command", "rate").put("rate", recordsPerSecond).toString();
   }
@@ -79,7 +75,11 @@ final class ExternalClientProtocol {
     return JSON.createObjectNode().put("command", "stop").toString();
   }
 
-  /** Reads one line of a program; throws where the program does not keep to the protocol. */
+  /**
+   * Parses one line of client output.
+   *
+   * @throws IllegalArgumentException if the line is not a valid event
+   */
   static ExternalClientEvent event(String line) {
     JsonNode node = tree(line);
     String event = node.path("event").asText();

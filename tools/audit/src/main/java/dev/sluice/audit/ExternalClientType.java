@@ -6,9 +6,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** Clients in other languages. Each runs twice: as a producer, and as a reader of what it wrote. */
+/** The non-Java clients. Each runs as a producer and as a consumer of the same topic. */
 enum ExternalClientType {
-  /** librdkafka, which ignores the pause of KIP-219. */
+  /** Based on librdkafka, which ignores KIP-219 throttling. */
   CONFLUENT_KAFKA("confluent-kafka", true),
   KAFKA_PYTHON("kafka-python", true),
   AIOKAFKA("aiokafka"),
@@ -29,7 +29,7 @@ enum ExternalClientType {
     this.provesItself = provesItself;
   }
 
-  /** Whether the program can be told a {@link ClientSecurity}. */
+  /** Returns whether the client accepts a {@link ClientSecurity}. */
   boolean provesItself() {
     return provesItself;
   }
@@ -42,7 +42,7 @@ enum ExternalClientType {
     return clientName + "-reader";
   }
 
-  /** What starts it, where {@code tools/audit/clients/setup} put it. */
+  /** Returns the executable installed by {@code tools/audit/clients/setup}, if present. */
   Optional<Path> launcher(Path folder) {
     return Optional.of(folder.resolve("bin").resolve(clientName)).filter(Files::isExecutable);
   }

@@ -11,12 +11,12 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 
-/** A Java consumer in a group, of either protocol, that commits what it read. */
+/** A consumer group member, using either group protocol, that commits its offsets. */
 final class GroupPoller implements Poller {
 
   private static final Duration POLL = Duration.ofMillis(100);
 
-  /** Often enough to have one in flight whenever something happens. */
+  /** Short enough that a commit is likely to overlap any disruption. */
   private static final Duration COMMIT = Duration.ofMillis(500);
 
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
@@ -35,7 +35,7 @@ final class GroupPoller implements Poller {
     consumer.subscribe(List.of(book.from().topic()), new Rebalances());
   }
 
-  /** What the former poll gave is filed by now: that much may be committed. */
+  /** Commits before polling, when the previous records have been recorded. */
   @Override
   public ConsumerRecords<byte[], byte[]> poll() {
     if (System.nanoTime() - lastCommit > COMMIT.toNanos()) {
@@ -55,7 +55,7 @@ final class GroupPoller implements Poller {
     consumer.close();
   }
 
-  /** The first assignment is the beginning, every further one a rebalance. */
+  /** Counts every assignment after the first as a rebalance. */
   private final class Rebalances implements ConsumerRebalanceListener {
 
     private final AtomicBoolean begun = new AtomicBoolean();
@@ -69,7 +69,7 @@ final class GroupPoller implements Poller {
 
     @Override
     public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-      // Told by the assignment that follows; on leaving there is none.
+      // Counted by the next assignment, so that closing is not counted as a rebalance.
     }
 
     @Override

@@ -17,7 +17,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.streams.StreamsConfig;
 
-/** Makes the Java clients of one run. */
+/** Creates the Java clients of one audit. */
 final class JavaClientFactory {
 
   private final AuditPlan plan;
@@ -69,7 +69,7 @@ final class JavaClientFactory {
     return new StreamsCopier(book, settings, copy, reader);
   }
 
-  /** Streams keeps a lock file there; it removes what it made, the folder goes with the run. */
+  /** Creates a temporary Kafka Streams state directory that is marked for deletion on exit. */
   private static Path stateFolder() {
     try {
       Path folder = Files.createTempDirectory("sluice-audit");
@@ -88,7 +88,7 @@ final class JavaClientFactory {
     return settings;
   }
 
-  /** The topics that clients write besides the channels. */
+  /** Returns the output topics of the Kafka Streams clients. */
   List<String> copies() {
     return plan.clients().java().stream()
         .filter(client -> client.role() == Role.COPIER)

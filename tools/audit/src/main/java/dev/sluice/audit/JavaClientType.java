@@ -10,12 +10,14 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.streams.StreamsConfig;
 import org.jspecify.annotations.Nullable;
 
-/** The Java clients: every kind that behaves in its own way when a connection ends. */
+/** The Java client configurations, each of which reacts differently to a disconnect. */
 enum JavaClientType {
-  /** Nothing is ever answered: what is not forwarded is lost. */
+  /** Receives no responses, so any request that is not forwarded is lost. */
   ACKS0("java-acks0", Role.PRODUCER, null),
   ACKS1("java-acks1", Role.PRODUCER, null),
-  /** Five requests in flight and nothing that keeps their order: reorders and duplicates first. */
+  /**
+   * Not idempotent, with five in-flight requests; the most likely to reorder or duplicate records.
+   */
   PLAIN("java-plain", Role.PRODUCER, null),
   IDEMPOTENT("java-idempotent", Role.PRODUCER, null),
   TRANSACTIONAL("java-transactional", Role.PRODUCER, null),
@@ -47,7 +49,7 @@ enum JavaClientType {
     return Optional.ofNullable(readsFrom);
   }
 
-  /** What makes it the client that it is; all else is Kafka's default. */
+  /** Returns the properties that define this type. All others keep Kafka's defaults. */
   Map<String, Object> settings() {
     return switch (this) {
       case ACKS0 -> producing(false, "0");
@@ -66,7 +68,7 @@ enum JavaClientType {
     };
   }
 
-  /** Whether records come to it in order: a share group promises none. */
+  /** Returns whether delivery order is guaranteed, which it is not for share groups. */
   boolean ordered() {
     return this != SHARE;
   }

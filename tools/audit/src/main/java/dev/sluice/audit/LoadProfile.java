@@ -1,11 +1,11 @@
 package dev.sluice.audit;
 
 /**
- * How much each producer sends. Modest, so that what is seen is the effect of an event and not of a
- * machine that is full.
+ * The load of each producer. Keep it low enough that results are not caused by an overloaded
+ * machine.
  *
- * @param recordsPerSecond of each producer
- * @param valueBytes of each record
+ * @param recordsPerSecond the rate of each producer
+ * @param valueBytes the size of each record value
  */
 public record LoadProfile(int recordsPerSecond, int valueBytes) {
 
@@ -26,7 +26,7 @@ public record LoadProfile(int recordsPerSecond, int valueBytes) {
     }
   }
 
-  /** A tenth: at this rate a client begins; see {@link WarmUp}. */
+  /** Returns the rate at which the warm-up starts, a tenth of the full rate. */
   int firstRate() {
     return WarmUp.firstRate(recordsPerSecond);
   }

@@ -3,19 +3,21 @@ package dev.sluice.audit;
 import dev.sluice.audit.ledger.LogLine;
 import java.util.function.Consumer;
 
-/** Where the log of the Java clients in this JVM can be read: the logging back end is not ours. */
+/**
+ * Provides the log output of the Kafka clients in this JVM, independently of the logging backend.
+ */
 @FunctionalInterface
 public interface LogSource {
 
   /**
-   * From now on hands every line of {@code org.apache.kafka}, from INFO up, to the listener, on any
-   * thread, and to nobody else.
+   * Redirects {@code org.apache.kafka} messages at INFO and above to the listener, which may be
+   * called on any thread.
    *
-   * @return what ends it and puts everything back
+   * @return a subscription that restores the logging configuration when closed
    */
   Tap listen(Consumer<LogLine> listener);
 
-  /** An open tap. */
+  /** An active log subscription. */
   @FunctionalInterface
   interface Tap extends AutoCloseable {
 

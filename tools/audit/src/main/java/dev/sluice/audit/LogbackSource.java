@@ -12,9 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Taps Logback, where a program writes its log with it; this class is loaded only where it is used.
- * While a tap is open, lines of Kafka's clients go to the listeners of all open taps and nowhere
- * else.
+ * A {@link LogSource} for Logback. While any subscription is open, Kafka client messages go only to
+ * the subscribers.
  */
 public final class LogbackSource implements LogSource {
 

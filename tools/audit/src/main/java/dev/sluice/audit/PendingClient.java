@@ -2,10 +2,5 @@ package dev.sluice.audit;
 
 import java.util.function.Supplier;
 
-/**
- * A client that is still to come aboard.
- *
- * @param book its book
- * @param client makes it
- */
+/** A client that has not been created yet, with its ledger. */
 record PendingClient(ClientLedger book, Supplier<AuditedClient> client) {}

@@ -9,7 +9,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 
-/** A Java producer without transactions, one record at a time. */
+/** A non-transactional Java producer that sends records at a fixed rate. */
 final class PlainProducer implements AuditedClient {
 
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(30);
@@ -46,7 +46,7 @@ final class PlainProducer implements AuditedClient {
 
   @Override
   public void leave() throws InterruptedException {
-    thread.end(); // An audit that is given up never came to rest.
+    thread.end(); // Still running if the audit was aborted.
     producer.close(Duration.ZERO);
   }
 

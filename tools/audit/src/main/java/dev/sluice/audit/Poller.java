@@ -2,16 +2,18 @@ package dev.sluice.audit;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
-/** A Java consumer of some kind, as its one thread uses it; each call may throw what it throws. */
+/**
+ * Adapts a Java consumer for use by one polling thread. Client exceptions propagate to the caller.
+ */
 interface Poller extends AutoCloseable {
 
-  /** Says what it wants to read. */
+  /** Subscribes to the topic or assigns its partitions. */
   void begin();
 
-  /** Waits a moment for records. */
+  /** Waits briefly for records. */
   Iterable<ConsumerRecord<byte[], byte[]>> poll();
 
-  /** Says at the end how far it read, where there is somebody to tell. */
+  /** Commits offsets before closing, if the consumer has a group. */
   default void settle() {}
 
   @Override

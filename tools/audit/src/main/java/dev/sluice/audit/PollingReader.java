@@ -3,16 +3,13 @@ package dev.sluice.audit;
 import java.util.function.Function;
 import org.apache.kafka.common.KafkaException;
 
-/** A client that polls on a thread of its own and files what it reads. */
+/** Polls on a dedicated thread and adds each record to a ledger. */
 final class PollingReader implements AuditedClient {
 
   private final ConsumerLedger book;
   private final Poller poller;
   private final ClientThread thread;
 
-  /**
-   * @param poller made for the book, which is told what the application notices
-   */
   PollingReader(ConsumerLedger book, Function<ConsumerLedger, Poller> poller) {
     this.book = book;
     this.poller = poller.apply(book);
@@ -46,7 +43,7 @@ final class PollingReader implements AuditedClient {
     }
   }
 
-  /** An application that is robust polls again, whatever a poll has thrown. */
+  /** Records exceptions and keeps polling, as a robust application would. */
   private void poll() {
     try {
       poller.poll().forEach(found -> book.saw(found.partition(), found.value()));

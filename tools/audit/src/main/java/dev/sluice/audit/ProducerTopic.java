@@ -7,12 +7,11 @@ import dev.sluice.audit.ledger.ConsumedSequences;
 import dev.sluice.audit.ledger.ProducedSequences;
 
 /**
- * A topic that one producer alone writes, and its books.
+ * A topic with a single producer, and that producer's ledger.
  *
- * @param topic the topic
- * @param written what its producer wrote
- * @param witness what the audit finds in it at the end
- * @param noticed what the producer was made to notice
+ * @param written the records sent and acknowledged
+ * @param witness the records found in the topic after the run
+ * @param noticed the producer's incidents
  */
 record ProducerTopic(
     String topic, ProducedSequences written, ConsumedSequences witness, ClientIncidents noticed)
@@ -28,7 +27,6 @@ record ProducerTopic(
     return written.producer();
   }
 
-  /** The record was acknowledged. */
   void acknowledged(long sequence) {
     written.acknowledged(sequence);
     noticed.progressed(System.nanoTime());

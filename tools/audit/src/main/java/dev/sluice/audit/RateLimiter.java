@@ -4,8 +4,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * An even rate. What could not be sent in time is left out and not made up for in a burst: what is
- * seen after an event is to be its effect, not that of a burst. One thread waits, any changes it.
+ * Paces a producer evenly. Missed records are skipped, because a catch-up burst would distort the
+ * results. Only one thread may acquire; any thread may set the rate.
  */
 final class RateLimiter {
 

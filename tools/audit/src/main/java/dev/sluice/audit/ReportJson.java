@@ -8,14 +8,14 @@ import dev.sluice.audit.ledger.ClientReport;
 import dev.sluice.audit.ledger.Verdict;
 import java.util.Locale;
 
-/** A report for programs: everything of the table, by window. */
+/** Formats an audit report as JSON, broken down by phase. */
 public final class ReportJson {
 
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
   private ReportJson() {}
 
-  /** One JSON object. */
+  /** Returns the report and its verdict as one JSON object. */
   public static JsonNode tree(AuditReport report, Verdict verdict) {
     ObjectNode root = JSON.createObjectNode();
     root.put("passed", verdict.passed());

@@ -8,14 +8,14 @@ import dev.sluice.audit.ledger.Verdict;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A report as people read it: a line for each client, what was noticed, and the verdict. */
+/** Formats an audit report as a table of clients, followed by incidents and the verdict. */
 public final class ReportTable {
 
   private static final String NOTHING = "-";
 
   private ReportTable() {}
 
-  /** The lines, without line ends. */
+  /** Returns the lines of the report, without line terminators. */
   public static List<String> lines(AuditReport report, Verdict verdict) {
     var lines = new ArrayList<String>();
     lines.addAll(aligned(rows(report)));

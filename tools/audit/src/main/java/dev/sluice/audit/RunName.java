@@ -3,15 +3,14 @@ package dev.sluice.audit;
 import java.util.UUID;
 
 /**
- * The name of one run, in all that it makes: client ids, groups, topics. So several audits may run
- * at once, also on one cluster and in one JVM.
+ * Names the clients, groups and topics of one audit, so that concurrent audits can share a cluster
+ * and a JVM.
  *
- * @param id short and unlikely to come again
- * @param names a part of what topics, groups and transactional ids are called
+ * @param id a short random ID
+ * @param names the infix of topic, group and transactional IDs
  */
 record RunName(String id, String names) {
 
-  /** What the names of all runs begin with. */
   static final String PREFIX = "audit-";
 
   private static final int LETTERS = 6;
@@ -21,22 +20,20 @@ record RunName(String id, String names) {
     return new RunName(id, id);
   }
 
-  /** The same, and topics, groups and transactional ids are called like those of another run. */
   RunName named(String part) {
     return new RunName(id, part);
   }
 
-  /** Client id of a client: no other in this JVM has it. */
+  /** Returns a client ID that is unique in this JVM. */
   String client(String client) {
     return PREFIX + id + "-" + client;
   }
 
-  /** Group, topic and transactional id of a client. */
+  /** Returns the name used for a client's topic, group and transactional ID. */
   String of(String client) {
     return PREFIX + names + "-" + client;
   }
 
-  /** The topic into which a client copies. */
   String copyOf(String client) {
     return of(client) + "-copy";
   }

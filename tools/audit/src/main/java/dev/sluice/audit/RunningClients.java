@@ -6,7 +6,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** The clients that run. Used by the thread of their audit. */
+/** Controls the started clients of an audit. Not thread-safe. */
 final class RunningClients {
 
   private final List<AuditedClient> clients = new ArrayList<>();
@@ -17,17 +17,16 @@ final class RunningClients {
     client.start();
   }
 
-  /** From now on each producer sends so much. */
   void keepTo(int recordsPerSecond) {
     clients.forEach(client -> client.keepTo(recordsPerSecond));
   }
 
-  /** All at once: while one is answered, the others are not to go on. */
+  /** Stops all producers concurrently, so that none keeps sending while another flushes. */
   void rest() throws InterruptedException {
     atOnce(AuditedClient::rest);
   }
 
-  /** All at once; a second time does nothing. */
+  /** Closes all clients concurrently. Idempotent. */
   void leave() throws InterruptedException {
     try {
       atOnce(AuditedClient::leave);

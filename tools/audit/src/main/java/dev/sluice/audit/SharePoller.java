@@ -6,7 +6,7 @@ import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 
-/** A Java share consumer; what one poll gave is acknowledged by the next. */
+/** A share consumer that implicitly acknowledges records on the next poll. */
 final class SharePoller implements Poller {
 
   private static final Duration POLL = Duration.ofMillis(100);

@@ -11,8 +11,8 @@ import org.apache.kafka.streams.kstream.Consumed;
 import org.apache.kafka.streams.kstream.Produced;
 
 /**
- * Kafka Streams, exactly once, copying one topic into another. What it saw is what it wrote: a
- * reader of its own reads the copy while it is written.
+ * An exactly-once Kafka Streams application that copies one topic to another. A separate consumer
+ * records its output in the ledger.
  */
 final class StreamsCopier implements AuditedClient {
 
@@ -22,11 +22,6 @@ final class StreamsCopier implements AuditedClient {
   private final KafkaStreams streams;
   private final AuditedClient reader;
 
-  /**
-   * @param settings of the application
-   * @param copy the topic that is written
-   * @param reader reads the copy
-   */
   StreamsCopier(
       ConsumerLedger book, Map<String, Object> settings, String copy, AuditedClient reader) {
     this.book = book;

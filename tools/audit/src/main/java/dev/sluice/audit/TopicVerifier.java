@@ -15,14 +15,13 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
- * Reads every channel from its beginning to its end, once, when the load has ended: what it sees is
- * what is in the log. It reads what is committed only.
+ * Reads all committed records after the load has stopped, to establish what each topic contains.
  */
 final class TopicVerifier {
 
   private static final Duration POLL = Duration.ofMillis(200);
 
-  /** How long something acknowledged may still be on its way into the log (acks=0). */
+  /** The time allowed for {@code acks=0} records to reach the log. */
   private static final Duration GRACE = Duration.ofSeconds(3);
 
   private static final Duration LIMIT = Duration.ofMinutes(5);
@@ -49,9 +48,9 @@ final class TopicVerifier {
   }
 
   /**
-   * Reads everything.
+   * Reads all topics to the end.
    *
-   * @return what it could not read, in words: then the zeros of an audit prove nothing
+   * @return error messages, any of which makes the audit inconclusive
    */
   List<String> read() {
     try (var consumer = new KafkaConsumer<byte[], byte[]>(settings)) {

@@ -9,8 +9,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 
 /**
- * A Java producer with transactions, several in a second. A record counts as acknowledged when its
- * transaction is committed; of a commit that failed nothing is claimed.
+ * A Java producer that commits several transactions per second. Records count as acknowledged only
+ * after a successful commit.
  */
 final class TransactionalProducer implements AuditedClient {
 
@@ -49,10 +49,10 @@ final class TransactionalProducer implements AuditedClient {
 
   @Override
   public void leave() throws InterruptedException {
-    thread.end(); // An audit that is given up never came to rest.
+    thread.end(); // Still running if the audit was aborted.
   }
 
-  /** A producer that cannot go on is replaced, as an application does: the error is counted. */
+  /** Records fatal errors and replaces the producer, as an application would. */
   private void work() {
     while (thread.goesOn()) {
       var producer = new KafkaProducer<byte[], byte[]>(settings);

@@ -7,19 +7,18 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Clients come aboard one after the other at a low rate, and the rate is raised in steps, each when
- * all keep up with the one before. Two dozen clients that begin at once are an event of their own:
- * on two cores and servers that have just started, requests time out.
+ * Starts clients one at a time and raises the rate in steps. Starting all clients at full rate
+ * causes request timeouts on small machines with freshly started brokers.
  */
 final class WarmUp {
 
   /**
-   * How long it waits.
+   * The time limits of a warm-up.
    *
-   * @param boarding for the first progress of one client before the next comes aboard
-   * @param step for all to keep up with a rate
-   * @param calm how long all must have kept up
-   * @param whole for all of it
+   * @param boarding the wait for a client's first progress before starting the next
+   * @param step the wait for all clients to sustain a rate
+   * @param calm how long a rate must be sustained
+   * @param whole the limit for the entire warm-up
    */
   record Bounds(Duration boarding, Duration step, Duration calm, Duration whole) {
 
@@ -29,10 +28,9 @@ final class WarmUp {
     }
   }
 
-  /** What the full rate is divided by while clients come aboard. */
   private static final int ABOARD = 10;
 
-  /** What it is divided by in each step after that. */
+  /** The divisor of the full rate in each step. */
   private static final List<Integer> STEPS = List.of(4, 2, 1);
 
   private final List<PendingClient> berths;
@@ -43,8 +41,10 @@ final class WarmUp {
   private final Consumer<String> told;
 
   /**
-   * @param berths in the order in which they come aboard: a producer before who reads from it
-   * @param told is given a line for every step
+   * Creates a warm-up.
+   *
+   * @param berths the clients in start order, with each producer before its consumers
+   * @param told receives a message for each step
    */
   WarmUp(
       List<PendingClient> berths,
@@ -60,16 +60,11 @@ final class WarmUp {
     endNanos = System.nanoTime() + bounds.whole().toNanos();
   }
 
-  /** The rate at which clients come aboard. */
   static int firstRate(int fullRate) {
     return rate(fullRate, ABOARD);
   }
 
-  /**
-   * Warms up.
-   *
-   * @return clients that made no progress at all
-   */
+  /** Runs the warm-up and returns the clients that made no progress. */
   List<String> run() throws InterruptedException {
     board();
     await(bounds.step(), () -> cold().isEmpty());
@@ -78,8 +73,8 @@ final class WarmUp {
   }
 
   /**
-   * Goes up to the full rate, or back to the last one that was carried: an audit of what is
-   * overloaded tells of the load and of nothing else.
+   * Ramps up to the full rate or falls back to the last sustained one, because overload would
+   * invalidate the audit.
    */
   private void raise() throws InterruptedException {
     int carried = firstRate(fullRate);
@@ -110,7 +105,7 @@ final class WarmUp {
     }
   }
 
-  /** Returns whether all kept up for a while. */
+  /** Sets the rate and returns whether all clients sustained it. */
   private boolean step(int rate) throws InterruptedException {
     aboard.keepTo(rate);
     boolean calm = await(bounds.step(), calm(rate));
@@ -121,7 +116,9 @@ final class WarmUp {
     return calm;
   }
 
-  /** Nobody is further behind than what a second brings, for a while. */
+  /**
+   * Becomes true once no client has lagged by more than a second of records for the stable period.
+   */
   private BooleanSupplier calm(int rate) {
     return new BooleanSupplier() {
       private long since = System.nanoTime();
@@ -137,17 +134,15 @@ final class WarmUp {
     };
   }
 
-  /** Clients that made no progress so far. */
   private List<String> cold() {
     return named(book -> !book.noticed().hasProgressed());
   }
 
-  /** Clients that move but do not keep up; who never moved would not at any rate. */
+  /** Excludes clients that never made progress, since a lower rate would not help them. */
   private List<String> overtaxed(int rate) {
     return named(book -> book.noticed().hasProgressed() && book.behind() > rate);
   }
 
-  /** Clients that are further behind their producer than this many records. */
   private List<String> behind(int records) {
     return named(book -> book.behind() > records);
   }

@@ -7,7 +7,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 
-/** Reads partitions from their beginning, outside any group. */
+/** Consumes manually assigned partitions from the beginning. */
 final class WholeTopicPoller implements Poller {
 
   private static final Duration POLL = Duration.ofMillis(100);

@@ -14,7 +14,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A child is a small shell program here: it says what a client program says. */
+/** Tests {@link ExternalClient} with shell scripts in place of real clients. */
 class ExternalClientTest {
 
   private static final ExternalClientProtocol.Start ORDER =

@@ -11,20 +11,15 @@ import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.requests.RequestHeader;
 
-/** What a relay does wrong with the requests of one connection. One object per connection. */
+/** A fault that the relay injects into requests. Use one instance per connection. */
 interface Fault {
 
-  /** How often something is done wrong: to this many Produce requests, once. */
+  /** The number of Produce requests per injected fault. */
   int EVERY = 50;
 
-  /**
-   * Does with a request what it does.
-   *
-   * @return whether that was wrong
-   */
+  /** Handles a request and returns whether a fault was injected. */
   boolean on(byte[] frame, Wire wire) throws IOException, InterruptedException;
 
-  /** Nothing. */
   record None() implements Fault {
     @Override
     public boolean on(byte[] frame, Wire wire) throws IOException {
@@ -33,7 +28,7 @@ interface Fault {
     }
   }
 
-  /** Does something wrong to one of so many Produce requests. */
+  /** Injects a fault at a fixed interval of Produce requests. */
   abstract class Now implements Fault {
     private int produced;
 
@@ -51,7 +46,7 @@ interface Fault {
     abstract void wrong(byte[] frame, Wire wire) throws IOException, InterruptedException;
   }
 
-  /** Says that records are written, and drops them. */
+  /** Acknowledges records without forwarding them. */
   final class Loses extends Now {
     @Override
     void wrong(byte[] frame, Wire wire) throws IOException {
@@ -77,7 +72,7 @@ interface Fault {
     }
   }
 
-  /** Forwards a request twice and swallows one of the answers. */
+  /** Forwards a request twice and discards the second response. */
   final class Duplicates extends Now {
     private int correlationId = -2;
 
@@ -88,7 +83,7 @@ interface Fault {
     }
   }
 
-  /** Lets the next Produce request overtake one, and gives each the answer of the other. */
+  /** Swaps two consecutive Produce requests and their correlation IDs. */
   final class Reorders implements Fault {
     private byte[] held = new byte[0];
     private int produced;
@@ -112,7 +107,7 @@ interface Fault {
     }
   }
 
-  /** Reads nothing for a while. */
+  /** Pauses reading. */
   final class Stalls extends Now {
     static final Duration STALL = Duration.ofMillis(1500);
 
@@ -123,7 +118,7 @@ interface Fault {
     }
   }
 
-  /** Ends the connection with a request in it. */
+  /** Closes the connection with a request in flight. */
   final class Breaks extends Now {
     @Override
     void wrong(byte[] frame, Wire wire) {

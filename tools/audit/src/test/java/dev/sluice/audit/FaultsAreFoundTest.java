@@ -22,20 +22,23 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Each fault is made between a real client and a real broker, and must be found by its name. */
+/**
+ * Injects faults between real clients and a real broker and verifies that the audit identifies
+ * them.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class FaultsAreFoundTest {
 
   private static final int RECORDS = 400;
 
-  /** The second of them has begun after the event did. */
+  /** Ensures that at least one fault starts within the event phase. */
   private static final int FAULTS = 2;
 
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 
   /**
-   * Not so: a transaction that follows at once on another is refused and tried again, with a
-   * warning (CONCURRENT_TRANSACTIONS); a group may be assigned in two steps.
+   * Excludes warnings (CONCURRENT_TRANSACTIONS retries) and rebalances (two-step assignments),
+   * which also occur on a healthy cluster.
    */
   private static final EnumSet<AuditMetric> NEVER_OF_KAFKA_ITSELF =
       EnumSet.complementOf(
@@ -164,7 +167,7 @@ class FaultsAreFoundTest {
     return audit(clients, fault, FAULTS);
   }
 
-  /** However many records a producer sends in one request, so many faults are made in the event. */
+  /** Runs until the given number of faults has been injected, regardless of producer batching. */
   private AuditReport audit(String clients, Supplier<Fault> fault, int faults)
       throws InterruptedException {
     try (var relay = Relay.inFrontOf(kafka.bootstrapServers());
@@ -179,7 +182,7 @@ class FaultsAreFoundTest {
     }
   }
 
-  /** One partition, so that a Produce request is one partition's, and order is the log's. */
+  /** Uses one partition, so that request order equals log order. */
   private static AuditPlan plan(Relay relay, String clients) {
     return AuditPlan.of(relay.bootstrapServers())
         .withClients(ClientSelection.parse(clients))

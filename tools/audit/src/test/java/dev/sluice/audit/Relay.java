@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
-/** Stands between clients and the one broker of a cluster, and does wrong when told to. */
+/** A relay that injects faults between clients and a single broker. */
 final class Relay implements AutoCloseable {
 
   private final ServerSocket listening;
@@ -45,18 +45,17 @@ final class Relay implements AutoCloseable {
     return "127.0.0.1:" + listening.getLocalPort();
   }
 
-  /** What is done wrong on every connection that is made from now on. */
+  /** Sets the fault for new connections. */
   Relay doing(Supplier<Fault> wrong) {
     fault = wrong;
     return this;
   }
 
-  /** How often something was done wrong, and is over. */
+  /** Returns the number of completed fault injections. */
   int wrongs() {
     return wrongs.get();
   }
 
-  /** Ends every connection at once. */
   void cut() {
     sockets.forEach(Relay::close);
   }
@@ -86,7 +85,7 @@ final class Relay implements AutoCloseable {
       server.shutdownOutput();
       answers.join();
     } catch (IOException | InterruptedException e) {
-      // A connection ended: the other one ends with it.
+      // One side disconnected, and both sockets are now closed.
     } finally {
       sockets.remove(client);
     }
@@ -104,7 +103,7 @@ final class Relay implements AutoCloseable {
     try {
       wire.relayAnswers();
     } catch (IOException e) {
-      // The server's side ended.
+      // The broker disconnected.
     }
     wire.close();
   }
@@ -123,7 +122,7 @@ final class Relay implements AutoCloseable {
     }
   }
 
-  /** Reads one frame; empty at the end. */
+  /** Reads one frame, or returns an empty array at EOF. */
   static byte[] frame(DataInputStream in) throws IOException {
     try {
       byte[] frame = new byte[in.readInt()];

@@ -18,9 +18,7 @@ class WarmUpTest {
 
   private final List<String> happened = new ArrayList<>();
 
-  /**
-   * A producer whose records are all acknowledged at once up to a rate, and not at all above it.
-   */
+  /** Acknowledges records immediately up to a maximum rate, and never above it. */
   private final class Scripted implements AuditedClient {
 
     private final ProducerTopic channel;

@@ -18,7 +18,10 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.ResponseHeader;
 
-/** The two sockets of one connection; names the relay wherever a response names the broker. */
+/**
+ * The two sockets of a relayed connection. Replaces broker addresses in responses with the relay's
+ * address.
+ */
 final class Wire {
 
   private static final int BUFFER = 1 << 16;
@@ -58,7 +61,6 @@ final class Wire {
     Relay.write(toServer, frame);
   }
 
-  /** Forwards a request whose answer nobody is to see. */
   void forwardUnanswered(byte[] frame) throws IOException {
     swallowed.put(header(frame).correlationId(), true);
     Relay.write(toServer, frame);
@@ -92,7 +94,7 @@ final class Wire {
     return ByteBuffer.wrap(frame).getShort() == ApiKeys.PRODUCE.id;
   }
 
-  /** The client's own id for a request stands behind its API key and version. */
+  /** The correlation ID follows the API key and version. */
   static byte[] withCorrelationId(byte[] frame, int correlationId) {
     byte[] changed = frame.clone();
     ByteBuffer.wrap(changed).putInt(4, correlationId);

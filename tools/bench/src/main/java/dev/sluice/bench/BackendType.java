@@ -1,11 +1,11 @@
 package dev.sluice.bench;
 
-/** Whom arms stand before. */
+/** The backend to which a variant forwards traffic. */
 enum BackendType {
-  /** The broker. */
+  /** A Kafka broker over plaintext. */
   BROKER,
-  /** The broker, over TLS on both sides of the arm. */
+  /** A Kafka broker, with TLS on both sides of the variant. */
   TLS_BROKER,
-  /** A stub that answers at once ({@link StubMain}). */
+  /** A stub broker that responds immediately. */
   STUB
 }

@@ -7,19 +7,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * One key, with which the broker and all arms show that they are 127.0.0.1, in the ways in which
- * each of them reads it.
+ * The certificate for 127.0.0.1 shared by the broker and all variants, in the formats that they
+ * need.
  *
- * @param root whom clients and arms believe, in PEM
- * @param store PKCS12
- * @param both certificates and key in one file, in PEM
+ * @param root the CA certificate, in PEM format
+ * @param store the PKCS12 key store
+ * @param both the chain and private key in one PEM file
  */
 record BenchCertificates(Path root, Path certificates, Path privateKey, Path store, Path both) {
 
-  /** It keeps nobody out: the folder goes with the run. */
+  /** Not a secret; the files are deleted after the run. */
   static final String PASSWORD = "not-secret";
 
-  /** Makes them in a folder that is there; takes two seconds. */
+  /** Generates the files in an existing directory. */
   static BenchCertificates create(Path folder) throws IOException {
     TestCertificateAuthority authority = TestCertificateAuthority.create(folder, "bench");
     IssuedCertificate issued = authority.issue("local", "ip:127.0.0.1", "dns:localhost");

@@ -14,31 +14,28 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * One broker with a listener for each arm that rewrites nothing: what the broker advertises there
- * is the arm's own port, so that clients come back through it.
+ * A single broker with a dedicated listener for each TCP-level variant. The listener advertises the
+ * variant's port, so that clients keep connecting through it.
  */
 final class BenchCluster implements AutoCloseable {
 
   private static final int HEAP_MEGABYTES = 1024;
   private static final Duration RESTART_LIMIT = Duration.ofSeconds(60);
 
-  /** Records of 1 MiB, and what the protocol adds. */
+  /** Allows 1 MiB records plus protocol overhead. */
   private static final int MAX_MESSAGE_BYTES = 4 << 20;
 
-  /** Topics are removed after each use: their files shall go soon. */
+  /** Frees disk space quickly, since every measurement creates and deletes a topic. */
   private static final int DELETE_DELAY_MILLIS = 1_000;
 
-  /** Where nothing stands in between. */
   private static final VariantBinding DIRECT_TLS =
       new VariantBinding(Variant.DIRECT, BackendType.TLS_BROKER);
 
   private final EmbeddedCluster cluster;
   private final BenchCertificates keys;
 
-  /** By place, the port of its listener. */
   private final Map<VariantBinding, Integer> listeners = new HashMap<>();
 
-  /** By place, the port on which the arm will listen. */
   private final Map<VariantBinding, Integer> armPorts = new HashMap<>();
 
   private BenchCluster(EmbeddedCluster cluster, BenchCertificates keys) {
@@ -46,7 +43,7 @@ final class BenchCluster implements AutoCloseable {
     this.keys = keys;
   }
 
-  /** Starts it, with what these places need. */
+  /** Starts the broker with the listeners that the bindings need. */
   static BenchCluster start(List<VariantBinding> places) throws InterruptedException, IOException {
     var plan =
         LocalClusterConfig.combined(1)
@@ -101,12 +98,12 @@ final class BenchCluster implements AutoCloseable {
     return ",%s://127.0.0.1:%d".formatted(place.listener(), port);
   }
 
-  /** On which port an arm is to listen: what the broker advertises, where that matters. */
+  /** Returns the port on which a variant must listen. */
   int armPort(VariantBinding place) {
     return Objects.requireNonNullElseGet(armPorts.get(place), FreePorts::one);
   }
 
-  /** Where an arm finds the broker, as {@code host:port}. */
+  /** Returns a variant's upstream address as {@code host:port}. */
   String addressFor(VariantBinding place) {
     Integer port = listeners.get(place);
     if (port == null && place.upstream() == BackendType.TLS_BROKER) {
@@ -115,7 +112,7 @@ final class BenchCluster implements AutoCloseable {
     return port == null ? bootstrapServers() : "127.0.0.1:" + port;
   }
 
-  /** Where the broker is found without an arm. */
+  /** Returns the direct address of the broker. */
   String bootstrapServers() {
     return cluster.bootstrapServers();
   }
@@ -132,7 +129,7 @@ final class BenchCluster implements AutoCloseable {
     return cluster.servers().getFirst().id();
   }
 
-  /** A folder that goes with the cluster. */
+  /** Returns a directory that is deleted with the cluster. */
   Path folder() {
     return cluster.folder().resolve("bench");
   }

@@ -14,7 +14,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** What {@code tools/bench/run} runs. */
+/** The entry point of {@code tools/bench/run}. */
 @Command(
     name = "tools/bench/run",
     mixinStandardHelpOptions = true,
@@ -110,7 +110,7 @@ final class BenchCommand implements Callable<Integer> {
               + " with that, too).")
   private int lingerMillis;
 
-  /** From the script, which knows where things are and has pinned this JVM. */
+  /** The hidden options are set by the launcher script. */
   @Option(names = "--sluice", hidden = true, required = true)
   private Path sluice = Path.of("");
 
@@ -147,7 +147,7 @@ final class BenchCommand implements Callable<Integer> {
     return CommandLine.ExitCode.OK;
   }
 
-  /** At once: a run that is ended in the middle has written what it has found. */
+  /** Writes a section immediately, so that an interrupted run keeps its results. */
   private void tell(String part, String text) throws IOException {
     out.printf("%n%s", text);
     if (!page.equals(NO_PAGE)) {

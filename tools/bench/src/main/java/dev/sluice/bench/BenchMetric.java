@@ -1,6 +1,6 @@
 package dev.sluice.bench;
 
-/** What is measured, in the order of tables. */
+/** The measured quantities, in table order. */
 enum BenchMetric {
   PRODUCE_CPU("produced: CPU s/GB", 3, Compared.AS_RATIO),
   CONSUME_CPU("consumed: CPU s/GB", 3, Compared.AS_RATIO),
@@ -27,7 +27,7 @@ enum BenchMetric {
   DRAIN("s to drain about 10,000 connections", 2, Compared.NOT),
   DRAIN_BEYOND("ms of it after the last answer", 0, Compared.NOT);
 
-  /** How two arms of the same round are compared. */
+  /** The method of comparing two variants within a round. */
   enum Compared {
     NOT,
     AS_RATIO,

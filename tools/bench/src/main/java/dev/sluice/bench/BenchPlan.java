@@ -6,16 +6,16 @@ import java.util.OptionalInt;
 import java.util.stream.Collectors;
 
 /**
- * What a run is to do.
+ * The parameters of a benchmark run.
  *
- * @param gigabytes of records' values in each phase
- * @param warmGigabytes that each arm passes before anything counts
- * @param rounds that count, at least 1
- * @param arms without those that cannot be run here
- * @param idleConnections how many are many
- * @param pacedLingerMillis how long a batch may wait for more in the open loop
- * @param seed of the order within rounds
- * @param armCpu to which arms are pinned; empty: nothing is pinned
+ * @param gigabytes the volume of record values in each phase
+ * @param warmGigabytes the unmeasured volume sent through each variant first
+ * @param rounds the number of measured rounds, at least 1
+ * @param arms the selected variants that are available on this machine
+ * @param idleConnections the connection count for the idle and drain measurements
+ * @param pacedLingerMillis the producer's {@code linger.ms} in the latency workload
+ * @param seed the seed for the order of variants within a round
+ * @param armCpu the CPU to which variants are pinned, if any
  */
 record BenchPlan(
     double gigabytes,
@@ -40,17 +40,17 @@ record BenchPlan(
     }
   }
 
-  /** Those that have something to do with a workload. */
+  /** Returns the selected variants that apply to a workload. */
   List<Variant> arms(Workload workload) {
     return workload.arms().stream().filter(arms::contains).toList();
   }
 
-  /** How often it is found out what can be done without an arm. */
+  /** Returns the number of direct throughput measurements used to choose the fixed rate. */
   int calibrations() {
     return Math.min(rounds, MOST_CALIBRATIONS);
   }
 
-  /** What repeats one workload. */
+  /** Returns the command line that reproduces a workload. */
   String command(Workload workload) {
     return String.format(
         Locale.ROOT,

@@ -14,10 +14,10 @@ import java.util.Random;
 import java.util.stream.Collectors;
 
 /**
- * One broker, one stub and one JVM with clients, and before them one workload after the other: all
- * arms of a workload at the same time, one of them busy at a time, in an order by chance within
- * each round. Arms live as long as their workload, as a proxy does: what a JVM spends on its first
- * gigabyte counts for none.
+ * Runs workloads against a shared broker, stub and load generator.
+ *
+ * <p>All variants of a workload stay running, so that JVM warm-up is not measured. Each round loads
+ * them one at a time in random order.
  */
 final class BenchmarkRunner implements AutoCloseable {
 
@@ -45,7 +45,7 @@ final class BenchmarkRunner implements AutoCloseable {
     this.starter = new VariantLauncher(cluster, stub.bootstrapServers(), programs, plan.armCpu());
   }
 
-  /** Starts what arms are put before. */
+  /** Starts the broker, the stub and the load generator. */
   static BenchmarkRunner start(BenchPlan plan, VariantBinaries programs, PrintStream out)
       throws IOException, InterruptedException {
     var places =
@@ -73,7 +73,7 @@ final class BenchmarkRunner implements AutoCloseable {
         Variant.DIRECT, OwnedProcess.start(command, folder.resolve("stub.out")), port);
   }
 
-  /** Runs all rounds of a workload; its arms have ended when this returns or throws. */
+  /** Runs all rounds of a workload and stops its variants, even on failure. */
   WorkloadResult run(Workload workload) throws IOException, InterruptedException {
     out.printf("%n%s: %s%n", workload.label(), workload.title());
     return new WorkloadResult(

@@ -7,17 +7,16 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.config.SslConfigs;
 
-/** How Kafka's clients are set up. */
+/** The Kafka client properties of the load generator. */
 final class ClientSettings {
 
   private static final int BATCH_BYTES = 64 * 1024;
 
-  /** Room for a record of 1 MiB and what the protocol adds. */
+  /** Allows 1 MiB records plus protocol overhead. */
   private static final int MAX_REQUEST_BYTES = 4 << 20;
 
   private ClientSettings() {}
 
-  /** Of a producer: acks of one, no compression, batches of 64 KiB. */
   static Map<String, Object> producer(LoadRequest request) {
     return settings(
         request,

@@ -10,15 +10,13 @@ import java.lang.foreign.Linker;
 import java.lang.invoke.MethodHandle;
 
 /**
- * The CPU time of another process, user and system, of all its threads, dead and alive. What {@code
- * /proc} tells comes in steps of 10 ms, a twentieth of what a gigabyte costs; the clock of a
- * process, see {@code clock_getcpuclockid(3)}, tells nanoseconds. Linux on 64 bits.
+ * Reads the total CPU time of a process with nanosecond resolution; see {@code
+ * clock_getcpuclockid(3)}. The 10 ms resolution of {@code /proc} is too coarse. Requires 64-bit
+ * Linux.
  */
-@SuppressWarnings(
-    "restricted") // The run allows native access; there is no other way to these clocks.
+@SuppressWarnings("restricted") // These clocks are available only through native calls.
 final class CpuClock {
 
-  /** {@code CPUCLOCK_SCHED} of the whole process. */
   private static final int SCHEDULED = 2;
 
   private static final int PROCESS_SHIFT = 3;
@@ -32,7 +30,7 @@ final class CpuClock {
 
   private CpuClock() {}
 
-  /** Seconds that the process has run so far; NaN if there is none of that id. */
+  /** Returns the CPU time in seconds, or NaN if the process does not exist. */
   static double seconds(long pid) {
     int clock = ((int) ~pid << PROCESS_SHIFT) | SCHEDULED;
     try (var arena = Arena.ofConfined()) {

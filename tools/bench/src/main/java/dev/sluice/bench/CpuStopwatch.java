@@ -1,6 +1,6 @@
 package dev.sluice.bench;
 
-/** What time went by, and what an arm's process used of it, from a moment on. */
+/** Measures elapsed time and the CPU time of a variant's process. */
 final class CpuStopwatch {
 
   private static final double NANOS = 1e9;
@@ -16,15 +16,14 @@ final class CpuStopwatch {
   }
 
   /**
-   * Begins now.
+   * Starts measuring.
    *
-   * @param pid of the arm's process; 0 if there is none
+   * @param pid the process ID, or 0 to measure only elapsed time
    */
   static CpuStopwatch of(long pid) {
     return new CpuStopwatch(pid);
   }
 
-  /** It ends now. */
   LoadResult end() {
     double seconds = (System.nanoTime() - begin) / NANOS;
     return new LoadResult(seconds, cpu(pid) - cpu);

@@ -3,15 +3,16 @@ package dev.sluice.bench;
 import com.sun.management.UnixOperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 
-/** How many connections the system lets an arm hold: each takes two file descriptors of it. */
+/**
+ * Caps connection counts to the file descriptor limit. A proxied connection uses two descriptors.
+ */
 final class FileDescriptorLimit {
 
-  /** For everything else that an arm opens. */
   private static final int SPARE = 400;
 
   private FileDescriptorLimit() {}
 
-  /** As many as are wanted, or as many as there can be. JVMs, like this one, use the hard limit. */
+  /** Applies this JVM's limit, which equals the hard limit. */
   static int connections(int wanted) {
     var system = ManagementFactory.getOperatingSystemMXBean();
     return system instanceof UnixOperatingSystemMXBean unix

@@ -10,13 +10,11 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Open loop: records are due at fixed times, whatever becomes of those before them, and a record's
- * latency is counted from when it was due until it was acknowledged. A sender that has been kept
- * from sending is late for all that was due meanwhile, and says so (no coordinated omission).
+ * Produces records in an open loop. Latency is measured from the scheduled send time to the
+ * acknowledgement, which avoids coordinated omission.
  */
 final class FixedRateLoad {
 
-  /** Comes before what counts. */
   private static final int LEAD_SECONDS = 1;
 
   private FixedRateLoad() {}

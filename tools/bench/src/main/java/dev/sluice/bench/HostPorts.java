@@ -2,7 +2,7 @@ package dev.sluice.bench;
 
 import java.net.InetSocketAddress;
 
-/** {@code host:port}, as Kafka writes it. */
+/** Parses {@code host:port} addresses. */
 final class HostPorts {
 
   private HostPorts() {}

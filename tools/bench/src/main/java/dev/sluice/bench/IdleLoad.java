@@ -8,7 +8,7 @@ import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Connections that have asked once, so that the arm has a broker for them, and are silent. */
+/** Holds idle connections. Each sends one request first, so that the variant connects upstream. */
 final class IdleLoad {
 
   private static final int READ_BYTES = 1024;
@@ -16,7 +16,7 @@ final class IdleLoad {
 
   private final List<SocketChannel> connections = new ArrayList<>();
 
-  /** Opens more until there are so many. */
+  /** Opens connections until the total reaches {@code count}. */
   void open(String address, int count) throws IOException {
     while (connections.size() < count) {
       var channel = SocketChannel.open(HostPorts.parse(address));
@@ -26,10 +26,9 @@ final class IdleLoad {
   }
 
   /**
-   * So many of them ask what is answered late; all of them close, as clients do, when they have
-   * read the end. Returns when all are closed, or nothing has happened for long. More figures: the
-   * time of the last answer by {@link System#nanoTime}, which counts alike in all processes of a
-   * Linux machine.
+   * Sends a slow request on {@code count} connections, then closes every connection at EOF or after
+   * a timeout. The result holds the {@link System#nanoTime} of the last response, which is
+   * comparable across processes on Linux.
    */
   LoadResult linger(int count) throws IOException {
     var span = CpuStopwatch.of(0);
@@ -47,7 +46,7 @@ final class IdleLoad {
     }
   }
 
-  /** Returns when something was read last. */
+  /** Returns the time of the last read. */
   private long readToTheEnd(Selector selector) throws IOException {
     var into = ByteBuffer.allocateDirect(READ_BYTES);
     long answered = System.nanoTime();

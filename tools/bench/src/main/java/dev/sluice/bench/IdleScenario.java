@@ -4,20 +4,17 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Memory of an arm that was just started, before and after so many connections.
+ * Measures the resident memory per idle connection of a freshly started variant.
  *
- * <p>Pages that a JVM has touched once stay with it, whether anybody needs them or not: how many
- * there are is a matter of when it collects, which is a matter of how large its heap may be; and
- * what its compilers take and give back is more than a thousand connections hold. So that
- * connections are what is measured, young generations are small and alike, nothing is compiled, and
- * a JVM collects before each reading: that brings what is alive together, to where no page was
- * touched before it was needed.
+ * <p>Heap sizing and JIT compilation affect a JVM's RSS more than a thousand connections do. JVM
+ * variants therefore run interpreted with a small young generation and collect garbage before each
+ * measurement.
  */
 record IdleScenario(LoadDriver clients, int many) implements Scenario {
 
   static final List<String> JVM_OPTIONS = List.of("-Xmn16m", "-Xint");
 
-  /** The first connections load what all of them need. */
+  /** Excludes one-time initialization from the measurement. */
   private static final int FIRST = 200;
 
   private static final int FEW = 1_000;
@@ -25,7 +22,7 @@ record IdleScenario(LoadDriver clients, int many) implements Scenario {
 
   @Override
   public void warm(RunningVariant arm) {
-    // Each round has an arm of its own.
+    // Each round starts a new process.
   }
 
   @Override

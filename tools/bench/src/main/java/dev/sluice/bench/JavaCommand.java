@@ -4,13 +4,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Command lines of JVMs that run a main class of this module, on the class path of this one. */
+/** Builds command lines that run a main class with this JVM's JDK and class path. */
 final class JavaCommand {
 
-  /** The JVM that everything runs on. */
   static final String PROGRAM = tool("java");
 
-  /** What tells a running JVM what to do. */
   static final String COLLECTOR = tool("jcmd");
 
   private JavaCommand() {}

@@ -2,7 +2,7 @@ package dev.sluice.bench;
 
 import java.util.Arrays;
 
-/** All of them, none rounded: what was counted fits into memory. */
+/** Computes exact latency quantiles from all samples. */
 final class Latencies {
 
   private static final double NANOS_PER_MILLI = 1e6;
@@ -13,7 +13,7 @@ final class Latencies {
     this.sorted = sorted;
   }
 
-  /** Takes over nanoseconds in any order, at least one. */
+  /** Takes ownership of a non-empty array and sorts it in place. */
   static Latencies of(long[] nanos) {
     if (nanos.length == 0) {
       throw new IllegalArgumentException("Expected at least one latency, found none");
@@ -22,7 +22,7 @@ final class Latencies {
     return new Latencies(nanos);
   }
 
-  /** The least that such a share of all does not exceed, in milliseconds. */
+  /** Returns the nearest-rank quantile. */
   double millis(double share) {
     int rank = (int) Math.ceil(share * sorted.length);
     return sorted[Math.clamp(rank - 1, 0, sorted.length - 1)] / NANOS_PER_MILLI;

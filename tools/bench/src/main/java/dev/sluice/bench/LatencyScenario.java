@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Open loop at a share of what can be produced without an arm, which is found out first. */
+/** Measures produce latency at a fixed fraction of the throughput of a direct connection. */
 final class LatencyScenario implements Scenario {
 
   private static final double SHARE = 0.35;
@@ -25,11 +25,7 @@ final class LatencyScenario implements Scenario {
     this.perSecond = perSecond;
   }
 
-  /**
-   * Finds out how much can be produced.
-   *
-   * @param direct nothing in between
-   */
+  /** Measures direct throughput and derives the scenario's rate from it. */
   static LatencyScenario calibrated(
       LoadDriver clients, BenchPlan plan, RunningVariant direct, PrintStream out)
       throws IOException {

@@ -12,7 +12,7 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** What a person who runs the proxy waits for. Each round starts proxies anew. */
+/** Measures startup, status, reload and drain times with new proxy processes in each round. */
 record LifecycleScenario(
     LoadDriver clients, VariantLauncher starter, VariantBinaries programs, String stub) {
 
@@ -22,7 +22,6 @@ record LifecycleScenario(
   private static final double NANOS = 1e9;
   private static final double MILLIS = 1e3;
 
-  /** One in a hundred connections has something in flight. */
   private static final int LATE_PART = 100;
 
   List<Sample> run(BenchPlan plan) throws IOException, InterruptedException {
@@ -66,7 +65,7 @@ record LifecycleScenario(
     }
   }
 
-  /** Returns when the last answer had come. */
+  /** Returns the time of the last response. */
   private double linger(RunningVariant arm, int count) throws IOException {
     return clients.ask(LoadRequest.Verb.LINGER, arm, count).more().getFirst();
   }
@@ -100,7 +99,7 @@ record LifecycleScenario(
     return starter.cluster().folder().resolve("token");
   }
 
-  /** As a person sees it: the process of the command, begun and ended, wherever it runs. */
+  /** Returns the duration of {@code sluice status} in seconds, including JVM startup. */
   private double status(int management) throws IOException, InterruptedException {
     var command =
         starter.spread(
@@ -126,9 +125,9 @@ record LifecycleScenario(
   }
 
   /**
-   * So many clusters before the stub.
+   * Builds a configuration of virtual clusters that target the stub.
    *
-   * @param bound of the last one's requests in flight, which is what changes
+   * @param bound the last cluster's in-flight request limit, which each reload changes
    */
   private String configuration(int management, int firstPort, int clusters, int bound) {
     return """

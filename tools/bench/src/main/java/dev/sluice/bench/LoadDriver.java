@@ -2,7 +2,7 @@ package dev.sluice.bench;
 
 import java.io.IOException;
 
-/** The JVM with the clients, and how it reaches the broker without an arm. */
+/** Sends commands to the load generator and manages its topics directly on the broker. */
 final class LoadDriver {
 
   private final LoadProcess load;
@@ -18,12 +18,12 @@ final class LoadDriver {
     return load.ask(request);
   }
 
-  /** CPU time that they and the broker have used so far, in seconds. */
+  /** Returns the combined CPU time of the load generator and the broker. */
   double cpuSeconds() {
     return CpuClock.seconds(load.pid()) + CpuClock.seconds(cluster.brokerPid());
   }
 
-  /** A request that is about no topic. */
+  /** Executes an operation that needs no topic. */
   LoadResult ask(LoadRequest.Verb verb, RunningVariant arm, int amount) throws IOException {
     return load.ask(
         new LoadRequest(
@@ -38,7 +38,6 @@ final class LoadDriver {
             LoadRequest.USUAL_LINGER_MILLIS));
   }
 
-  /** A new topic. */
   Topic topic(Workload workload, RunningVariant arm, int records) throws IOException {
     boolean secure = workload.upstream() == BackendType.TLS_BROKER;
     var request =
@@ -69,7 +68,7 @@ final class LoadDriver {
         request.lingerMillis());
   }
 
-  /** Goes when it is closed. */
+  /** A topic that is deleted when closed. */
   final class Topic implements AutoCloseable {
     private final LoadRequest request;
 
@@ -81,7 +80,6 @@ final class LoadDriver {
       return load.ask(request.as(verb));
     }
 
-    /** For so many seconds, so many records in each. */
     LoadResult pace(int seconds, double perSecond, int lingerMillis) throws IOException {
       return load.ask(request.paced(seconds, perSecond, lingerMillis));
     }

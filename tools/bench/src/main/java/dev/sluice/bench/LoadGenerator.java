@@ -19,15 +19,13 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Does what it is asked: produces and consumes with Kafka's own clients and counts what it gets.
- */
+/** Executes load requests and measures their duration and CPU cost. */
 final class LoadGenerator {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final Duration POLL = Duration.ofMillis(500);
 
-  /** Of what is moved: comes before what counts. */
+  /** The first fifth of the records is not measured. */
   private static final int LEAD_PART = 5;
 
   private static final short ONE_REPLICA = 1;

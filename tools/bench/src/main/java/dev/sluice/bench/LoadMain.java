@@ -7,9 +7,9 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The JVM with the clients: obeys one {@link LoadRequest} per line of its standard input and
- * answers each with {@code done} and a {@link LoadResult}, or {@code failed WHY}; ends with its
- * input. One JVM serves all arms, so that its own warmth favours none.
+ * The entry point of the load generator. Reads one {@link LoadRequest} per line from standard input
+ * and prints {@code done} with a {@link LoadResult}, or {@code failed} with the error. All variants
+ * share this JVM, so that its warm-up favors none.
  */
 final class LoadMain {
 
@@ -26,7 +26,7 @@ final class LoadMain {
       String request = line;
       Thread.ofPlatform().name("load").start(() -> answers.println(obey(load, request)));
     }
-    // Whoever asked is no more; what is under way would go on for minutes without a broker.
+    // The parent has exited. Running requests would otherwise retry for minutes.
     Runtime.getRuntime().halt(0);
   }
 

@@ -7,7 +7,7 @@ import java.io.Writer;
 import java.lang.ProcessBuilder.Redirect;
 import java.util.concurrent.TimeUnit;
 
-/** The JVM with the clients, as the run sees it. It ends when its input does. */
+/** The load generator's child process, which exits when its standard input closes. */
 final class LoadProcess implements AutoCloseable {
 
   private static final int HEAP_MEGABYTES = 768;
@@ -33,9 +33,9 @@ final class LoadProcess implements AutoCloseable {
   }
 
   /**
-   * Waits until it is done.
+   * Executes a request and waits for the result.
    *
-   * @throws IOException if it failed, with what it said
+   * @throws IOException if the request fails or the process has exited
    */
   LoadResult ask(LoadRequest request) throws IOException {
     requests.write(request.line() + "\n");

@@ -3,17 +3,14 @@ package dev.sluice.bench;
 import java.util.List;
 
 /**
- * One line from the run to the JVM with the clients.
+ * A command for the load generator, serialized as one line.
  *
- * @param verb what to do
- * @param bootstrapServers through which arm
- * @param trust whom clients believe, a file in PEM; {@link #PLAIN}: they speak no TLS
- * @param pid of the arm's process; 0 if there is none
- * @param topic which is made by the first verb and removed by the last
- * @param records what is sent
- * @param amount how much of it, as the verb has it
- * @param perSecond how many, where that is given; else 0
- * @param lingerMillis how long a batch may wait for more
+ * @param bootstrapServers the address of the variant
+ * @param trust the path of a PEM trust store, or {@link #PLAIN} for plaintext
+ * @param pid the variant's process ID, or 0 if it has no process
+ * @param amount a count, size or duration, depending on the operation
+ * @param perSecond the fixed rate, or 0 if not applicable
+ * @param lingerMillis the producer's {@code linger.ms}
  */
 record LoadRequest(
     Verb verb,
@@ -27,29 +24,38 @@ record LoadRequest(
     int lingerMillis) {
 
   enum Verb {
-    /** Makes the topic. */
+    /** Creates the topic. */
     CREATE,
-    /** So many records, of which a fifth comes before what counts. */
+    /** Produces {@code amount} records. Returns the number of bytes measured. */
     PRODUCE,
-    /** The same, read back. */
+    /** Consumes {@code amount} records. Returns the number of bytes measured. */
     CONSUME,
-    /** Open loop, for so many seconds. More figures: latency at 50, 99 and 99.9 % in ms. */
+    /**
+     * Produces at a fixed rate for {@code amount} seconds. Returns p50, p99 and p99.9 latency in
+     * milliseconds and the number of bytes measured.
+     */
     PACE,
-    /** Requests of so many bytes in a closed loop. More figures: how many requests. */
+    /**
+     * Sends raw Produce requests of {@code amount} bytes in a closed loop. Returns the request
+     * count.
+     */
     ASK,
-    /** Connections up to that number, which ask once and keep silent. */
+    /** Opens idle connections until there are {@code amount}. */
     OPEN,
-    /** So many of these connections ask what is answered late; 1 of them waits for it. */
+    /**
+     * Sends a slow request on {@code amount} idle connections and waits until all connections
+     * close.
+     */
     LINGER,
-    /** All of these connections are closed. */
+    /** Closes all idle connections. */
     CLOSE,
-    /** Removes the topic. */
+    /** Deletes the topic. */
     DELETE
   }
 
   static final String PLAIN = "-";
 
-  /** As Kafka's producers have it by default. */
+  /** The default of Kafka's producer. */
   static final int USUAL_LINGER_MILLIS = 5;
 
   private static final int FIELDS = 10;

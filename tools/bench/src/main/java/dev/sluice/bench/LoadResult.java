@@ -5,12 +5,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * What the JVM with the clients says of something that it has done. All figures are of the part
- * that counts, without the lead.
+ * The measurements of one load request, excluding its warm-up.
  *
- * @param seconds it took
- * @param cpuSeconds of the arm's process meanwhile; NaN if there is none
- * @param more figures, as the verb has them
+ * @param seconds the elapsed time
+ * @param cpuSeconds the variant's CPU time, or NaN if it has no process
+ * @param more operation-specific values
  */
 record LoadResult(double seconds, double cpuSeconds, List<Double> more) {
 

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 
-/** What the run stands on, as far as the system tells. */
+/** Reads hardware and load information from {@code /proc}. */
 final class Machine {
 
   private static final Path PROC = Path.of("/proc");
@@ -14,7 +14,7 @@ final class Machine {
 
   private Machine() {}
 
-  /** One line: processor, cores, memory, kernel. */
+  /** Returns a one-line summary of the CPU, memory and kernel. */
   static String described() throws IOException {
     List<String> processors = Files.readAllLines(PROC.resolve("cpuinfo"));
     long cores = processors.stream().filter(line -> line.startsWith("processor")).count();
@@ -40,7 +40,7 @@ final class Machine {
         System.getProperty("os.version"));
   }
 
-  /** The load averages of 1, 5 and 15 minutes. */
+  /** Returns the 1, 5 and 15 minute load averages. */
   static String load() throws IOException {
     String[] words = Files.readString(PROC.resolve("loadavg")).split(" ", -1);
     return words[0] + ", " + words[1] + ", " + words[2];

@@ -3,7 +3,7 @@ package dev.sluice.bench;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Rows of as many cells, the titles first, in columns of equal width. */
+/** Renders a Markdown table with aligned columns. */
 final class MarkdownTable {
 
   private final List<List<String>> rows = new ArrayList<>();

@@ -4,12 +4,12 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The middle of some numbers, and between which of them the median of all that could have been
- * found lies with a probability of at least 95 %, if so few numbers can tell: the interval of the
- * sign test, which assumes nothing about how the numbers are distributed. Up to eight numbers it
- * reaches from the least to the most; with seven its probability is 98.4 %, with three 75 %.
+ * A median with its distribution-free (sign test) confidence interval.
  *
- * @param confidence that probability, from 0 to 1
+ * <p>The confidence is at least 95% if there are enough samples. For up to eight samples the
+ * interval spans the entire range: seven give 98.4%, and three give 75%.
+ *
+ * @param confidence the confidence level, from 0 to 1
  */
 record MedianConfidenceInterval(double median, double from, double to, double confidence) {
 
@@ -33,7 +33,10 @@ record MedianConfidenceInterval(double median, double from, double to, double co
         median, sorted.get(off), sorted.get(count - 1 - off), confidence(count, off));
   }
 
-  /** That as many tosses of a coin give more than {@code off} heads, and more than that tails. */
+  /**
+   * Returns the binomial probability that more than {@code trimmed} samples lie on each side of the
+   * median.
+   */
   private static double confidence(int count, int off) {
     double outside = 0;
     double ways = 1;
@@ -44,14 +47,14 @@ record MedianConfidenceInterval(double median, double from, double to, double co
     return Math.max(0, 1 - 2 * outside / Math.pow(2, count));
   }
 
-  /** As in {@code 0.85 (0.81–0.92)}. */
+  /** Formats the interval like {@code 0.85 (0.81–0.92)}. */
   String shown(int decimals) {
     String number = "%." + decimals + "f";
     return String.format(
         Locale.ROOT, number + " (" + number + "–" + number + ")", median, from, to);
   }
 
-  /** As in {@code +0.12 (−0.03 to +0.30)}. */
+  /** Formats the interval like {@code +0.12 (−0.03 to +0.30)}. */
   String shownSigned(int decimals) {
     String number = "%+." + decimals + "f";
     return String.format(

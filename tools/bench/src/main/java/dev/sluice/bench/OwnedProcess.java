@@ -10,9 +10,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A program that ends when this JVM ends, in whatever way. A shell stands in between and reads the
- * pipe that only this JVM holds open: at its end the shell ends the program. Ctrl-C, which reaches
- * every process of a terminal, is left to this JVM.
+ * A child process that stops when this JVM exits for any reason. A wrapper shell kills it when a
+ * pipe from this JVM closes. The wrapper ignores Ctrl-C, leaving it to this JVM.
  */
 final class OwnedProcess implements AutoCloseable {
 
@@ -45,7 +44,7 @@ final class OwnedProcess implements AutoCloseable {
   /**
    * Starts a program.
    *
-   * @param output where its standard output and error go
+   * @param output the file for standard output and standard error
    */
   static OwnedProcess start(List<String> program, Path output) throws IOException {
     var command = new ArrayList<>(List.of("/bin/sh", "-c", OWNER, output.toString()));
@@ -69,7 +68,6 @@ final class OwnedProcess implements AutoCloseable {
     return program.pid();
   }
 
-  /** The last lines that the program wrote. */
   String told() {
     return told(output);
   }
@@ -84,7 +82,7 @@ final class OwnedProcess implements AutoCloseable {
     }
   }
 
-  /** Ends the program, at most {@value #END_LIMIT_SECONDS} seconds. */
+  /** Stops the process, and kills it if it does not exit in time. */
   @Override
   public void close() {
     try {

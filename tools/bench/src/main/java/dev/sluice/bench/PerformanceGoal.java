@@ -5,9 +5,9 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * What the proxy is to reach, judged by the median.
+ * A performance goal of the proxy, evaluated against the median.
  *
- * @param atMost whether the bound is the most; else the least
+ * @param atMost whether the threshold is a maximum rather than a minimum
  */
 record PerformanceGoal(
     String what,
@@ -19,7 +19,6 @@ record PerformanceGoal(
   private static final double TAIL_SHARE = 1.05;
   private static final double TAIL_MILLIS = 0.3;
 
-  /** All of them. */
   static final List<PerformanceGoal> ALL =
       List.of(
           atMost(

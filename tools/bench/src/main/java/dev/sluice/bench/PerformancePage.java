@@ -5,12 +5,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The page that keeps the last run of each workload. The parts between its markers belong to runs;
- * a run replaces those of the workloads that it had, and leaves the others as they are.
+ * Updates the marked sections of the performance page. A run replaces only the sections of its own
+ * workloads.
  */
 final class PerformancePage {
 
-  /** The part that tells of machine and versions. */
+  /** The section that describes the machine and software versions. */
   static final String HEAD = "head";
 
   private PerformancePage() {}

@@ -4,14 +4,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** What Linux tells of a process, see {@code proc_pid_status(5)}. */
+/** Reads the resident set size of a Linux process; see {@code proc_pid_status(5)}. */
 final class ProcStatusReader {
 
   private static final int BYTES_PER_KIB = 1024;
 
   private ProcStatusReader() {}
 
-  /** Bytes of memory that it has now. */
   static long resident(long pid) throws IOException {
     return parse(Files.readString(Path.of("/proc", Long.toString(pid), "status")));
   }

@@ -13,7 +13,7 @@ import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
-/** A proxy that was just started, and what one may ask it. */
+/** A proxy process and a client for its management API. */
 final class ProxyProcess implements AutoCloseable {
 
   /** The bearer token that the proxy must be configured with. */
@@ -24,7 +24,7 @@ final class ProxyProcess implements AutoCloseable {
   private static final int OK = 200;
   private static final double NANOS = 1e9;
 
-  /** Of any cluster, there is only one where it is asked for. */
+  /** Matches the in-flight request count in a virtual cluster's status. */
   private static final Pattern IN_FLIGHT =
       Pattern.compile("\"(?:requestsInFlight|inFlight)\"\\s*:\\s*(\\d+)");
 
@@ -42,7 +42,7 @@ final class ProxyProcess implements AutoCloseable {
     this.secondsUntilReady = (System.nanoTime() - began) / NANOS;
   }
 
-  /** Starts it and waits until it serves. */
+  /** Starts the proxy and waits until it is ready. */
   static ProxyProcess start(List<String> command, Path output, int management)
       throws IOException, InterruptedException {
     var http = HttpClient.newBuilder().connectTimeout(LIMIT).build();
@@ -74,11 +74,11 @@ final class ProxyProcess implements AutoCloseable {
     try {
       return http.send(request("/readyz").build(), BodyHandlers.ofString()).statusCode() == OK;
     } catch (IOException _) {
-      return false; // Nobody listens yet.
+      return false; // The port is not open yet.
     }
   }
 
-  /** Waits until so many requests are in flight. */
+  /** Waits until at least {@code count} requests are in flight. */
   void awaitInFlight(int count) throws IOException, InterruptedException {
     await(
         "%d requests in flight".formatted(count),
@@ -108,7 +108,7 @@ final class ProxyProcess implements AutoCloseable {
     answer(request(path).POST(BodyPublishers.noBody()).build());
   }
 
-  /** Returns when it is done. */
+  /** Applies a configuration and waits for the reload to complete. */
   void reload(String configuration) throws IOException, InterruptedException {
     answer(
         request("/api/v1/reload")

@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 
 /**
- * Produce requests as fast as they are answered, five in flight as Kafka's producer has them, over
- * one connection and without Kafka's client, so that the arm is what most of the work is.
+ * Sends pre-encoded Produce requests over one connection with five in flight. Bypasses the Kafka
+ * client so that the variant dominates the cost.
  */
 final class RawProduceLoad {
 

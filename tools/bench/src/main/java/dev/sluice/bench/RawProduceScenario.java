@@ -3,7 +3,7 @@ package dev.sluice.bench;
 import java.io.IOException;
 import java.util.List;
 
-/** Large and small Produce requests to the stub. */
+/** Measures the cost of large and small Produce requests against the stub broker. */
 record RawProduceScenario(LoadDriver clients) implements Scenario {
 
   private static final int LARGE_BYTES = 64 << 10;

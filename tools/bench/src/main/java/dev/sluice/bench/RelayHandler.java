@@ -6,7 +6,7 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 
-/** Passes what is read on to the other side; while that cannot take more, nothing is read. */
+/** Forwards bytes to the peer channel, with backpressure. */
 final class RelayHandler extends ChannelInboundHandlerAdapter {
 
   private final Channel peer;

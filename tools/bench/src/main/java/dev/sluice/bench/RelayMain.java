@@ -16,9 +16,8 @@ import io.netty.channel.socket.SocketChannel;
 import java.net.InetAddress;
 
 /**
- * The floor for a proxy in Java: Netty on epoll and one event loop that passes bytes on without
- * looking at them. Read sizes and water marks are those of the proxy, so that what differs is what
- * the proxy does.
+ * A minimal Netty TCP relay that serves as the baseline for a Java proxy. Uses epoll, one event
+ * loop, and the proxy's read sizes and water marks.
  */
 final class RelayMain {
 
@@ -30,7 +29,7 @@ final class RelayMain {
 
   private RelayMain() {}
 
-  /** Listens on the port of the first argument and passes on to that of the second. */
+  /** Runs the relay. The arguments are the listen port and the upstream port. */
   public static void main(String[] arguments) throws InterruptedException {
     int listen = Integer.parseInt(arguments[0]);
     int upstream = Integer.parseInt(arguments[1]);

@@ -8,10 +8,10 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.Properties;
 
-/** What a run says of itself and found. */
+/** Formats the environment and results of a benchmark run as Markdown. */
 record Report(BenchPlan plan, VariantBinaries programs, String revision) {
 
-  /** What is known before. */
+  /** Describes the machine and software versions. */
   String head() throws IOException {
     return """
         * machine: %s; broker's files on %s
@@ -33,9 +33,9 @@ record Report(BenchPlan plan, VariantBinaries programs, String revision) {
   }
 
   /**
-   * One workload.
+   * Formats the results of one workload.
    *
-   * @param loadBefore the load averages of the machine before it
+   * @param loadBefore the load averages before the workload started
    */
   String section(WorkloadResult found, String loadBefore) throws IOException {
     return """

@@ -6,13 +6,13 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** One workload's findings in Markdown: figures, comparisons, and which targets are reached. */
+/** Formats a workload's values, comparisons and goals as Markdown tables. */
 final class ResultTables {
 
   private static final String NOTHING = "–";
   private static final int RATIO_DECIMALS = 2;
 
-  /** Who is compared; the others are whom one compares with. */
+  /** The variants that are compared with the baselines. */
   private static final List<Variant> COMPARED =
       List.of(Variant.DIRECT2, Variant.RELAY, Variant.SLUICE, Variant.FILTERED);
 
@@ -40,7 +40,7 @@ final class ResultTables {
         .orElse("");
   }
 
-  /** With few arms, metrics are rows; with many, columns. */
+  /** Shows metrics as rows for a single variant, and as columns otherwise. */
   private MarkdownTable figures() {
     if (arms.size() == 1) {
       var table = new MarkdownTable(List.of("what", arms.getFirst().label()));

@@ -9,10 +9,9 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An arm that clients can go through.
+ * A variant that is ready for clients.
  *
- * @param bootstrapServers where they go
- * @param process what is measured; null where nothing stands in between
+ * @param process the measured process, or null for a direct connection
  */
 record RunningVariant(Variant arm, String bootstrapServers, @Nullable OwnedProcess process)
     implements AutoCloseable {
@@ -45,19 +44,19 @@ record RunningVariant(Variant arm, String bootstrapServers, @Nullable OwnedProce
     }
   }
 
-  /** The id of its process; 0 where nothing stands in between. */
+  /** Returns the process ID, or 0 for a direct connection. */
   long pid() {
     return process == null ? 0 : process.pid();
   }
 
-  /** Memory of its process, in bytes; empty where nothing stands in between. */
+  /** Returns the resident set size, or empty for a direct connection. */
   OptionalLong resident() throws IOException {
     return process == null
         ? OptionalLong.empty()
         : OptionalLong.of(ProcStatusReader.resident(pid()));
   }
 
-  /** Has a JVM collect what nobody needs any more; of others, nothing. */
+  /** Triggers a full garbage collection if the process is a JVM. */
   void collectGarbage() throws IOException, InterruptedException {
     if (process != null && arm.isJava()) {
       var command = List.of(JavaCommand.COLLECTOR, Long.toString(pid()), "GC.run");

@@ -1,8 +1,8 @@
 package dev.sluice.bench;
 
 /**
- * One figure of one arm.
+ * One measurement of one variant.
  *
- * @param round from 1
+ * @param round the round number, starting at 1
  */
 record Sample(int round, Variant arm, BenchMetric metric, double value) {}

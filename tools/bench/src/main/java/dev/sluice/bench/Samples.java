@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Figures of one turn. */
+/** Collects the samples of one variant in one round. */
 final class Samples {
   static final double MEGABYTE = 1e6;
 
@@ -17,7 +17,7 @@ final class Samples {
     this.arm = arm;
   }
 
-  /** Unless there is no such figure. */
+  /** Adds a sample unless its value is NaN. */
   void add(BenchMetric metric, double value) {
     if (!Double.isNaN(value)) {
       all.add(new Sample(round, arm, metric, value));

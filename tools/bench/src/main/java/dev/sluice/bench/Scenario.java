@@ -3,12 +3,12 @@ package dev.sluice.bench;
 import java.io.IOException;
 import java.util.List;
 
-/** What one arm is put to in one turn. */
+/** The procedure for measuring one variant. */
 interface Scenario {
 
-  /** Before the first round: what is not counted. */
+  /** Runs unmeasured load before the first round. */
   void warm(RunningVariant arm) throws IOException;
 
-  /** Returns the figures of one turn. */
+  /** Runs one round and returns its samples. */
   List<Sample> take(int round, RunningVariant arm) throws IOException, InterruptedException;
 }

@@ -1,9 +1,9 @@
 package dev.sluice.bench;
 
 /**
- * When records are due, in nanoseconds from the beginning; the first one at once.
+ * The send times of a fixed-rate load, in nanoseconds from the first record.
  *
- * @param perSecond how many, above 0
+ * @param perSecond the rate, which must be positive
  */
 record Schedule(double perSecond) {
 
@@ -19,12 +19,11 @@ record Schedule(double perSecond) {
     return (long) (count * NANOS);
   }
 
-  /** When one is due, counted from 0. */
+  /** Returns the send time of the record with this zero-based index. */
   long dueAt(int place) {
     return (long) (place / perSecond * NANOS);
   }
 
-  /** How many are due until then. */
   int dueBy(long nanos) {
     return nanos < 0 ? 0 : (int) (nanos / NANOS * perSecond) + 1;
   }

@@ -25,16 +25,14 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
-/** What is said to the stub and what it says, written by Kafka's own classes, once. */
+/** Encodes the requests and responses exchanged with the stub broker. */
 final class StubFrames {
 
-  /** Of a frame's length. */
   static final int LENGTH_BYTES = 4;
 
-  /** Where a request has its correlation id: after length, API key and version. */
   private static final int REQUEST_CORRELATION = 8;
 
-  /** Peers that are not of today know it, too. */
+  /** Old enough for all compared proxies to support. */
   private static final short PRODUCE_VERSION = 11;
 
   private static final short HEARTBEAT_VERSION = 4;
@@ -44,7 +42,7 @@ final class StubFrames {
 
   private StubFrames() {}
 
-  /** A Produce request of about so many bytes of records. */
+  /** Returns a Produce request with the given number of record bytes. */
   static ByteBuffer produce(int bytes) {
     var partition =
         new PartitionProduceData()
@@ -56,7 +54,6 @@ final class StubFrames {
     return request(ApiKeys.PRODUCE, PRODUCE_VERSION, data);
   }
 
-  /** What the stub says to {@link #produce}. */
   static ByteBuffer produced() {
     var partition = new PartitionProduceResponse().setIndex(0).setBaseOffset(1);
     var topic = new TopicProduceResponse().setName(TOPIC).setPartitionResponses(List.of(partition));
@@ -65,7 +62,7 @@ final class StubFrames {
     return response(ApiKeys.PRODUCE, PRODUCE_VERSION, data);
   }
 
-  /** What the stub answers late. */
+  /** Returns a request whose response the stub delays. */
   static ByteBuffer late() {
     return request(
         ApiKeys.HEARTBEAT,
@@ -73,7 +70,6 @@ final class StubFrames {
         new HeartbeatRequestData().setGroupId("late").setMemberId("late"));
   }
 
-  /** The stub's answer to an API in some version. */
   static ByteBuffer answer(ApiKeys key, short version, int port) {
     return switch (key) {
       case API_VERSIONS -> response(key, version, apiVersions());
@@ -105,7 +101,6 @@ final class StubFrames {
     return data;
   }
 
-  /** Asks for the versions and waits for the answer. */
   static void greet(SocketChannel channel) throws IOException {
     var asked =
         request(
@@ -120,7 +115,6 @@ final class StubFrames {
     readFrame(channel);
   }
 
-  /** Reads one frame and forgets it. */
   static void readFrame(SocketChannel channel) throws IOException {
     var length = ByteBuffer.allocate(LENGTH_BYTES);
     readFully(channel, length);

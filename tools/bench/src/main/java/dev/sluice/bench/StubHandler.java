@@ -10,14 +10,14 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * Reads the head of each request, forgets the rest and answers with what was made once. A Heartbeat
- * is answered after {@link #LATE_MILLIS}.
+ * Reads each request header, discards the body and sends a cached response. Heartbeat responses are
+ * delayed by {@link #LATE_MILLIS}.
  */
 final class StubHandler extends ChannelInboundHandlerAdapter {
 
   static final int LATE_MILLIS = 2_000;
 
-  /** Length, API key, version, correlation id. */
+  /** The length prefix, API key, version and correlation ID. */
   private static final int HEAD_BYTES = 12;
 
   private static final int KEY_AT = 4;
@@ -30,7 +30,6 @@ final class StubHandler extends ChannelInboundHandlerAdapter {
   private final Map<Asked, ByteBuf> answers = new HashMap<>();
   private final ByteBuf head = Unpooled.buffer(HEAD_BYTES, HEAD_BYTES);
 
-  /** Bytes of the current request that are still to come. */
   private long left;
 
   StubHandler(int port) {

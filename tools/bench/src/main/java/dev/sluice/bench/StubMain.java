@@ -10,14 +10,14 @@ import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import java.net.InetAddress;
 
-/** Answers at once what a broker would think about: {@link StubHandler}. */
+/** The entry point of the stub broker; see {@link StubHandler}. */
 final class StubMain {
 
   private static final int BACKLOG = 4096;
 
   private StubMain() {}
 
-  /** Listens on the port of the argument. */
+  /** Runs the stub on the port given as the only argument. */
   public static void main(String[] arguments) throws InterruptedException {
     int port = Integer.parseInt(arguments[0]);
     new ServerBootstrap()

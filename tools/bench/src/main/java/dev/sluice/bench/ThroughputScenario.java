@@ -3,7 +3,7 @@ package dev.sluice.bench;
 import java.io.IOException;
 import java.util.List;
 
-/** Produces into a new topic, and consumes what was produced. */
+/** Measures throughput and CPU cost by producing to a new topic and then consuming it. */
 final class ThroughputScenario implements Scenario {
 
   private final LoadDriver clients;
@@ -36,14 +36,13 @@ final class ThroughputScenario implements Scenario {
       samples.add(BenchMetric.CPU, cpu(produced) + cpu(consumed));
       samples.add(BenchMetric.PRODUCE_RATE, rate(produced));
       samples.add(BenchMetric.CONSUME_RATE, rate(consumed));
-      // As if both phases had counted the same bytes.
+      // The harmonic mean weights both phases as if they transferred the same volume.
       samples.add(BenchMetric.RATE, 2 / (1 / rate(produced) + 1 / rate(consumed)));
       samples.addResident(arm);
       return samples.all();
     }
   }
 
-  /** Seconds for 10^9 bytes. */
   private static double cpu(LoadResult answer) {
     return answer.cpuSeconds() / bytes(answer) * Workload.GIGABYTE;
   }

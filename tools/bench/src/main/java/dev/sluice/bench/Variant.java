@@ -2,38 +2,39 @@ package dev.sluice.bench;
 
 import java.util.Locale;
 
-/** What stands between the clients and what they ask. */
+/** The intermediary between the clients and the backend. */
 enum Variant {
-  /** Nothing. */
+  /** A direct connection. */
   DIRECT,
-  /** Nothing once more: how far two of the same lie apart. */
+  /** A second direct connection, which shows the measurement noise. */
   DIRECT2,
-  /** Netty that passes bytes on without looking at them. */
+  /** A minimal Netty TCP relay. */
   RELAY,
-  /** The proxy. */
+  /** Sluice without filters. */
   SLUICE,
-  /** The proxy with one filter, which wants Metadata and nothing else. */
+  /** Sluice with one filter that handles only Metadata. */
   FILTERED,
   /** HAProxy in TCP mode. */
   HAPROXY,
-  /** A proxy that decodes: Kroxylicious, without filters. */
+  /** Kroxylicious without filters. */
   KROXYLICIOUS;
 
   String label() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** Whether there is a process to measure. */
   boolean isBetween() {
     return this != DIRECT && this != DIRECT2;
   }
 
-  /** Whether its process is a JVM. */
   boolean isJava() {
     return isBetween() && this != HAPROXY;
   }
 
-  /** Whether it looks into nothing, so that the broker itself must advertise the arm's port. */
+  /**
+   * Returns whether the variant cannot rewrite addresses, so that the broker must advertise its
+   * port.
+   */
   boolean isBlind() {
     return this == RELAY || this == HAPROXY;
   }

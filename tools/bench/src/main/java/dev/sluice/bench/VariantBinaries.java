@@ -9,26 +9,25 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What the arms run.
+ * The locations of the programs that variants run.
  *
  * @param sluice the launcher of the distribution
- * @param haproxy where it is installed; empty where it is not
- * @param kroxylicious the folder of its pom, with the class path that was resolved for it; empty
- *     where it could not be
+ * @param haproxy the HAProxy executable, if installed
+ * @param kroxylicious the directory with its POM and resolved class path, if fetched
  */
 record VariantBinaries(Path sluice, Optional<Path> haproxy, Optional<Path> kroxylicious) {
 
   private static final String CLASS_PATH = "target/class-path";
   private static final Pattern VERSION = Pattern.compile("kroxylicious-runtime-([\\w.]+)\\.jar");
 
-  /** Debian puts it where only root's path looks. */
+  /** Debian installs HAProxy outside the path of non-root users. */
   private static final String FURTHER_FOLDERS =
       "/usr/sbin" + File.pathSeparator + "/usr/local/sbin";
 
   /**
-   * Looks for them.
+   * Locates the programs.
    *
-   * @param peers the folder with one folder for each peer that Maven fetches
+   * @param peers the parent directory of the proxies fetched with Maven
    */
   static VariantBinaries find(Path sluice, Path peers) {
     String path = System.getenv().getOrDefault("PATH", "") + File.pathSeparator + FURTHER_FOLDERS;
@@ -42,12 +41,10 @@ record VariantBinaries(Path sluice, Optional<Path> haproxy, Optional<Path> kroxy
             .filter(folder -> Files.isReadable(folder.resolve(CLASS_PATH))));
   }
 
-  /** The class path of Kroxylicious, which is there. */
   String kroxyliciousClassPath() throws IOException {
     return Files.readString(kroxylicious.orElseThrow().resolve(CLASS_PATH)).strip();
   }
 
-  /** Which one it is, or that it is not there. */
   String kroxyliciousVersion() throws IOException {
     if (kroxylicious.isEmpty()) {
       return "no Kroxylicious";
@@ -56,7 +53,6 @@ record VariantBinaries(Path sluice, Optional<Path> haproxy, Optional<Path> kroxy
     return "Kroxylicious " + (found.find() ? found.group(1) : "of unknown version");
   }
 
-  /** What HAProxy says of itself, or that it is not there. */
   String haproxyVersion() throws IOException {
     if (haproxy.isEmpty()) {
       return "no HAProxy";
@@ -70,7 +66,7 @@ record VariantBinaries(Path sluice, Optional<Path> haproxy, Optional<Path> kroxy
     }
   }
 
-  /** Why an arm cannot be run here; empty where it can. */
+  /** Returns why a variant cannot run on this machine, or empty if it can. */
   Optional<String> lacks(Variant arm) {
     if (arm == Variant.HAPROXY && haproxy.isEmpty()) {
       return Optional.of("haproxy is not installed");

@@ -1,14 +1,13 @@
 package dev.sluice.bench;
 
-/** An arm before one upstream: a process with a port of its own. */
+/** A variant paired with a backend. Each pair has its own process and port. */
 record VariantBinding(Variant arm, BackendType upstream) {
 
-  /** Whether the broker needs a listener that advertises this place's port. */
+  /** Returns whether the broker needs a listener that advertises the variant's port. */
   boolean needsListener() {
     return arm.isBlind() && upstream != BackendType.STUB;
   }
 
-  /** The name of that listener. */
   String listener() {
     return arm.name() + (upstream == BackendType.TLS_BROKER ? "_TLS" : "");
   }

@@ -6,18 +6,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Configuration files of arms, each as its guide has it and with one worker thread where that can
- * be said.
+ * Writes the variants' configuration files, with one worker thread where configurable.
  *
- * @param upstream as {@code host:port}
- * @param kind whether that speaks TLS, and so the arm on both sides
+ * @param upstream the backend address as {@code host:port}
+ * @param kind determines whether the variant uses TLS on both sides
  */
 record VariantConfigs(BenchCluster cluster, String upstream, BackendType kind) {
 
   /** More than any workload opens. */
   private static final int MAX_CONNECTIONS = 20_000;
 
-  /** As users run it: the distribution, everything else as it comes. */
   Path sluice(int port, boolean filtered) throws IOException {
     String text =
         """
@@ -68,7 +66,7 @@ record VariantConfigs(BenchCluster cluster, String upstream, BackendType kind) {
     return Files.writeString(file("haproxy.cfg"), text);
   }
 
-  /** With no filter; one worker thread is not a setting that it offers. */
+  /** Configures no filters and the default number of worker threads. */
   Path kroxylicious(int port) throws IOException {
     String text =
         """

@@ -7,12 +7,12 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Starts arms.
+ * Starts variant processes.
  *
- * @param cluster what they stand before, and whose folder takes their files
- * @param stub what they stand before instead, as {@code host:port}
- * @param cpu the one that they are pinned to; empty: they run where the system puts them
- * @param jvmOptions for those that are JVMs, in addition to what each has by itself
+ * @param cluster the broker, whose directory also holds the variants' files
+ * @param stub the stub broker's {@code host:port}
+ * @param cpu the CPU to which variants are pinned, if any
+ * @param jvmOptions additional options for JVM variants
  */
 record VariantLauncher(
     BenchCluster cluster,
@@ -27,12 +27,10 @@ record VariantLauncher(
     jvmOptions = List.copyOf(jvmOptions);
   }
 
-  /** As they come. */
   VariantLauncher(BenchCluster cluster, String stub, VariantBinaries programs, OptionalInt cpu) {
     this(cluster, stub, programs, cpu, List.of());
   }
 
-  /** The same, with these options for those that are JVMs. */
   VariantLauncher with(List<String> options) {
     return new VariantLauncher(cluster, stub, programs, cpu, options);
   }
@@ -69,12 +67,11 @@ record VariantLauncher(
     return place.upstream() == BackendType.STUB ? stub : cluster.addressFor(place);
   }
 
-  /** A command on the CPU of arms. */
   List<String> pinned(List<String> command) {
     return cpu.isEmpty() ? command : on(Integer.toString(cpu.getAsInt()), command);
   }
 
-  /** A command that may have the CPU of arms and the one that this JVM is pinned to. */
+  /** Allows a command to use both the variant CPU and this JVM's CPU. */
   List<String> spread(List<String> command) {
     return cpu.isEmpty() ? command : on("0," + cpu.getAsInt(), command);
   }

@@ -11,8 +11,8 @@ import static dev.sluice.bench.Variant.SLUICE;
 import java.util.List;
 import java.util.Locale;
 
-/** What arms are put to, each with a table of its own. */
-@SuppressWarnings("ImmutableEnumChecker") // Its record and its lists are values: List.of.
+/** The benchmark workloads, each reported in its own table. */
+@SuppressWarnings("ImmutableEnumChecker") // The record and the lists are immutable.
 enum Workload {
   /** Many records in a batch of 64 KiB. */
   SMALL(
@@ -26,43 +26,43 @@ enum Workload {
       new Records(1 << 20, 1, 1),
       BackendType.BROKER,
       List.of(DIRECT, DIRECT2, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
-  /** Many partitions: batches stay small, and a response tells of many of them. */
+  /** Many partitions, which means small batches and large responses. */
   TINY(
       "100-byte records over 1,000 partitions",
       new Records(100, 1_000, 0.1),
       BackendType.BROKER,
       List.of(DIRECT, DIRECT2, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
-  /** TLS with clients and with the broker. */
+  /** TLS on both the client and broker side. */
   TLS(
       "1,000-byte records, TLS in and out",
       new Records(1_000, 1, 0.4),
       BackendType.TLS_BROKER,
       List.of(DIRECT, SLUICE, HAPROXY, KROXYLICIOUS)),
-  /** What a filter costs that wants none of what passes. */
+  /** The overhead of a filter that does not handle Produce or Fetch. */
   FILTER(
       "1,000-byte records, one filter that decodes Metadata only",
       new Records(1_000, 1, 1),
       BackendType.BROKER,
       List.of(SLUICE, FILTERED)),
-  /** Open loop, from the times at which records were to be sent. */
+  /** Open-loop latency, measured from the scheduled send time. */
   LATENCY(
       "open loop at 35 % of what direct can do, 1,000-byte records",
       new Records(1_000, 1, 1),
       BackendType.BROKER,
       List.of(DIRECT, DIRECT2, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
-  /** No broker and no Kafka client: what is left is the arm. */
+  /** The variant's own cost, without a broker or Kafka client. */
   STUB(
       "a stub that answers at once, Produce requests of 64 KiB and of 1 KiB, five in flight",
       Records.NONE,
       BackendType.STUB,
       List.of(DIRECT, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
-  /** Connections that have asked once and are silent. */
+  /** Memory per idle connection. */
   IDLE(
       "idle connections, arms started anew for each round",
       Records.NONE,
       BackendType.STUB,
       List.of(RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
-  /** What operations cost. */
+  /** Startup, reload and drain times. */
   LIFECYCLE(
       "the proxy's own life: starting, changing one of 500 clusters, draining",
       Records.NONE,
@@ -70,22 +70,21 @@ enum Workload {
       List.of(SLUICE));
 
   /**
-   * What is produced.
+   * The records that a workload produces.
    *
-   * @param bytes of each record's value; it has no key
-   * @param partitions of the topic; records go round them
-   * @param share of the gigabytes that are asked for: what is slow in the clients gets less
+   * @param bytes the size of each value; records have no key
+   * @param partitions the number of partitions, written round-robin
+   * @param share the fraction of the configured volume, reduced for slow workloads
    */
   record Records(int bytes, int partitions, double share) {
     static final Records NONE = new Records(1, 1, 0);
 
-    /** How many records make this share of so many gigabytes, at least one for each partition. */
+    /** Returns the record count for a configured volume, at least one per partition. */
     int count(double gigabytes) {
       return (int) Math.max(partitions, Math.round(gigabytes * share * GIGABYTE / bytes));
     }
   }
 
-  /** 10^9 bytes. */
   static final double GIGABYTE = 1e9;
 
   private final String title;
@@ -116,7 +115,7 @@ enum Workload {
     return upstream;
   }
 
-  /** Those that have something to do with it. */
+  /** Returns the variants that apply to this workload. */
   List<Variant> arms() {
     return arms;
   }

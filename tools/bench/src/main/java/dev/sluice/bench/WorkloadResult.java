@@ -6,14 +6,16 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.function.DoubleBinaryOperator;
 
-/** What one workload came to. Arms are compared within each round: they had the same minutes. */
+/**
+ * The samples of one workload. Variants are compared within a round, where conditions are similar.
+ */
 record WorkloadResult(Workload workload, List<Sample> samples) {
 
   WorkloadResult {
     samples = List.copyOf(samples);
   }
 
-  /** The figures of one arm; empty if it has none. */
+  /** Returns the median of a variant's samples, or empty if it has none. */
   Optional<MedianConfidenceInterval> of(Variant arm, BenchMetric metric) {
     var values =
         samples.stream()
@@ -23,7 +25,7 @@ record WorkloadResult(Workload workload, List<Sample> samples) {
     return values.isEmpty() ? Optional.empty() : Optional.of(MedianConfidenceInterval.of(values));
   }
 
-  /** Both figures of each round in one; empty if there is no round with both. */
+  /** Returns the median of a per-round comparison, or empty if no round has both variants. */
   Optional<MedianConfidenceInterval> paired(
       BenchMetric metric, Variant arm, Variant other, DoubleBinaryOperator both) {
     var values = new ArrayList<Double>();

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** That a run runs; how fast is nothing to test. */
+/** Runs every workload with a small volume. Makes no assertions about performance. */
 @Tag("acceptance")
 class SideBySideIT {
 

@@ -16,23 +16,23 @@ import javax.management.MBeanServer;
 import javax.management.ObjectName;
 
 /**
- * Answers {@code GET /v1/broker-state} on loopback: the state of Kafka's own broker metric and what
- * is left of a recovery, in the form that agents in this field answer. 404 as long as the metric is
- * not there, and always of a server that is no broker.
+ * Serves the broker state and log recovery progress at {@code GET /v1/broker-state} on loopback, in
+ * the format of Strimzi's Kafka agent. Responds with 404 until the metric exists, and always on a
+ * dedicated controller.
  */
 final class BrokerStateAgent {
 
   private static final String BROKER_STATE = "kafka.server:type=KafkaServer,name=BrokerState";
   private static final String LEFT = "kafka.log:type=LogManager,name=";
 
-  /** The last state in which logs may be replayed; a broker does so while it starts, too. */
+  /** The highest broker state in which log recovery can run. It also runs in the STARTING state. */
   private static final int RECOVERY = 2;
 
   private BrokerStateAgent() {}
 
   /**
-   * Listens on a free port, and writes it to this file. On a thread that keeps no JVM alive, since
-   * the threads of a server inherit that: a server that fails to start has to end.
+   * Listens on an ephemeral port and writes the port to the file. Starts on a daemon thread so that
+   * the HTTP server's threads inherit that status and do not keep a failed node alive.
    */
   static void start(Path portFile) {
     Thread.ofPlatform()

@@ -10,8 +10,8 @@ import java.util.Properties;
 import java.util.stream.Stream;
 
 /**
- * Where a cluster lives on disk: the supervisor's address, the cluster id, and one folder per
- * server. It is all that a second process needs to attach.
+ * The on-disk layout of a cluster: the supervisor address, the cluster ID and one directory per
+ * node. Another process needs only this directory to attach.
  */
 record ClusterDirectory(Path root) {
 
@@ -22,7 +22,7 @@ record ClusterDirectory(Path root) {
     return new ServerDirectory(id, root.resolve(SERVER_PREFIX + id));
   }
 
-  /** Port and token of the supervisor; readable by the owner of the folder only. */
+  /** Returns the file with the supervisor's port and token, which only its owner can read. */
   Path supervisorAddress() {
     return root.resolve("supervisor.properties");
   }
@@ -41,7 +41,7 @@ record ClusterDirectory(Path root) {
     return PropertiesFile.required(clusterFile(), CLUSTER_ID);
   }
 
-  /** The folders of all servers, in the order of their ids. */
+  /** Returns the node directories, ordered by node ID. */
   List<ServerDirectory> servers() {
     try (Stream<Path> files = Files.list(root)) {
       return files
@@ -55,7 +55,7 @@ record ClusterDirectory(Path root) {
     }
   }
 
-  /** Removes a folder and all that is in it; what is not there is no error. */
+  /** Deletes a directory and its contents if it exists. */
   static void remove(Path folder) throws IOException {
     if (!Files.exists(folder)) {
       return;

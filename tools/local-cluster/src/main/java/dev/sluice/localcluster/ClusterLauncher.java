@@ -13,10 +13,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
-/** The start of a cluster: writes its folder, starts a supervisor and the servers, waits. */
+/**
+ * Prepares a cluster directory, starts the supervisor and the nodes, and waits until they are
+ * ready.
+ */
 final class ClusterLauncher {
 
-  /** How often all ports are chosen anew because somebody was quicker to take one. */
+  /** The launch is retried with new ports if another process binds one of them first. */
   private static final int MOST_ATTEMPTS = 3;
 
   private final LocalClusterConfig plan;
@@ -85,7 +88,9 @@ final class ClusterLauncher {
     }
   }
 
-  /** The first quorum as {@code kafka-storage} wants it: {@code id@host:port:directory-id,...}. */
+  /**
+   * Formats the initial voters for {@code kafka-storage} as {@code id@host:port:directory-id,...}.
+   */
   private String voters(String addresses) {
     List<LocalNodeConfig> controllers = plan.with(ProcessRole.CONTROLLER);
     List<String> hosts = List.of(addresses.split(","));

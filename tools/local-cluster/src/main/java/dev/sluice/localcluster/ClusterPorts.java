@@ -5,18 +5,17 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The ports of all servers of a cluster, by server id.
+ * The listener ports of a cluster, by node ID.
  *
- * @param brokerPorts where clients connect
- * @param controllerPorts where the quorum connects
- * @param furtherPorts where clients connect to further listeners, by their names
+ * @param brokerPorts the ports of the client listener
+ * @param controllerPorts the ports of the controller listener
+ * @param furtherPorts the ports of additional broker listeners, by listener name
  */
 record ClusterPorts(
     Map<Integer, Integer> brokerPorts,
     Map<Integer, Integer> controllerPorts,
     Map<String, Map<Integer, Integer>> furtherPorts) {
 
-  /** Without further listeners. */
   ClusterPorts(Map<Integer, Integer> brokerPorts, Map<Integer, Integer> controllerPorts) {
     this(brokerPorts, controllerPorts, Map.of());
   }

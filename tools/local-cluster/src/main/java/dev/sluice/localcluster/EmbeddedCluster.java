@@ -11,18 +11,21 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A running Kafka cluster: one JVM per server, owned by a supervisor process. Thread-safe.
+ * A running Kafka cluster with one JVM per node, managed by a supervisor process. Thread-safe.
  *
- * <p>The one that {@link #start started} it owns it: the cluster ends when it is closed or when the
- * owning process ends, by whatever means. Another process may {@link #attach} and command the
- * servers; closing an attached cluster ends nothing.
+ * <p>The process that calls {@link #start} owns the cluster, which stops when it is closed or the
+ * owner exits for any reason. Another process can {@link #attach} to control the nodes; closing an
+ * attached cluster has no effect.
  */
 public final class EmbeddedCluster implements AutoCloseable {
 
-  /** How long a whole cluster may take to serve; idle cores need about 6 s for three servers. */
+  /**
+   * The maximum time for a cluster to become ready. Three nodes take about 6 seconds on an idle
+   * machine.
+   */
   public static final Duration START_LIMIT = Duration.ofMinutes(2);
 
-  /** How long the servers of a kept cluster may take to stop before they are killed. */
+  /** How long the nodes of a non-temporary cluster may take to stop before they are killed. */
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
 
   private final ClusterDirectory folder;
@@ -46,9 +49,10 @@ public final class EmbeddedCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a cluster and waits until all its servers serve, at most {@link #START_LIMIT}.
+   * Starts a cluster and waits up to {@link #START_LIMIT} for all nodes to become ready.
    *
-   * @throws ServersNotReadyException if a server ends or does not serve in time; nothing is left
+   * @throws ServersNotReadyException if a node exits or is not ready in time; all processes are
+   *     then stopped
    */
   public static EmbeddedCluster start(LocalClusterConfig plan) throws InterruptedException {
     return new ClusterLauncher(plan, PortChooser.byChance(), START_LIMIT).run();
@@ -57,7 +61,7 @@ public final class EmbeddedCluster implements AutoCloseable {
   /**
    * Attaches to a cluster that another process started.
    *
-   * @param folder what {@link #folder()} answers there
+   * @param folder the value of {@link #folder()} in that process
    */
   public static EmbeddedCluster attach(Path folder) {
     ClusterDirectory found = new ClusterDirectory(folder.toAbsolutePath());
@@ -73,17 +77,17 @@ public final class EmbeddedCluster implements AutoCloseable {
     return new EmbeddedCluster(folder, client, process, temporary);
   }
 
-  /** Addresses of all brokers, comma-separated. */
+  /** Returns the comma-separated addresses of all brokers. */
   public String bootstrapServers() {
     return addresses(servers.stream().map(EmbeddedServer::brokerAddress).toList());
   }
 
-  /** Addresses of all controllers, comma-separated. */
+  /** Returns the comma-separated addresses of all controllers. */
   public String controllerBootstrapServers() {
     return addresses(servers.stream().map(EmbeddedServer::controllerAddress).toList());
   }
 
-  /** Addresses of all brokers at a further listener, comma-separated. */
+  /** Returns the comma-separated broker addresses of the given listener. */
   public String bootstrapServers(String listener) {
     return addresses(servers.stream().map(server -> server.brokerAddress(listener)).toList());
   }
@@ -92,7 +96,7 @@ public final class EmbeddedCluster implements AutoCloseable {
     return folder.clusterId();
   }
 
-  /** Where the cluster lives, and what {@link #attach} wants to know. */
+  /** Returns the cluster directory, which can be passed to {@link #attach}. */
   public Path folder() {
     return folder.root();
   }
@@ -101,7 +105,7 @@ public final class EmbeddedCluster implements AutoCloseable {
     return supervisor.pid();
   }
 
-  /** All servers, in the order of their ids. */
+  /** Returns all nodes, ordered by ID. */
   public List<EmbeddedServer> servers() {
     return servers;
   }
@@ -116,15 +120,15 @@ public final class EmbeddedCluster implements AutoCloseable {
                     "Expected one of %s, found server %d".formatted(servers, id)));
   }
 
-  /** The facts of all servers, in the order of their ids. */
+  /** Returns the process status of all nodes, ordered by ID. */
   public List<ProcessStatus> facts() {
     return supervisor.facts();
   }
 
   /**
-   * Waits until every server that is alive and not paused serves.
+   * Waits until every node that is alive and not paused is ready.
    *
-   * @throws ServersNotReadyException if one ends meanwhile, or the limit is over
+   * @throws ServersNotReadyException if a node exits or the timeout expires
    */
   public void awaitReady(Duration limit) throws InterruptedException {
     Set<Integer> expected =
@@ -136,18 +140,18 @@ public final class EmbeddedCluster implements AutoCloseable {
   }
 
   /**
-   * Waits until these servers serve.
+   * Waits until the given nodes are ready.
    *
-   * @throws ServersNotReadyException if one is not there or ends, or the limit is over
+   * @throws ServersNotReadyException if a node is not running or the timeout expires
    */
   public void awaitReady(Set<Integer> ids, Duration limit) throws InterruptedException {
     new ReadinessWaiter(supervisor, servers).await(ids, limit);
   }
 
   /**
-   * Ends the cluster if this process started it, at most 40 seconds. The servers of a kept folder
-   * are asked to stop first, brokers before controllers; those of a temporary one are killed and
-   * the folder is removed.
+   * Stops the cluster if this process started it. A temporary cluster is killed and its directory
+   * is deleted. Otherwise the nodes shut down gracefully, brokers before controllers, and are
+   * killed after a timeout.
    */
   @Override
   public void close() {

@@ -12,16 +12,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * One server of a running cluster. Commands are obeyed by the supervisor, one after the other, and
- * answer the facts after it; none waits until a started server serves, see {@link
- * EmbeddedCluster#awaitReady}. Thread-safe.
+ * A node of a local cluster. Thread-safe.
  *
- * <p>Every command throws {@link java.io.UncheckedIOException} when the supervisor is no more or
- * refuses, with its reason.
+ * <p>The supervisor executes commands in order and returns the resulting status. Commands do not
+ * wait for readiness; use {@link EmbeddedCluster#awaitReady}. They throw {@link
+ * java.io.UncheckedIOException} if the supervisor has exited or rejects the command.
  */
 public final class EmbeddedServer {
 
-  /** How long a server may take to stop before it is killed, unless the caller says otherwise. */
+  /** The default time that a node may take to stop before it is killed. */
   public static final Duration STOP_LIMIT = Duration.ofSeconds(30);
 
   private final ServerDirectory folder;
@@ -32,7 +31,7 @@ public final class EmbeddedServer {
     this.supervisor = supervisor;
   }
 
-  /** Kafka's {@code node.id}. */
+  /** Returns the {@code node.id}. */
   public int id() {
     return folder.id();
   }
@@ -43,37 +42,37 @@ public final class EmbeddedServer {
         .collect(Collectors.toUnmodifiableSet());
   }
 
-  /** Where clients connect, as {@code host:port}; empty if it is no broker. */
+  /** Returns the client listener's {@code host:port}, or empty if the node is not a broker. */
   public Optional<String> brokerAddress() {
     return address(ServerProperties.CLIENT_LISTENER);
   }
 
-  /** Where clients connect to a further listener; empty if it has none of that name. */
+  /** Returns the address of the given listener, or empty if the node has no such listener. */
   public Optional<String> brokerAddress(String listener) {
     return address(listener);
   }
 
-  /** Where the quorum and controller clients connect; empty if it is no controller. */
+  /** Returns the controller listener's address, or empty if the node is not a controller. */
   public Optional<String> controllerAddress() {
     return address(ServerProperties.CONTROLLER_LISTENER);
   }
 
-  /** Kafka's own log, kept over restarts, bounded to 30 MB. */
+  /** Returns Kafka's application log, which is kept across restarts and limited to 30 MB. */
   public Path logFile() {
     return folder.log();
   }
 
-  /** What its JVM wrote outside that log. */
+  /** Returns the file that captures the JVM's standard output and error. */
   public Path outputFile() {
     return folder.output();
   }
 
-  /** The last lines of output and log, at most so many of each. */
+  /** Returns up to {@code maxLines} lines from the end of both the output file and the log. */
   public List<String> lastLogLines(int most) {
     return folder.lastLines(most);
   }
 
-  /** The last lines of output and log that tell of errors, at most so many. */
+  /** Returns the last {@code maxLines} error lines of the output file and the log. */
   public List<String> lastErrorLines(int most) {
     return folder.lastErrors(most);
   }
@@ -89,61 +88,61 @@ public final class EmbeddedServer {
     return facts().alive();
   }
 
-  /** The process id of the last JVM started. */
+  /** Returns the process ID of the most recently started JVM. */
   public long pid() {
     return facts().pid();
   }
 
-  /** Starts it unless it is alive. */
+  /** Starts the node unless it is running. */
   public ProcessStatus start() {
     return ask(SupervisorCommand.START, Duration.ZERO);
   }
 
-  /** {@link #stop(Duration)} within {@link #STOP_LIMIT}. */
+  /** Stops the node with a timeout of {@link #STOP_LIMIT}. */
   public ProcessStatus stop() {
     return stop(STOP_LIMIT);
   }
 
-  /** Stops it by SIGTERM and waits until it is gone; after the limit it is killed. */
+  /** Sends SIGTERM and waits for the node to exit. Kills it if the timeout expires. */
   public ProcessStatus stop(Duration limit) {
     return ask(SupervisorCommand.STOP, limit);
   }
 
-  /** {@link #restart(Duration)} within {@link #STOP_LIMIT}. */
+  /** Restarts the node with a stop timeout of {@link #STOP_LIMIT}. */
   public ProcessStatus restart() {
     return restart(STOP_LIMIT);
   }
 
   /**
-   * Stops and starts it, even if the caller ends meanwhile.
+   * Restarts the node. The restart completes even if the calling process exits.
    *
-   * @param limit how long the stop may take before the server is killed
+   * @param limit how long the node may take to stop before it is killed
    */
   public ProcessStatus restart(Duration limit) {
     return ask(SupervisorCommand.RESTART, limit);
   }
 
-  /** As {@code kill -9}; returns when it is gone. */
+  /** Sends SIGKILL and waits for the node to exit. */
   public ProcessStatus kill() {
     return ask(SupervisorCommand.KILL, Duration.ZERO);
   }
 
-  /** SIGSTOP: its connections stay and it is silent. */
+  /** Sends SIGSTOP. The node's connections stay open, but it stops responding. */
   public ProcessStatus pause() {
     return ask(SupervisorCommand.PAUSE, Duration.ZERO);
   }
 
-  /** SIGCONT. */
+  /** Sends SIGCONT. */
   public ProcessStatus resume() {
     return ask(SupervisorCommand.RESUME, Duration.ZERO);
   }
 
-  /** Its properties as they are on disk, for the next start. */
+  /** Returns the properties on disk, which apply at the next start. */
   public Properties properties() {
     return PropertiesFile.read(folder.properties());
   }
 
-  /** Sets properties for its next start; those not named stay. */
+  /** Sets the given properties for the next start and keeps all others. */
   public void changeProperties(Map<String, String> changes) {
     folder.changeProperties(changes);
   }

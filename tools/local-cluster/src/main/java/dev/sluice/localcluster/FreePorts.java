@@ -8,35 +8,37 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Ports that are free now. Safe for use from every thread.
+ * Allocates unused ports. Thread-safe.
  *
- * <p>They lie below the range from which the operating system numbers outgoing connections. A port
- * of that range would be taken sooner or later by a client that reconnects while the server is down
- * for a restart, and a client that calls such a port may even be connected to itself.
+ * <p>The ports are below the ephemeral range. While a node restarts, a reconnecting client could
+ * otherwise be assigned the node's port, or even connect to itself.
  */
 public final class FreePorts {
 
   private static final int LOWEST = 15_000;
 
-  /** Where Linux begins to number outgoing connections by default; other systems begin later. */
+  /** The default on Linux. The range starts higher on other systems. */
   private static final int AFTER_HIGHEST = 32_768;
 
   private static final int MOST_TRIES = 10_000;
 
-  /** Given once, a port counts as taken for as long as this process runs: it may not listen yet. */
+  /**
+   * An allocated port is never reused in this process, because the caller may not have bound it
+   * yet.
+   */
   private static final BitSet GIVEN = new BitSet();
 
   private FreePorts() {}
 
-  /** One. */
+  /** Allocates one port. */
   public static int one() {
     return inARow(1);
   }
 
   /**
-   * The first of so many consecutive ones.
+   * Allocates consecutive ports and returns the first.
    *
-   * @throws IllegalStateException if there are none
+   * @throws IllegalStateException if no free range is found
    */
   public static int inARow(int count) {
     for (int tried = 0; tried < MOST_TRIES; tried++) {

@@ -20,10 +20,9 @@ import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 
 /**
- * A key and its certificates, and the ways in which files hold them. Every file is replaced by a
- * move: whoever reads it finds the former or the new one.
+ * A private key and its certificate chain. All write methods replace the file atomically.
  *
- * @param chain the own certificate first
+ * @param chain the certificates, leaf first
  */
 public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
 
@@ -43,7 +42,7 @@ public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
     }
   }
 
-  /** The certificates, in PEM. */
+  /** Writes the certificate chain as PEM. */
   public Path certificates(Path file) {
     StringBuilder text = new StringBuilder();
     try {
@@ -56,12 +55,12 @@ public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
     return write(file, text.toString().getBytes(StandardCharsets.US_ASCII));
   }
 
-  /** The private key, in PEM, not encrypted. */
+  /** Writes the private key as unencrypted PEM. */
   public Path privateKey(Path file) {
     return write(file, pem("PRIVATE KEY", key.getEncoded()).getBytes(StandardCharsets.US_ASCII));
   }
 
-  /** The private key, in PEM, encrypted. */
+  /** Writes the private key as encrypted PEM. */
   public Path privateKey(Path file, String password) {
     try {
       Cipher cipher = Cipher.getInstance(ENCRYPTION);
@@ -69,7 +68,7 @@ public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
           SecretKeyFactory.getInstance(ENCRYPTION)
               .generateSecret(new PBEKeySpec(password.toCharArray()));
       cipher.init(Cipher.ENCRYPT_MODE, secret);
-      // Only under its general name do the parameters say which algorithms they stand for.
+      // The parameters identify their algorithms only under the generic name PBES2.
       var parameters = AlgorithmParameters.getInstance("PBES2");
       parameters.init(cipher.getParameters().getEncoded());
       byte[] encrypted =
@@ -84,7 +83,7 @@ public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
   }
 
   /**
-   * Key and certificates in a store.
+   * Writes the key and certificate chain to a key store.
    *
    * @param type PKCS12 or JKS
    */
@@ -98,7 +97,7 @@ public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
                 "key", key, password.toCharArray(), chain.toArray(Certificate[]::new)));
   }
 
-  /** The own certificate in a store, as one that is trusted. */
+  /** Writes the leaf certificate to a trust store. */
   public Path trustStore(Path file, String type, String password) {
     return store(
         file, type, password, store -> store.setCertificateEntry("trusted", chain.getFirst()));

@@ -8,17 +8,17 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The command lines of the JVMs that this module starts. */
+/** Builds the command lines of the node and supervisor JVMs. */
 final class JavaArguments {
 
   private JavaArguments() {}
 
-  /** The running JVM's own launcher. */
+  /** Returns the launcher of the current JVM. */
   static String java() {
     return Path.of(System.getProperty("java.home"), "bin", "java").toString();
   }
 
-  /** The lines of an argument file for a server. */
+  /** Returns the content of a node's Java argument file. */
   static String server(
       ServerDirectory folder,
       LocalClusterConfig plan,
@@ -55,7 +55,7 @@ final class JavaArguments {
         .collect(Collectors.joining("\n", "", "\n"));
   }
 
-  /** The whole command of a supervisor; it needs nothing but this module and the JDK. */
+  /** Returns the command line of the supervisor, which needs only this module and the JDK. */
   static List<String> supervisor(ClusterDirectory folder, boolean temporary) {
     return List.of(
         java(),
@@ -70,7 +70,7 @@ final class JavaArguments {
         temporary ? "temporary" : "kept");
   }
 
-  /** The jar or folder that the running classes of this module came from. */
+  /** Returns the JAR or directory from which this module was loaded. */
   private static Path ownCode() {
     try {
       return Path.of(

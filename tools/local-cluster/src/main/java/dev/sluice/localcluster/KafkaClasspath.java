@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The jars that a Kafka server runs from. They are the class path of the server JVMs only; nothing
- * of them needs to be on the class path of whoever starts a cluster.
+ * The classpath of a node's JVM. The process that starts the cluster does not need these JARs
+ * itself.
  *
- * @param entries jars and folders, in order
+ * @param entries the JARs and directories, in order
  */
 public record KafkaClasspath(List<Path> entries) {
 
@@ -22,7 +22,7 @@ public record KafkaClasspath(List<Path> entries) {
     entries = List.copyOf(entries);
   }
 
-  /** The class path of the running JVM: for tests, where Maven put Kafka's jars. */
+  /** Returns the classpath of the current JVM, which includes Kafka in Maven tests. */
   public static KafkaClasspath ofThisJvm() {
     return new KafkaClasspath(
         Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
@@ -32,7 +32,7 @@ public record KafkaClasspath(List<Path> entries) {
             .toList());
   }
 
-  /** Every jar of a folder, such as the {@code lib/kafka} of the distribution. */
+  /** Returns all JARs in a directory, such as {@code lib/kafka} in the distribution. */
   public static KafkaClasspath of(Path libFolder) {
     try (Stream<Path> files = Files.list(libFolder)) {
       return new KafkaClasspath(
@@ -46,7 +46,7 @@ public record KafkaClasspath(List<Path> entries) {
     }
   }
 
-  /** The same, after a check that a Kafka server is among the entries. */
+  /** Checks that the Kafka server JAR is present and returns this classpath. */
   KafkaClasspath checked() {
     boolean hasServer =
         entries.stream()

@@ -8,8 +8,8 @@ import java.net.Socket;
 import java.time.Duration;
 
 /**
- * The smallest question a Kafka server answers, ApiVersions version 0. It is answered only once the
- * server processes requests, and asking it costs neither a client nor a log full of warnings.
+ * Checks that a listener processes requests by sending ApiVersions v0. Uses a plain socket, because
+ * a Kafka client would log a warning for every failed attempt.
  *
  * @see <a href="https://kafka.apache.org/protocol">Kafka protocol guide</a>
  */
@@ -25,9 +25,7 @@ final class ListenerProbe {
 
   private ListenerProbe() {}
 
-  /**
-   * @param address {@code host:port}
-   */
+  /** Returns whether the listener at {@code host:port} responds. */
   static boolean isAnsweredBy(String address) {
     int colon = address.lastIndexOf(':');
     var host =

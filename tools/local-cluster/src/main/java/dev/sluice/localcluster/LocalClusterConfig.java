@@ -13,16 +13,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a cluster is to look like. A value: every {@code with…} answers a changed copy.
+ * The immutable configuration of a local cluster.
  *
- * @param servers the servers, in the order of their ids; at least one broker and one controller
- * @param listeners further listeners of every broker, by name, each with its security protocol
- * @param properties server properties for every server; they win over the module's own
- * @param serverProperties further properties by server id; they win over {@code properties}
- * @param heapMegabytes the heap of one server, in MB
- * @param folder where the cluster lives and stays after it ended, or null for a temporary folder
- *     that is removed when the cluster ends
- * @param classpath the Kafka jars of nodes that do not specify their own
+ * @param servers the nodes, ordered by ID; at least one broker and one controller
+ * @param listeners the security protocol of each additional broker listener, by name
+ * @param properties Kafka properties for all nodes, which override the defaults
+ * @param serverProperties Kafka properties by node ID, which override {@code properties}
+ * @param heapMegabytes the maximum heap of each node
+ * @param folder a cluster directory that is kept after shutdown, or null for a temporary one
+ * @param classpath the Kafka JARs of nodes that do not specify their own
  * @param metadataVersion the initial {@code metadata.version}, or null for the controllers' latest
  */
 public record LocalClusterConfig(
@@ -35,7 +34,7 @@ public record LocalClusterConfig(
     KafkaClasspath classpath,
     @Nullable String metadataVersion) {
 
-  /** Enough for tests and demos. A first controller of {@link #separate} has the next round id. */
+  /** Sufficient for tests and demos. */
   private static final int DEFAULT_HEAP_MEGABYTES = 400;
 
   private static final int FIRST_BROKER = 1;
@@ -58,13 +57,13 @@ public record LocalClusterConfig(
     }
   }
 
-  /** Servers 1, 2, ... {@code count}, each broker and controller. */
+  /** Configures nodes 1 to {@code count}, each with the broker and controller roles. */
   public static LocalClusterConfig combined(int count) {
     return of(
         servers(FIRST_BROKER, count, Set.of(ProcessRole.BROKER, ProcessRole.CONTROLLER)).toList());
   }
 
-  /** Brokers 1, 2, ... and controllers 101, 102, ... */
+  /** Configures brokers with IDs from 1 and dedicated controllers with IDs from 101. */
   public static LocalClusterConfig separate(int controllers, int brokers) {
     return of(
         Stream.concat(
@@ -73,7 +72,7 @@ public record LocalClusterConfig(
             .toList());
   }
 
-  /** Any servers. */
+  /** Configures the given nodes with default settings. */
   public static LocalClusterConfig of(List<LocalNodeConfig> servers) {
     return new LocalClusterConfig(
         servers,
@@ -87,12 +86,11 @@ public record LocalClusterConfig(
   }
 
   /**
-   * With one more listener of every broker, on a port of its own: see {@link
-   * EmbeddedCluster#bootstrapServers(String)}. What it needs (keys, mechanisms) is set by
-   * properties.
+   * Adds a listener to every broker; see {@link EmbeddedCluster#bootstrapServers(String)}. Set its
+   * TLS and SASL options as properties.
    *
-   * @param name in capital letters
-   * @param securityProtocol such as {@code SASL_SSL}
+   * @param name the listener name in upper case
+   * @param securityProtocol the protocol, such as {@code SASL_SSL}
    */
   public LocalClusterConfig withListener(String name, String securityProtocol) {
     Map<String, String> changed = new HashMap<>(listeners);
@@ -108,7 +106,7 @@ public record LocalClusterConfig(
         metadataVersion);
   }
 
-  /** With a server property for every server. */
+  /** Sets a Kafka property on all nodes. */
   public LocalClusterConfig withProperty(String name, String value) {
     Map<String, String> changed = new HashMap<>(properties);
     changed.put(name, value);
@@ -123,7 +121,7 @@ public record LocalClusterConfig(
         metadataVersion);
   }
 
-  /** With a server property for one server. */
+  /** Sets a Kafka property on one node. */
   public LocalClusterConfig withServerProperty(int id, String name, String value) {
     Map<String, String> ofServer = new HashMap<>(propertiesOf(id));
     ofServer.put(name, value);
@@ -133,7 +131,7 @@ public record LocalClusterConfig(
         servers, listeners, properties, changed, heapMegabytes, folder, classpath, metadataVersion);
   }
 
-  /** With another heap for every server, in MB. */
+  /** Sets the maximum heap of each node. */
   public LocalClusterConfig withHeapMegabytes(int megabytes) {
     return new LocalClusterConfig(
         servers,
@@ -146,7 +144,7 @@ public record LocalClusterConfig(
         metadataVersion);
   }
 
-  /** In this folder, which is created if missing, must be empty, and is kept. */
+  /** Sets the cluster directory. It must be empty or missing, and is kept after shutdown. */
   public LocalClusterConfig inFolder(Path kept) {
     return new LocalClusterConfig(
         servers,
@@ -159,7 +157,7 @@ public record LocalClusterConfig(
         metadataVersion);
   }
 
-  /** With other Kafka jars than those of the running JVM. */
+  /** Sets the Kafka JARs. The default is the classpath of the current JVM. */
   public LocalClusterConfig running(KafkaClasspath other) {
     return new LocalClusterConfig(
         servers,

@@ -6,11 +6,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server that a cluster is to have.
+ * The configuration of one node of a local cluster.
  *
- * @param id Kafka's {@code node.id}, not negative
- * @param roles at least one
- * @param classpath the Kafka jars of this node, or null to use {@link
+ * @param id the {@code node.id}; not negative
+ * @param roles the process roles; not empty
+ * @param classpath the Kafka JARs of this node, or null to use {@link
  *     LocalClusterConfig#classpath()}
  */
 public record LocalNodeConfig(int id, Set<ProcessRole> roles, @Nullable KafkaClasspath classpath) {
@@ -32,7 +32,7 @@ public record LocalNodeConfig(int id, Set<ProcessRole> roles, @Nullable KafkaCla
     return roles.contains(role);
   }
 
-  /** Kafka's {@code process.roles}. */
+  /** Returns the value of {@code process.roles}. */
   String processRoles() {
     return EnumSet.copyOf(roles).stream()
         .map(ProcessRole::kafkaName)

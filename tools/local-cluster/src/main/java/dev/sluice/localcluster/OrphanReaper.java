@@ -10,9 +10,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shell that is told the process ids of all servers and kills what is left of them when its
- * supervisor is no more, however that ended. A server ends by itself then, too, but not if it is
- * paused: only another process can end it.
+ * Runs a shell that kills the remaining nodes when the supervisor exits for any reason. Nodes
+ * normally exit on their own, but a paused node cannot.
  *
  * <p>Thread-safe.
  */
@@ -37,7 +36,7 @@ final class OrphanReaper implements AutoCloseable {
       done
       """;
 
-  /** How often a guard that somebody killed is replaced. */
+  /** Limits how often a killed shell is replaced. */
   private static final int MOST_GUARDS = 10;
 
   private final String removedAtEnd;
@@ -47,7 +46,9 @@ final class OrphanReaper implements AutoCloseable {
   private boolean closed;
 
   /**
-   * @param removedAtEnd a folder to remove when the supervisor is no more; empty for none
+   * Starts the shell.
+   *
+   * @param removedAtEnd a directory to delete when the supervisor exits, or an empty string
    */
   OrphanReaper(String removedAtEnd) throws IOException {
     this.removedAtEnd = removedAtEnd;
@@ -66,7 +67,7 @@ final class OrphanReaper implements AutoCloseable {
     }
   }
 
-  /** Ends the guard, which kills what is still watched and removes the folder. */
+  /** Makes the shell kill the watched processes, delete the directory and exit. */
   @Override
   public synchronized void close() throws IOException {
     closed = true;
@@ -82,7 +83,7 @@ final class OrphanReaper implements AutoCloseable {
     guards++;
     var command =
         new ArrayList<>(List.of("/bin/sh", "-c", SCRIPT, "sluice-server-guard", removedAtEnd));
-    // Not told afterwards: the supervisor may be killed before it has said anything.
+    // Pass the PIDs as arguments, because the supervisor could be killed before it writes them.
     watched.forEach(pid -> command.add(Long.toString(pid)));
     shell =
         new ProcessBuilder(command)
@@ -109,7 +110,7 @@ final class OrphanReaper implements AutoCloseable {
       out.write((line + "\n").getBytes(StandardCharsets.US_ASCII));
       out.flush();
     } catch (IOException _) {
-      // The guard ended; the next one is told everything.
+      // The shell has exited. Its replacement receives all PIDs.
     }
   }
 }

@@ -3,14 +3,14 @@ package dev.sluice.localcluster;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Chooses ports for servers. */
+/** Allocates listener ports for nodes. */
 @FunctionalInterface
 interface PortChooser {
 
-  /** As many different ports as wanted. */
+  /** Returns the given number of distinct ports. */
   List<Integer> choose(int count);
 
-  /** Any that are free now. */
+  /** Returns an allocator of random free ports. */
   static PortChooser byChance() {
     return count -> IntStream.range(0, count).map(_ -> FreePorts.one()).boxed().toList();
   }

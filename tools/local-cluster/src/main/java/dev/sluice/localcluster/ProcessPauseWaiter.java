@@ -7,22 +7,23 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * That a process which was told to stop has stopped. The signal reaches one of its threads, and the
- * others run on until that one had its turn: on a machine that is full, for a while.
+ * Waits for SIGSTOP to take effect. The signal is delivered to one thread, and the others keep
+ * running until that thread is scheduled, which can take a while under load.
  */
 final class ProcessPauseWaiter {
 
-  /** The longest that threads may take to have their turn. */
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
   private static final Duration LOOK_EVERY = Duration.ofMillis(2);
 
-  /** Stopped, by a signal or by a debugger, and gone. */
+  /** The /proc state codes for stopped, traced, zombie and dead. */
   private static final String STILL = "TtZX";
 
   private ProcessPauseWaiter() {}
 
-  /** Waits until no thread of it runs; where the kernel does not tell, not at all. */
+  /**
+   * Waits until no thread of the process is running. Returns immediately if /proc is unavailable.
+   */
   static void await(Process process) throws InterruptedException {
     Path threads = Path.of("/proc", Long.toString(process.pid()), "task");
     long end = System.nanoTime() + LIMIT.toNanos();
@@ -47,11 +48,13 @@ final class ProcessPauseWaiter {
       }
       return true;
     } catch (IOException | DirectoryIteratorException _) {
-      return false; // One ended meanwhile: another look tells.
+      return false; // A thread exited during the scan, so poll again.
     }
   }
 
-  /** The state follows the name, which is in parentheses and may have any in it. */
+  /**
+   * The state follows the thread name, which is in parentheses and may itself contain parentheses.
+   */
   private static boolean isStill(Path thread) throws IOException {
     String status = Files.readString(thread.resolve("stat"));
     return STILL.indexOf(status.charAt(status.lastIndexOf(')') + 2)) >= 0;

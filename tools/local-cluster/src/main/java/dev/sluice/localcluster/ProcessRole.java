@@ -1,13 +1,13 @@
 package dev.sluice.localcluster;
 
-/** What a server of a KRaft cluster does; a combined server has both roles. */
+/** The role of a KRaft node. A combined node has both roles. */
 public enum ProcessRole {
-  /** Serves clients and keeps partitions. */
+  /** Serves clients and stores partitions. */
   BROKER,
   /** Votes in the metadata quorum. */
   CONTROLLER;
 
-  /** The name in Kafka's {@code process.roles}. */
+  /** Returns the name used in {@code process.roles}. */
   String kafkaName() {
     return name().toLowerCase(java.util.Locale.ROOT);
   }

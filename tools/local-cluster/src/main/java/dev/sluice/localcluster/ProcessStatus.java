@@ -4,19 +4,19 @@ import java.time.Instant;
 import java.util.OptionalInt;
 
 /**
- * What the supervisor knows of a server now.
+ * The status of a node's process as reported by the supervisor.
  *
- * @param id the server's id
- * @param pid of the last JVM started, 0 if there was none
- * @param alive whether that JVM is there; a paused one is
- * @param paused whether it was paused and not resumed
- * @param exitStatus how the last JVM ended (128 + signal if by a signal); empty while alive and
- *     before the first start
- * @param startedAt when the last JVM was started; the epoch if there was none
- * @param endedAt when the last JVM ended; the epoch while it is alive and before the first start
- * @param starts how many JVMs were started so far
- * @param runningRevision hash of properties and command at the last start; empty if there was none
- * @param desiredRevision hash of properties and command as they are on disk
+ * @param id the node ID
+ * @param pid the process ID of the latest JVM, or 0 if never started
+ * @param alive whether the JVM exists, even if paused
+ * @param paused whether the JVM is paused
+ * @param exitStatus the exit code, which is 128 + n for signal n; empty if alive or never started
+ * @param startedAt when the latest JVM started, or the epoch if never started
+ * @param endedAt when the latest JVM exited, or the epoch if alive or never started
+ * @param starts the number of times that the node was started
+ * @param runningRevision the hash of the properties and arguments at the last start; empty if never
+ *     started
+ * @param desiredRevision the hash of the properties and arguments on disk
  */
 public record ProcessStatus(
     int id,
@@ -32,7 +32,7 @@ public record ProcessStatus(
 
   private static final String NOTHING = "-";
 
-  /** Whether a restart would change what the server runs with. */
+  /** Returns whether a restart would change the node's properties or arguments. */
   public boolean outdated() {
     return !runningRevision.equals(desiredRevision);
   }

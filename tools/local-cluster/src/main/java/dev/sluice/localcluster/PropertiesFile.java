@@ -11,7 +11,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Properties;
 import java.util.stream.Collectors;
 
-/** Reads and replaces properties files: whole or not at all, readable by their owner only. */
+/** Reads and atomically writes properties files that only their owner can access. */
 final class PropertiesFile {
 
   private PropertiesFile() {}
@@ -34,7 +34,7 @@ final class PropertiesFile {
     return value;
   }
 
-  /** The same properties make the same bytes, whenever they are written. */
+  /** Writes the properties sorted and without a timestamp, so that the output is deterministic. */
   static void write(Path file, Properties properties) {
     try {
       StringWriter text = new StringWriter();

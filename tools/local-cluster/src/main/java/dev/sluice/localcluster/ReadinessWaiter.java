@@ -15,17 +15,13 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.Node;
 
-/**
- * Waits until all servers that were started serve: every listener answers a request, and the
- * controller lists every broker as registered and not fenced.
- */
+/** Waits until the nodes' listeners respond and their brokers are registered and unfenced. */
 final class ReadinessWaiter {
 
   private static final Duration LOOK_EVERY = Duration.ofMillis(50);
   private static final Duration ADMIN_LIMIT = Duration.ofSeconds(5);
   private static final int LOG_LINES = 15;
 
-  /** How Java says that a port is taken. */
   private static final List<String> PORT_TAKEN = List.of("Address already in use", "BindException");
 
   private final SupervisorClient supervisor;
@@ -38,9 +34,9 @@ final class ReadinessWaiter {
   }
 
   /**
-   * Waits for the servers that were started and neither stopped by request nor paused.
+   * Waits until the given nodes are ready.
    *
-   * @throws ServersNotReadyException if one of them ends, or the limit is over
+   * @throws ServersNotReadyException if a node exits or the timeout expires
    */
   void await(Set<Integer> expected, Duration limit) throws InterruptedException {
     long deadline = System.nanoTime() + limit.toNanos();

@@ -16,28 +16,23 @@ import java.util.Properties;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * Where one server lives on disk.
- *
- * @param id the server's id
- * @param root the folder
- */
+/** The on-disk layout of one node. */
 record ServerDirectory(int id, Path root) {
 
-  /** Enough to tell any two revisions of one server apart. */
+  /** Long enough to distinguish the revisions of one node. */
   private static final int REVISION_BYTES = 6;
 
-  /** The last part of a log that is looked at, in bytes. */
+  /** The number of bytes read from the end of a log. */
   private static final int TAIL_BYTES = 256 << 10;
 
   private static final Pattern ERROR = Pattern.compile(" ERROR |Exception|^Error|OutOfMemory");
 
-  /** What the server is configured with at its next start. */
+  /** Returns the file that configures the node at its next start. */
   Path properties() {
     return root.resolve("server.properties");
   }
 
-  /** Options, class path, main class and arguments of the JVM, as the launcher reads them. */
+  /** Returns the Java argument file with the JVM options, classpath, main class and arguments. */
   Path javaArguments() {
     return root.resolve("java.args");
   }
@@ -50,12 +45,12 @@ record ServerDirectory(int id, Path root) {
     return root.resolve("server.log");
   }
 
-  /** What the server wrote outside its log: JVM errors, the formatting of its storage. */
+  /** Returns the file that captures standard output and error, such as JVM errors. */
   Path output() {
     return root.resolve("server.out");
   }
 
-  /** What the last JVM was started from, for whoever compares it with what a start would use. */
+  /** Returns the copy of the properties with which the latest JVM started. */
   Path startedProperties() {
     return root.resolve("started.properties");
   }
@@ -64,12 +59,12 @@ record ServerDirectory(int id, Path root) {
     return root.resolve("started.args");
   }
 
-  /** Where the server's agent tells its port, once it listens. */
+  /** Returns the file to which the agent writes its port once it is listening. */
   Path agentPort() {
     return root.resolve("agent.port");
   }
 
-  /** Keeps a copy of everything that a start depends on, and answers its revision. */
+  /** Copies the properties and arguments before a start and returns their revision. */
   String keepAsStarted() throws IOException {
     Files.deleteIfExists(agentPort());
     Files.copy(javaArguments(), startedArguments(), StandardCopyOption.REPLACE_EXISTING);
@@ -83,7 +78,7 @@ record ServerDirectory(int id, Path root) {
     PropertiesFile.write(properties(), changed);
   }
 
-  /** A hash of everything that a start depends on. */
+  /** Returns a hash of the properties and arguments. */
   String revision() {
     try {
       MessageDigest digest = MessageDigest.getInstance("SHA-256");
@@ -97,12 +92,12 @@ record ServerDirectory(int id, Path root) {
     }
   }
 
-  /** The last lines of output and log, at most so many of each. */
+  /** Returns up to {@code maxLines} lines from the end of both the output file and the log. */
   List<String> lastLines(int most) {
     return Stream.of(output(), log()).flatMap(file -> last(most, tail(file)).stream()).toList();
   }
 
-  /** The last lines of output and log that tell of errors, at most so many. */
+  /** Returns the last {@code maxLines} error lines of the output file and the log. */
   List<String> lastErrors(int most) {
     return last(
         most,

@@ -11,18 +11,17 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The main class of a server JVM: formats the storage unless it is formatted, then runs Kafka's own
- * main class. When its standard input ends, its supervisor is no more, and the JVM ends at once.
+ * The main class of a node's JVM. Formats the storage if necessary and runs Kafka. Halts when
+ * standard input reaches EOF, which means that the supervisor has exited.
  *
- * <p>Kafka's two command line classes are called by name, as its scripts do, so that the same
- * supervisor runs any version of Kafka that it is given the jars of.
+ * <p>Kafka's entry points are called reflectively, so that any Kafka version can be used.
  *
- * <p>Arguments: the properties file, the cluster id, then the options of {@code kafka-storage
- * format} that name the first quorum.
+ * <p>The arguments are the properties file, the cluster ID and further options for {@code
+ * kafka-storage format}.
  */
 final class ServerMain {
 
-  /** As if ended by SIGKILL, which it replaces. */
+  /** The same exit code as for SIGKILL. */
   private static final int ENDED_WITH_SUPERVISOR = 137;
 
   private static final MethodType MAIN = MethodType.methodType(void.class, String[].class);
@@ -65,10 +64,10 @@ final class ServerMain {
   private static void endWithSupervisor() {
     try (InputStream in = System.in) {
       while (in.read() >= 0) {
-        // Nothing is ever sent; only the end matters.
+        // Wait for EOF.
       }
     } catch (IOException _) {
-      // As good as the end.
+      // Treat a read error as EOF.
     }
     Runtime.getRuntime().halt(ENDED_WITH_SUPERVISOR);
   }

@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The properties of one server of a small local cluster: quick to start, few threads, small
- * internal topics; replication as in production where there are three brokers.
+ * Creates a node's {@code server.properties}, tuned for fast startup and low resource use. Clusters
+ * of three or more brokers use production replication settings.
  */
 final class ServerProperties {
 
@@ -41,7 +41,7 @@ final class ServerProperties {
     return all;
   }
 
-  /** Addresses of all controllers, as clients and servers are told them. */
+  /** Returns the comma-separated addresses of all controllers. */
   String controllers() {
     return plan.with(ProcessRole.CONTROLLER).stream()
         .map(controller -> HOST + ":" + ports.controllerPort(controller.id()))
@@ -99,7 +99,7 @@ final class ServerProperties {
     all.put("num.recovery.threads.per.data.dir", "1");
     all.put("log.cleaner.dedupe.buffer.size", Integer.toString(8 << 20));
     all.put("log.index.size.max.bytes", Integer.toString(1 << 20));
-    // A loaded machine may need more than Kafka's minute until the first quorum has a leader.
+    // Under load, the first election can take longer than Kafka's default of one minute.
     all.put(
         "initial.broker.registration.timeout.ms",
         Long.toString(EmbeddedCluster.START_LIMIT.toMillis()));

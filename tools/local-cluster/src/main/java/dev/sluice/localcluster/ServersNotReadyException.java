@@ -1,6 +1,6 @@
 package dev.sluice.localcluster;
 
-/** Servers ended, or did not serve in time. The message has the last lines of their logs. */
+/** Thrown when nodes exit or are not ready in time. The message includes the tail of their logs. */
 public final class ServersNotReadyException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
@@ -12,7 +12,7 @@ public final class ServersNotReadyException extends RuntimeException {
     this.portTaken = portTaken;
   }
 
-  /** Whether a server ended because somebody else had taken its port. */
+  /** Returns whether a node failed because its port was already in use. */
   boolean portTaken() {
     return portTaken;
   }

@@ -10,12 +10,12 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One server in the hands of the supervisor. Commands are obeyed one after the other; facts are
- * answered at any time.
+ * Manages one node's process in the supervisor. Commands run one at a time; the status can be read
+ * concurrently.
  */
 final class SupervisedServer {
 
-  /** How long the kernel may take to end a killed JVM: it has to give back its memory. */
+  /** Allows time for the kernel to release the memory of a killed JVM. */
   private static final Duration KILL_LIMIT = Duration.ofSeconds(10);
 
   private final ServerDirectory folder;
@@ -24,7 +24,7 @@ final class SupervisedServer {
   private volatile @Nullable Run run;
   private volatile boolean ended;
 
-  /** A JVM of this server, alive or not. */
+  /** One JVM of this node, which may have exited. */
   private record Run(
       Process process,
       Instant startedAt,
@@ -77,7 +77,7 @@ final class SupervisedServer {
     }
   }
 
-  /** Asks the JVM to end, and kills it when the limit is over. A paused one is resumed for it. */
+  /** Sends SIGTERM, resumes the JVM if it is paused, and kills it if the timeout expires. */
   void stop(Duration limit) throws IOException, InterruptedException {
     oneCommand.lock();
     try {
@@ -85,7 +85,7 @@ final class SupervisedServer {
       if (last == null || !last.process.isAlive()) {
         return;
       }
-      // Not Process.destroy(), which also closes the server's standard input, its sign to end now.
+      // Process.destroy() would also close standard input, which makes the node halt immediately.
       last.process.toHandle().destroy();
       signal("CONT", false);
       if (!last.process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -96,7 +96,7 @@ final class SupervisedServer {
     }
   }
 
-  /** Unless it was started again since it was started so often. */
+  /** Restarts the node unless its start count differs from the expected one. */
   void restart(Duration limit, int ifStarts) throws IOException, InterruptedException {
     oneCommand.lock();
     try {
@@ -112,7 +112,7 @@ final class SupervisedServer {
     }
   }
 
-  /** As {@code kill -9}: works at once, on a paused JVM too, even while a stop is waiting. */
+  /** Sends SIGKILL. Does not take the lock, so it also works while a stop is waiting. */
   void kill() throws InterruptedException {
     Run last = run;
     if (last != null) {
@@ -122,12 +122,12 @@ final class SupervisedServer {
             "Expected process %d to end within %s of SIGKILL"
                 .formatted(last.process.pid(), KILL_LIMIT));
       }
-      // Said before the supervisor may end: the guard must not kill whoever gets the number next.
+      // Unwatch before the supervisor can exit, so that the reaper never kills a reused PID.
       guard.forget(last.process.pid());
     }
   }
 
-  /** Kills, and never starts again. */
+  /** Kills the node and prevents further starts. */
   void end() throws InterruptedException {
     ended = true;
     kill();

@@ -11,10 +11,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * The process that owns the servers of one cluster. It obeys whoever knows its token, and ends with
- * all servers when its standard input ends, that is, when the process that started it is no more.
+ * The process that manages the nodes of one cluster. Accepts commands authenticated by a token.
+ * Kills all nodes and exits when standard input reaches EOF, which means that the owning process
+ * has exited.
  *
- * <p>Arguments: the folder of the cluster, and {@code temporary} or {@code kept}.
+ * <p>The arguments are the cluster directory and either {@code temporary} or {@code kept}.
  */
 final class Supervisor {
 
@@ -76,10 +77,7 @@ final class Supervisor {
     return servers.computeIfAbsent(id, _ -> new SupervisedServer(server, guard));
   }
 
-  /**
-   * Kills rather than stops: of a cluster that ends as a whole no client is left to be spared, and
-   * Kafka recovers from it. Who wants the servers to stop asks for that before.
-   */
+  /** Kills all nodes. An owner that needs a graceful shutdown must stop them first. */
   private void end() {
     try {
       for (SupervisedServer server : servers.values()) {
@@ -100,10 +98,10 @@ final class Supervisor {
   private static void endWithOwner() {
     try (InputStream in = System.in) {
       while (in.read() >= 0) {
-        // Nothing is ever sent; only the end matters.
+        // Wait for EOF.
       }
     } catch (IOException _) {
-      // As good as the end.
+      // Treat a read error as EOF.
     }
     System.exit(0);
   }

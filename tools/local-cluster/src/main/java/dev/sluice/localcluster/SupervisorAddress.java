@@ -4,11 +4,11 @@ import java.nio.file.Path;
 import java.util.Properties;
 
 /**
- * Where a supervisor listens on loopback and what it wants to hear first.
+ * The loopback port and credentials of a supervisor.
  *
- * @param port chosen by the operating system
- * @param token a secret; the file that holds it is readable by its owner only
- * @param pid the supervisor's process
+ * @param port an ephemeral port
+ * @param token the secret that authenticates requests
+ * @param pid the supervisor's process ID
  */
 record SupervisorAddress(int port, String token, long pid) {
 

@@ -9,12 +9,12 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 
-/** Asks a supervisor. Thread-safe: every request has its own connection. */
+/** Sends commands to a supervisor. Thread-safe; each request uses its own connection. */
 final class SupervisorClient {
 
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
 
-  /** How long an answer may take beyond the limit that the request itself names. */
+  /** Added to the timeout of the request itself. */
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(20);
 
   private static final long NO_LIMIT_MILLIS = 0;

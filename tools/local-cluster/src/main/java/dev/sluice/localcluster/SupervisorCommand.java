@@ -1,21 +1,21 @@
 package dev.sluice.localcluster;
 
-/** What a supervisor can be asked for. */
+/** The commands that a supervisor accepts. */
 enum SupervisorCommand {
-  /** The facts of all servers. */
+  /** Returns the status of all nodes. */
   FACTS,
-  /** Start a server unless it is alive. */
+  /** Starts a node unless it is running. */
   START,
-  /** Stop a server by SIGTERM, and by SIGKILL after the limit. */
+  /** Sends SIGTERM, then SIGKILL after the timeout. */
   STOP,
-  /** Stop and start; goes on when the one who asked is no more. */
+  /** Stops and starts a node, even if the client disconnects. */
   RESTART,
-  /** End a server by SIGKILL. */
+  /** Sends SIGKILL. */
   KILL,
-  /** SIGSTOP. */
+  /** Sends SIGSTOP. */
   PAUSE,
-  /** SIGCONT. */
+  /** Sends SIGCONT. */
   RESUME,
-  /** End all servers and the supervisor. */
+  /** Kills all nodes and stops the supervisor. */
   END
 }

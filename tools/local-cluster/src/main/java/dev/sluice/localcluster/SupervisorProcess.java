@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A supervisor that this process started and whose standard input it holds open: when this process
- * is no more, however it ended, the supervisor reads the end of it.
+ * A supervisor started by this process. Its standard input is held open, so it reads EOF when this
+ * process exits for any reason.
  */
 final class SupervisorProcess {
 
@@ -28,8 +28,8 @@ final class SupervisorProcess {
   }
 
   /**
-   * Starts a supervisor that ignores Ctrl-C and a closed terminal, as its servers will: both reach
-   * every process of a terminal at once, and it is the owner who decides what they mean.
+   * Starts a supervisor that, like its nodes, ignores SIGINT and SIGHUP. A terminal sends these to
+   * the whole process group, but only the owner should handle them.
    */
   static SupervisorProcess start(ClusterDirectory folder, boolean temporary) throws IOException {
     List<String> command = new ArrayList<>();
@@ -43,7 +43,7 @@ final class SupervisorProcess {
     return new SupervisorProcess(folder, process);
   }
 
-  /** Waits until it can be asked. */
+  /** Waits until the supervisor is listening and returns a client for it. */
   SupervisorClient client() throws InterruptedException {
     long deadline = System.nanoTime() + BEGIN_LIMIT.toNanos();
     while (!Files.exists(folder.supervisorAddress())) {
@@ -57,7 +57,7 @@ final class SupervisorProcess {
     return new SupervisorClient(SupervisorAddress.read(folder.supervisorAddress()));
   }
 
-  /** Ends it and all its servers: by the end of its input, and by SIGKILL after a limit. */
+  /** Stops the supervisor and its nodes by closing its input. Kills it if the timeout expires. */
   void end() {
     try {
       process.getOutputStream().close();

@@ -3,13 +3,12 @@ package dev.sluice.localcluster;
 import java.util.Locale;
 
 /**
- * A line to a supervisor: verb, server id, limit, and how often the server was started.
+ * A request to a supervisor, sent as one line.
  *
- * @param verb what is asked for
- * @param serverId of which server; without meaning for verbs that concern all
- * @param limitMillis how long a stop may take, in milliseconds
- * @param ifStarts a restart is obeyed only while the server was started so often, so that whoever
- *     asks twice, not knowing what became of the first time, restarts once; {@link #ALWAYS} else
+ * @param serverId the target node; ignored by cluster-wide commands
+ * @param limitMillis how long a node may take to stop
+ * @param ifStarts the start count that the node must have for a restart to run, which makes retries
+ *     idempotent, or {@link #ALWAYS}
  */
 record SupervisorRequest(SupervisorCommand verb, int serverId, long limitMillis, int ifStarts) {
 

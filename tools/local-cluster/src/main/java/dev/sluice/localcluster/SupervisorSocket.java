@@ -15,9 +15,11 @@ import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 
 /**
- * The supervisor's ear on loopback. One connection carries one request: a line with the token, a
- * line with the request. The answer is {@code ok} or {@code failed REASON}, the lines of the answer
- * and the end of the stream. Who does not know the token is not answered.
+ * Accepts supervisor requests on loopback.
+ *
+ * <p>Each connection carries a token line and a request line. The response is {@code ok} or {@code
+ * failed REASON}, followed by the result lines and EOF. A connection with an invalid token is
+ * closed without a response.
  */
 final class SupervisorSocket implements AutoCloseable {
 
@@ -28,7 +30,7 @@ final class SupervisorSocket implements AutoCloseable {
   private static final int MOST_LINE_BYTES = 256;
   private static final Duration REQUEST_LIMIT = Duration.ofSeconds(5);
 
-  /** Who does what is asked for. */
+  /** Executes a request and returns the result lines. */
   @FunctionalInterface
   interface Obeying {
     List<String> obey(SupervisorRequest request) throws IOException, InterruptedException;

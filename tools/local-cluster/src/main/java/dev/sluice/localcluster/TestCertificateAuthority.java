@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A certificate authority for demos and tests, whose certificates are made when they are wanted and
- * are no good after {@value #DAYS} days. Stands on the JDK's {@code keytool}.
+ * A certificate authority for demos and tests, based on {@code keytool}. Certificates are valid for
+ * {@value #DAYS} days.
  */
 public final class TestCertificateAuthority {
 
@@ -18,7 +18,7 @@ public final class TestCertificateAuthority {
   private static final long LIMIT_SECONDS = 60;
   private static final String ROOT = "root";
 
-  /** It keeps nobody out, and is of the length that keytool wants. */
+  /** Not a secret; keytool requires a password of at least six characters. */
   static final String PASSWORD = "not-secret";
 
   private final Path store;
@@ -28,10 +28,10 @@ public final class TestCertificateAuthority {
   }
 
   /**
-   * A new one. Blocks for about a second.
+   * Creates a certificate authority. Blocks for about a second.
    *
-   * @param folder there, where it keeps what it makes
-   * @param name unlike that of others
+   * @param folder an existing directory for the key store
+   * @param name a unique name
    */
   public static TestCertificateAuthority create(Path folder, String name) {
     TestCertificateAuthority made =
@@ -41,16 +41,16 @@ public final class TestCertificateAuthority {
   }
 
   /**
-   * A certificate with a new key. Blocks for about a second.
+   * Issues a certificate with a new EC key. Blocks for about a second.
    *
-   * @param name of whom it is for, also its common name
-   * @param alternatives such as {@code dns:localhost} or {@code ip:127.0.0.1}; may be none
+   * @param name the subject's common name
+   * @param alternatives optional names such as {@code dns:localhost} or {@code ip:127.0.0.1}
    */
   public IssuedCertificate issue(String name, String... alternatives) {
     return issueBy("EC", name, alternatives);
   }
 
-  /** The same with a key of this algorithm, {@code EC} or {@code RSA}. */
+  /** Issues a certificate with a new {@code EC} or {@code RSA} key. */
   public IssuedCertificate issueBy(String algorithm, String name, String... alternatives) {
     List<String> more = new ArrayList<>(List.of("-signer", ROOT));
     if (alternatives.length > 0) {
@@ -60,7 +60,7 @@ public final class TestCertificateAuthority {
     return IssuedCertificate.from(store, name);
   }
 
-  /** Its own certificate, which others are to trust. */
+  /** Returns the CA certificate. */
   public IssuedCertificate root() {
     return IssuedCertificate.from(store, ROOT);
   }

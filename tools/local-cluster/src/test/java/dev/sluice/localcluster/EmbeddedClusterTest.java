@@ -22,7 +22,7 @@ import org.junit.jupiter.api.DisplayNameGenerator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** One cluster of three combined servers; every test leaves its servers as it likes. */
+/** Tests a shared cluster of three combined nodes, which are restored before each test. */
 @DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
 class EmbeddedClusterTest {
@@ -30,9 +30,8 @@ class EmbeddedClusterTest {
   private static final Duration READY_LIMIT = EmbeddedCluster.START_LIMIT;
 
   /**
-   * Controllers let a broker register anew once the session of its last process is over, also when
-   * that stopped well: by Kafka's own 9 s most of these tests would be spent waiting. With much
-   * less than this, heartbeats time out on a machine that is full, and nobody serves.
+   * A restarted broker can register only after its previous session expires, so the default of 9
+   * seconds slows these tests. A much lower value makes heartbeats time out under load.
    */
   private static final LocalClusterConfig PLAN =
       LocalClusterConfig.combined(3).withProperty("broker.session.timeout.ms", "6000");

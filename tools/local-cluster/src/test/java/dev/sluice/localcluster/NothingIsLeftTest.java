@@ -18,7 +18,7 @@ import org.junit.jupiter.api.DisplayNameGenerator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** However owner, supervisor or guard end: no process and no folder stays. */
+/** Tests that no process or directory is left behind when the owner, supervisor or reaper exits. */
 @DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
 class NothingIsLeftTest {
@@ -136,7 +136,10 @@ class NothingIsLeftTest {
     return guards().getFirst();
   }
 
-  /** Those that have begun: a process is there before it is what it was started for. */
+  /**
+   * Returns the running reapers, excluding children that have forked but not yet executed the
+   * shell.
+   */
   private List<ProcessHandle> guards() {
     return supervisor.children().filter(child -> isGuard(child) && runs(child)).toList();
   }
@@ -149,7 +152,7 @@ class NothingIsLeftTest {
         .isPresent();
   }
 
-  /** A process that ended and that nobody has collected yet does not run. */
+  /** Treats a zombie process as not running. */
   private static boolean runs(ProcessHandle process) {
     Path status = Path.of("/proc", Long.toString(process.pid()), "stat");
     try {

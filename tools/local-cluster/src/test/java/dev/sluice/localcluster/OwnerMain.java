@@ -1,6 +1,6 @@
 package dev.sluice.localcluster;
 
-/** A process that starts a cluster, says where it lives, and stays until somebody ends it. */
+/** Starts a cluster, prints its directory and runs until standard input is closed. */
 final class OwnerMain {
 
   private OwnerMain() {}
@@ -9,7 +9,7 @@ final class OwnerMain {
     var cluster = EmbeddedCluster.start(LocalClusterConfig.combined(1));
     System.out.println(cluster.folder());
     while (System.in.read() >= 0) {
-      // Stays until its input ends, and then ends without closing the cluster.
+      // Wait for EOF, then exit without closing the cluster.
     }
   }
 }

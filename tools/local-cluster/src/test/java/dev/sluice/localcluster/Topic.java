@@ -16,7 +16,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** A topic with one partition, written and read by real clients. */
+/** A single-partition topic that is accessed with real Kafka clients. */
 record Topic(EmbeddedCluster cluster, String name) {
 
   private static final Duration READ_LIMIT = Duration.ofSeconds(60);
@@ -32,7 +32,7 @@ record Topic(EmbeddedCluster cluster, String name) {
     return new Topic(cluster, name);
   }
 
-  /** Writes the values 0, 1, ... with acks=all. */
+  /** Produces the values 0 to {@code count - 1} with {@code acks=all}. */
   Topic write(int count) throws Exception {
     var serializer = new StringSerializer();
     try (var producer = new KafkaProducer<>(bootstrap(cluster), serializer, serializer)) {
@@ -45,7 +45,7 @@ record Topic(EmbeddedCluster cluster, String name) {
     return this;
   }
 
-  /** Reads as many values from the beginning; fewer if the limit is over. */
+  /** Consumes from the beginning until {@code count} values arrive or the timeout expires. */
   List<String> read(int count) {
     var deserializer = new StringDeserializer();
     List<String> values = new ArrayList<>();

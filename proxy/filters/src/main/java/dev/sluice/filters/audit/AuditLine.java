@@ -5,14 +5,14 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
 
-/** A line of an audit. */
+/** An entry in the audit log. */
 sealed interface AuditLine {
 
-  /** Somebody asks for something. */
+  /** A request and the resources that it names. */
   record Asked(RequestHeader header, InetSocketAddress client, List<String> about)
       implements AuditLine {}
 
-  /** It was answered: how often with which error, NONE among them. */
+  /** A response and the count of each error code in it, including {@code NONE}. */
   record Answered(RequestHeader header, InetSocketAddress client, Map<String, Integer> outcomes)
       implements AuditLine {}
 }

@@ -16,7 +16,7 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.requests.AbstractResponse;
 
-/** Writes down who asks and what comes of it. No state; any thread may call. */
+/** Logs the requests of selected APIs and their results. Stateless and thread-safe. */
 final class AuditLog implements Filter {
 
   private final Set<ApiKeys> audited;
@@ -54,7 +54,7 @@ final class AuditLog implements Filter {
     return ResponseFilterResult.forward(response);
   }
 
-  /** Kafka's own classes know where the errors of a response are; they read bytes only. */
+  /** Re-encodes the response, because Kafka's generic way to count errors starts from bytes. */
   private static Map<String, Integer> outcomes(ApiMessage response, short version) {
     var bytes =
         new ByteBufferAccessor(MessageUtil.toByteBufferAccessor(response, version).buffer());

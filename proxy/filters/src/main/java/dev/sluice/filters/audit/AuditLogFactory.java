@@ -15,12 +15,12 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The type {@code AuditLog}: who asked for what, and what came of it. */
+/** Creates {@code AuditLog} filters, which log requests and their results. */
 public final class AuditLogFactory implements FilterFactory {
 
   private static final Logger LOG = LoggerFactory.getLogger("dev.sluice.AuditLog");
 
-  /** What changes something for others. */
+  /** Administrative APIs that change shared state. */
   private static final Set<ApiKeys> CHANGES =
       EnumSet.of(
           ApiKeys.CREATE_TOPICS,
@@ -40,7 +40,7 @@ public final class AuditLogFactory implements FilterFactory {
           ApiKeys.UPDATE_FEATURES,
           ApiKeys.UNREGISTER_BROKER);
 
-  /** Which APIs are audited. */
+  /** The APIs to audit. */
   public static final Setting<List<String>> APIS =
       Setting.texts("apis", "Names of the APIs that are audited, as Kafka calls them.")
           .orElse(CHANGES.stream().map(key -> key.name).toList())
@@ -48,7 +48,7 @@ public final class AuditLogFactory implements FilterFactory {
               names -> !names.isEmpty() && names.stream().allMatch(name -> find(name).isPresent()),
               "a list of names of APIs, such as CreateTopics");
 
-  /** For the service loader. */
+  /** Called by the service loader. */
   public AuditLogFactory() {}
 
   @Override

@@ -18,10 +18,13 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** What a request is about: names of topics, groups, resources, users. No values. */
+/**
+ * Extracts the names of the topics, groups, resources and users in a request. Configuration values
+ * and credentials are never included.
+ */
 final class ResourceNameExtractor {
 
-  /** Bound on the names of one line. */
+  /** The maximum number of names per log entry. */
   static final int MAX_NAMES = 20;
 
   private ResourceNameExtractor() {}

@@ -5,17 +5,17 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The resources of access control lists: what a tenant means by them, and what they are on the
- * brokers. A tenant's {@code *} means all of its own: on the brokers that is a pattern, the prefix.
+ * Maps ACL resources between a tenant's names and broker-side names. A tenant's wildcard {@code *}
+ * maps to a {@code PREFIXED} pattern for its prefix.
  */
 record AclResourceMapper(Prefix prefix) {
 
   private static final String ALL = "*";
 
-  /** A resource as the messages have it. */
+  /** A resource pattern, with the type codes of the wire protocol. */
   record Resource(byte type, String name, byte pattern) {}
 
-  /** Whether resources of this type have names of tenants. */
+  /** Returns whether the names of this resource type carry a tenant prefix. */
   static boolean isNamed(byte type) {
     return switch (ResourceType.fromCode(type)) {
       case TOPIC, GROUP, TRANSACTIONAL_ID -> true;
@@ -25,7 +25,7 @@ record AclResourceMapper(Prefix prefix) {
     };
   }
 
-  /** Whether a filter for resources of this type may match some that have names of tenants. */
+  /** Returns whether an ACL filter for this resource type can match tenant-scoped resources. */
   static boolean mayBeNamed(byte type) {
     return isNamed(type) || ResourceType.fromCode(type) == ResourceType.ANY;
   }
@@ -40,7 +40,7 @@ record AclResourceMapper(Prefix prefix) {
     return new Resource(asked.type(), all ? prefix.text() : prefix.out(asked.name()), pattern);
   }
 
-  /** Returns null for what is another's. */
+  /** Returns the resource as the tenant sees it, or null if the tenant does not own it. */
   @Nullable Resource in(Resource found) {
     if (!isNamed(found.type())) {
       return found;
@@ -55,9 +55,8 @@ record AclResourceMapper(Prefix prefix) {
   }
 
   /**
-   * Whether a filter can be told to match a tenant's own only. One without a name matches
-   * everybody's; one that asks for what matches a name finds patterns that are wider than the
-   * tenant.
+   * Returns whether an ACL filter cannot match other tenants' ACLs. A filter without a name matches
+   * every tenant, and {@code MATCH} also finds patterns that are broader than the prefix.
    */
   static boolean isWithinTenant(byte type, @Nullable String name, byte pattern) {
     return !mayBeNamed(type) || (name != null && pattern != PatternType.MATCH.code());

@@ -30,16 +30,14 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Requests about groups: their ids and topics get the prefix. */
+/** Adds the prefix to group IDs and topic names in group requests. */
 final class GroupRequestRewriter {
 
-  /** OffsetCommit and OffsetFetch name topics up to here, and tell their ids after. */
+  /** Later versions of OffsetCommit and OffsetFetch use topic IDs. */
   static final int LAST_OFFSETS_BY_NAME = 9;
 
-  /** OffsetFetch asks about several groups from here on. */
   static final int FIRST_FETCH_OF_GROUPS = 8;
 
-  /** FindCoordinator asks about several keys from here on. */
   static final int FIRST_FIND_OF_KEYS = 4;
 
   private final Prefix prefix;
@@ -119,7 +117,7 @@ final class GroupRequestRewriter {
             this::deleteShareOffsets);
   }
 
-  /** A key is a group's id, a transactional id, or begins with the id of a share group. */
+  /** A coordinator key is a group ID, a transactional ID, or starts with a share group ID. */
   private void findCoordinator(FindCoordinatorRequestData body, FilterContext exchange) {
     if (exchange.apiVersion() < FIRST_FIND_OF_KEYS) {
       body.setKey(prefix.out(body.key()));
@@ -157,8 +155,8 @@ final class GroupRequestRewriter {
   }
 
   /**
-   * The broker reads subscriptions: it keeps the offsets of what is subscribed, and can turn the
-   * group into one of the new protocol.
+   * Also rewrites subscriptions, which the broker parses to retain the offsets of subscribed topics
+   * and to migrate the group to the consumer protocol.
    */
   private @Nullable ApiMessage join(JoinGroupRequestData body, FilterContext exchange) {
     body.setGroupId(prefix.out(body.groupId()));

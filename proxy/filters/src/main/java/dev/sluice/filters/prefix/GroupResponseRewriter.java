@@ -21,7 +21,7 @@ import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** Responses about groups: ids and topics lose the prefix; other tenants' are left out. */
+/** Strips the prefix in group responses and removes other tenants' groups and topics. */
 final class GroupResponseRewriter {
 
   private final Prefix prefix;
@@ -108,7 +108,7 @@ final class GroupResponseRewriter {
     body.groups().forEach(group -> group.setGroupId(prefix.in(group.groupId())));
   }
 
-  /** Only who leads a group is told of its members. */
+  /** Only the group leader's response lists members. */
   private void join(JoinGroupResponseData body, FilterContext exchange) {
     var rewriter = ConsumerProtocolRewriter.forResponse(prefix);
     for (var member : body.members()) {

@@ -10,22 +10,20 @@ import org.apache.kafka.common.utils.internals.ImplicitLinkedHashCollection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A tenant's prefix, and what it does to names. Out is towards the broker, in is towards the
- * tenant.
+ * A tenant's prefix, which is prepended to names sent to brokers and stripped from names sent to
+ * clients.
  */
 record Prefix(String text) {
 
-  /** A group or transactional id on the brokers. */
   String out(String name) {
     return text + name;
   }
 
-  /** As {@link #out(String)}; nothing stays nothing. */
   @Nullable String outOrNull(@Nullable String name) {
     return name == null ? null : out(name);
   }
 
-  /** A topic's name on the brokers. Where a topic is named by its id the name is empty, or null. */
+  /** Leaves a null or empty name unchanged, because such a topic is identified by its ID. */
   @Nullable String topicOut(@Nullable String name) {
     return name == null || name.isEmpty() ? name : text + name;
   }
@@ -38,12 +36,12 @@ record Prefix(String text) {
     return names == null ? null : out(names);
   }
 
-  /** Whether a name on the brokers is one of the tenant's. */
+  /** Returns whether a broker-side name belongs to the tenant. */
   boolean owns(@Nullable String name) {
     return name != null && name.startsWith(text);
   }
 
-  /** The tenant's name for its own; empty for what is another's: it has no name here. */
+  /** Returns the name without the prefix, or an empty string if the tenant does not own it. */
   String in(String name) {
     return owns(name) ? name.substring(text.length()) : "";
   }
@@ -52,12 +50,12 @@ record Prefix(String text) {
     return name != null && owns(name) ? name.substring(text.length()) : null;
   }
 
-  /** The tenant's names for its own; others are left out. */
+  /** Strips the prefix from the tenant's names and omits all other names. */
   List<String> in(List<String> names) {
     return mapped(own(names, name -> name), this::in);
   }
 
-  /** What has a name of the tenant's. */
+  /** Returns the elements whose name belongs to the tenant. */
   <E> List<E> own(List<E> all, Function<E, String> name) {
     var own = new ArrayList<E>(all.size());
     for (var each : all) {
@@ -75,8 +73,8 @@ record Prefix(String text) {
   }
 
   /**
-   * Renames what is in a collection. Those of the message classes are hashed by name: what is
-   * renamed must be taken out first.
+   * Renames the elements in place. Kafka's generated collections are hashed by name, so their
+   * elements must be removed first.
    */
   static <E> void rename(@Nullable Collection<E> all, Consumer<E> renaming) {
     if (all == null) {

@@ -7,15 +7,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Regular expressions that the broker matches against whole names: a tenant's, made to match the
- * same of the tenant's names and no others.
+ * Rewrites a tenant's regular expression so that it matches the same names under the prefix and no
+ * others. Brokers match patterns against entire names.
  *
- * <p>Brokers use RE2/J, and so does this: only an expression that is one by itself is put behind
- * the prefix, so that none can close the brackets around it and reach other tenants' names.
+ * <p>The pattern is first compiled on its own with RE2/J, which brokers also use. This prevents it
+ * from closing the enclosing group and matching other tenants' names.
  */
 final class PrefixedPattern {
 
-  /** Bound on a pattern, in characters: brackets nest as deep as a stack allows. */
+  /** The maximum pattern length, in characters. */
   static final int MAX_LENGTH = 4_096;
 
   /** Limits the estimated number of RE2/J instructions for all patterns of one request. */
@@ -38,7 +38,7 @@ final class PrefixedPattern {
   }
 
   /**
-   * For the broker.
+   * Returns the pattern to send to the broker.
    *
    * @throws PatternSyntaxException if the pattern is invalid or too expensive to compile
    */
@@ -113,7 +113,7 @@ final class PrefixedPattern {
     }
   }
 
-  /** For the tenant; what is not of the tenant is not told. */
+  /** Returns the pattern without the prefix, or null if it does not belong to the tenant. */
   static @Nullable String in(Prefix prefix, @Nullable String pattern) {
     var open = "\\Q" + prefix.text() + OPEN;
     return pattern != null && pattern.startsWith(open) && pattern.endsWith(")")
@@ -122,8 +122,7 @@ final class PrefixedPattern {
   }
 
   /**
-   * Without the anchors at the beginning, which is not the beginning any more, and which say
-   * nothing where whole names are matched.
+   * Leading anchors cannot match after the prefix, and are redundant when entire names are matched.
    */
   private String unanchored() {
     alternatives(0, true);
@@ -131,10 +130,10 @@ final class PrefixedPattern {
   }
 
   /**
-   * Copies alternatives up to their end.
+   * Copies alternatives up to the end of the enclosing group.
    *
-   * @param first whether they stand at the beginning
-   * @return behind the last character that was copied
+   * @param first whether the alternatives are at the start of the pattern
+   * @return the index after the last copied character
    */
   private int alternatives(int from, boolean first) {
     int at = from;
@@ -171,7 +170,10 @@ final class PrefixedPattern {
     return pattern.startsWith("\\A", at) ? 2 : 0;
   }
 
-  /** Behind {@code (}, {@code (?:}, {@code (?i:}, {@code (?P<name>} or all of {@code (?i)}. */
+  /**
+   * Returns the index after {@code (}, {@code (?:}, {@code (?i:}, {@code (?P<name>} or {@code
+   * (?i)}.
+   */
   private int groupOpened(int at) {
     if (!pattern.startsWith("(?", at)) {
       return at + 1;
@@ -183,7 +185,7 @@ final class PrefixedPattern {
     return Math.min(end + 1, pattern.length());
   }
 
-  /** Behind a character, an escaped one, a class, or a quotation. */
+  /** Returns the index after a character, escape sequence, character class or quoted literal. */
   private int elementEnd(int at) {
     if (pattern.startsWith("\\Q", at)) {
       int end = pattern.indexOf("\\E", at);

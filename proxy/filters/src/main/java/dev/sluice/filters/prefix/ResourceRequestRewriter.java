@@ -18,13 +18,15 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Requests about configurations and access control lists: names of resources get the prefix. */
+/** Adds the prefix to resource names in configuration and ACL requests. */
 final class ResourceRequestRewriter {
 
-  /** A configuration of share groups whose value is a topic (KIP-1191). */
+  /** A share group configuration whose value is a topic name (KIP-1191). */
   static final String DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
 
-  /** It is kept of a DeleteAcls request: results for filters that no broker sees, by position. */
+  /**
+   * The results of a DeleteAcls request by filter position, with null for each forwarded filter.
+   */
   record RefusedFilters(List<@Nullable DeleteAclsFilterResult> results) {}
 
   private final Prefix prefix;
@@ -47,7 +49,7 @@ final class ResourceRequestRewriter {
         .judge(ApiKeys.DELETE_ACLS, DeleteAclsRequestData.class, this::deleteAcls);
   }
 
-  /** Whether configurations of this type have names of tenants. */
+  /** Returns whether the names of this configuration resource type carry a tenant prefix. */
   static boolean isNamed(byte type) {
     return switch (ConfigResource.Type.forId(type)) {
       case TOPIC, GROUP -> true;
@@ -126,7 +128,7 @@ final class ResourceRequestRewriter {
     }
   }
 
-  /** What is deleted cannot be taken back: a filter that may reach others never leaves. */
+  /** Rejects filters that could delete other tenants' ACLs, and forwards the rest. */
   private @Nullable ApiMessage deleteAcls(DeleteAclsRequestData body, FilterContext exchange) {
     var results = new ArrayList<@Nullable DeleteAclsFilterResult>();
     var safe = new ArrayList<DeleteAclsFilter>();

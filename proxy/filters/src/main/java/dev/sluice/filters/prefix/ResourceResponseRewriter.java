@@ -15,7 +15,7 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.ListConfigResourcesResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** Responses about configurations and access control lists: names of resources lose the prefix. */
+/** Strips the prefix from resource names in configuration and ACL responses. */
 final class ResourceResponseRewriter {
 
   private final Prefix prefix;
@@ -129,7 +129,9 @@ final class ResourceResponseRewriter {
     return own;
   }
 
-  /** Results come in the order of the filters: those of refused ones go between the broker's. */
+  /**
+   * Interleaves the rejections with the broker's results, in the order of the request's filters.
+   */
   private static List<DeleteAclsFilterResult> merged(
       ResourceRequestRewriter.RefusedFilters refused, List<DeleteAclsFilterResult> answered) {
     var merged = new ArrayList<DeleteAclsFilterResult>();

@@ -8,23 +8,23 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
-/** What is done to the messages of one direction: a row for each API. */
+/** Maps each API to the rewriter for its requests or for its responses. */
 final class RewriterTable {
 
-  /** What is done to a message. */
+  /** Rewrites a message in place. */
   @FunctionalInterface
   interface Renaming<M> {
     void rename(M body, FilterContext exchange);
   }
 
-  /** What is done to a request that may be answered in the broker's place. */
+  /** Rewrites a request in place or responds to it. */
   @FunctionalInterface
   interface Judgement<M> {
-    /** Returns null if it goes on. */
+    /** Returns a short-circuit response, or null to forward the request. */
     @Nullable ApiMessage answer(M body, FilterContext exchange);
   }
 
-  /** The rows are asked for it: in which versions there is a name in it. */
+  /** The inclusive range of versions in which an API contains names. */
   record Range(ApiKeys key, int oldest, int newest) {}
 
   private record Row<M extends ApiMessage>(Range range, Class<M> type, Judgement<M> judgement) {
@@ -39,12 +39,12 @@ final class RewriterTable {
 
   private final Map<ApiKeys, Row<?>> byKey = new EnumMap<>(ApiKeys.class);
 
-  /** A row for all versions of an API. */
+  /** Registers a rewriter for all versions of an API. */
   <M extends ApiMessage> RewriterTable add(ApiKeys key, Class<M> type, Renaming<M> renaming) {
     return add(key, type, key.oldestVersion(), key.latestVersion(), renaming);
   }
 
-  /** A row for some versions of an API, both included: in others there is no name. */
+  /** Registers a rewriter for an inclusive range of versions. */
   <M extends ApiMessage> RewriterTable add(
       ApiKeys key, Class<M> type, int oldest, int newest, Renaming<M> renaming) {
     return put(
@@ -57,7 +57,7 @@ final class RewriterTable {
             }));
   }
 
-  /** A row for all versions of an API whose requests may be answered in the broker's place. */
+  /** Registers a rewriter that may respond to requests, for all versions of an API. */
   <M extends ApiMessage> RewriterTable judge(ApiKeys key, Class<M> type, Judgement<M> judgement) {
     return put(
         new Row<>(new Range(key, key.oldestVersion(), key.latestVersion()), type, judgement));
@@ -70,15 +70,14 @@ final class RewriterTable {
     return this;
   }
 
-  /** Which messages there are rows for. */
   List<Range> ranges() {
     return byKey.values().stream().map(Row::range).toList();
   }
 
   /**
-   * Renames what is in a message for which there is a row.
+   * Applies the message's rewriter, if there is one.
    *
-   * @return the answer in the broker's place; null if the message goes on
+   * @return a short-circuit response, or null to forward the message
    */
   @Nullable ApiMessage apply(ApiMessage body, FilterContext exchange) {
     var row = byKey.get(ApiKeys.forId(exchange.header().apiKey()));

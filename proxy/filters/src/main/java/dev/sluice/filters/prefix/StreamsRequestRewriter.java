@@ -14,7 +14,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Requests about streams groups (KIP-1071): ids and the topics of topologies get the prefix. */
+/** Adds the prefix to group IDs and topology topics in streams group requests (KIP-1071). */
 final class StreamsRequestRewriter {
 
   private final Prefix prefix;

@@ -11,7 +11,7 @@ import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData.TopicPa
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
-/** Responses about streams groups (KIP-1071): ids and the topics of topologies lose the prefix. */
+/** Strips the prefix from group IDs and topology topics in streams group responses (KIP-1071). */
 final class StreamsResponseRewriter {
 
   private final Prefix prefix;

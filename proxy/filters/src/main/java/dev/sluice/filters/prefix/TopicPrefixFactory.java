@@ -10,12 +10,12 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * The type {@code TopicPrefix}: a tenant sees only topics, groups and transactional ids under a
- * prefix, and does not see the prefix.
+ * Creates {@code TopicPrefix} filters, which restrict a tenant to the topics, groups and
+ * transactional IDs under a prefix and hide the prefix from clients.
  */
 public final class TopicPrefixFactory implements FilterFactory {
 
-  /** What the names of a tenant begin with on the brokers. */
+  /** The prefix of the tenant's names on the brokers. */
   public static final Setting<String> PREFIX =
       Setting.text(
               "prefix",
@@ -27,7 +27,7 @@ public final class TopicPrefixFactory implements FilterFactory {
               "1 to 200 of the characters that a topic's name may have: letters, digits, '.', '_'"
                   + " and '-'");
 
-  /** For the service loader. */
+  /** Called by the service loader. */
   public TopicPrefixFactory() {}
 
   @Override
@@ -45,7 +45,7 @@ public final class TopicPrefixFactory implements FilterFactory {
     return true;
   }
 
-  /** Who has the shorter prefix would see what the other has. */
+  /** Rejects overlapping prefixes, which would expose one tenant's resources to the other. */
   @Override
   public Optional<String> clash(Settings one, Settings other) {
     var first = one.get(PREFIX);

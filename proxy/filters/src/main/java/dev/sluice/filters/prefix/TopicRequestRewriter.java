@@ -24,13 +24,13 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Requests about topics: their names get the prefix. */
+/** Adds the prefix to topic names in requests. */
 final class TopicRequestRewriter {
 
-  /** Produce and Fetch name topics up to here, and tell their ids after. */
+  /** Later versions of Produce and Fetch use topic IDs. */
   static final int LAST_BY_NAME = 12;
 
-  /** DeleteTopics may tell ids from here on. */
+  /** The first version of DeleteTopics that accepts topic IDs. */
   static final int FIRST_DELETE_BY_ID = 6;
 
   private final Prefix prefix;
@@ -60,7 +60,7 @@ final class TopicRequestRewriter {
     addPlacementTo(rows);
   }
 
-  /** Where replicas and leaders are. */
+  /** Registers the APIs for replica placement and leadership. */
   private void addPlacementTo(RewriterTable rows) {
     rows.judge(ApiKeys.ELECT_LEADERS, ElectLeadersRequestData.class, this::electLeaders)
         .add(
@@ -128,7 +128,7 @@ final class TopicRequestRewriter {
     Prefix.rename(body.topics(), topic -> topic.setName(prefix.topicOut(topic.name())));
   }
 
-  /** Brokers list topics in order: who asks for all begins with the first of the tenant's. */
+  /** Brokers list topics in name order, so a request for all topics starts at the prefix. */
   private void describeTopicPartitions(
       DescribeTopicPartitionsRequestData body, FilterContext exchange) {
     body.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));

@@ -22,7 +22,7 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** Responses about topics: names lose the prefix; other tenants' topics are left out. */
+/** Strips the prefix from topic names in responses and removes other tenants' topics. */
 final class TopicResponseRewriter {
 
   private final Prefix prefix;
@@ -53,7 +53,7 @@ final class TopicResponseRewriter {
     addPlacementTo(rows);
   }
 
-  /** Where replicas and leaders are. */
+  /** Registers the APIs for replica placement and leadership. */
   private void addPlacementTo(RewriterTable rows) {
     rows.add(ApiKeys.ELECT_LEADERS, ElectLeadersResponseData.class, this::electLeaders)
         .add(
@@ -98,7 +98,7 @@ final class TopicResponseRewriter {
     Prefix.rename(body.topics(), topic -> topic.setName(prefix.in(topic.name())));
   }
 
-  /** A topic that was told by an id that nobody has comes back without a name. */
+  /** A topic that was requested by an unknown ID has no name. */
   private void deleteTopics(DeleteTopicsResponseData body, FilterContext exchange) {
     boolean byIds = exchange.apiVersion() >= TopicRequestRewriter.FIRST_DELETE_BY_ID;
     Prefix.rename(
@@ -118,7 +118,7 @@ final class TopicResponseRewriter {
     body.topics().forEach(topic -> topic.setName(prefix.in(topic.name())));
   }
 
-  /** Another's topic as the next one says that there is none of the tenant's left. */
+  /** Ends the pagination when the cursor reaches another tenant's topic. */
   private void describeTopicPartitions(
       DescribeTopicPartitionsResponseData body, FilterContext exchange) {
     Prefix.retain(body.topics(), topic -> topic.name() == null || isNamed(topic.name()));
@@ -130,7 +130,7 @@ final class TopicResponseRewriter {
     }
   }
 
-  /** Whether it is one of the tenant's; the prefix alone is where a listing began. */
+  /** Excludes the bare prefix, which is only the initial cursor of a listing. */
   private boolean isNamed(String name) {
     return prefix.owns(name) && !name.equals(prefix.text());
   }

@@ -16,13 +16,13 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Requests about transactions: transactional ids, groups and topics get the prefix. */
+/** Adds the prefix to transactional IDs, group IDs and topic names in transaction requests. */
 final class TransactionRequestRewriter {
 
-  /** From here on brokers add partitions for several transactions at once. */
+  /** The first version of AddPartitionsToTxn that carries several transactions. */
   static final int FIRST_BATCHED = 4;
 
-  /** TxnOffsetCommit names topics up to here, and tells their ids after. */
+  /** Later versions of TxnOffsetCommit use topic IDs. */
   static final int LAST_COMMIT_BY_NAME = 5;
 
   private final Prefix prefix;

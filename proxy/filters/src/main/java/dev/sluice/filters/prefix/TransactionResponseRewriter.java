@@ -8,7 +8,9 @@ import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.message.WriteTxnMarkersResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** Responses about transactions: names lose the prefix; other tenants' are left out. */
+/**
+ * Strips the prefix in transaction responses and removes other tenants' transactions and topics.
+ */
 final class TransactionResponseRewriter {
 
   private final Prefix prefix;

@@ -18,7 +18,10 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Keeps partitions with records that break a rule from the broker. No state; any thread. */
+/**
+ * Rejects the partitions of a Produce request that contain invalid records. Stateless and
+ * thread-safe.
+ */
 final class ProduceValidation implements Filter {
 
   private static final long NO_OFFSET = -1;
@@ -29,7 +32,7 @@ final class ProduceValidation implements Filter {
     this.rules = rules;
   }
 
-  /** It is kept of a request: what its response has to say beside the broker's. */
+  /** The errors to merge into the broker's response. */
   private record Refused(List<TopicProduceResponse> topics) {}
 
   @Override
@@ -70,7 +73,7 @@ final class ProduceValidation implements Filter {
     return RequestFilterResult.forward(body);
   }
 
-  /** Takes out the partitions of a topic that break a rule, and returns their answers. */
+  /** Removes a topic's invalid partitions and returns their error responses. */
   private static List<PartitionProduceResponse> takeOut(
       TopicProduceData topic, RecordValidator validator) {
     var refused = new ArrayList<PartitionProduceResponse>();

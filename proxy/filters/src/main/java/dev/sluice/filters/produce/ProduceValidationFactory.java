@@ -7,10 +7,13 @@ import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
 import java.util.List;
 
-/** The type {@code ProduceValidation}: a size, a key, headers that records must have. */
+/**
+ * Creates {@code ProduceValidation} filters, which check the size, key and headers of produced
+ * records.
+ */
 public final class ProduceValidationFactory implements FilterFactory {
 
-  /** The largest record, key, value and headers together. */
+  /** The maximum uncompressed size of a record, including its key, value and headers. */
   public static final Setting<Long> MAX_RECORD_SIZE =
       Setting.size(
               "maxRecordSize",
@@ -37,7 +40,7 @@ public final class ProduceValidationFactory implements FilterFactory {
           .orElse(64L << 20)
           .checked(bytes -> bytes > 0, "more than 0 bytes");
 
-  /** For the service loader. */
+  /** Called by the service loader. */
   public ProduceValidationFactory() {}
 
   @Override

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What Kafka's own consumer writes and reads. */
+/** Checks the rewriter against the serialization code of Kafka's consumer. */
 class ConsumerProtocolRewriterTest {
 
   private static final Prefix PREFIX = new Prefix("team-a.");

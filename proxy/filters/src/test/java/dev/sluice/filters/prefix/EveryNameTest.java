@@ -24,23 +24,21 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Holds the rows against Kafka's specifications: every field that they say is a topic, a group or a
- * transactional id, in every message and version that a client can send or get.
+ * Checks the rewriting of every topic name, group ID and transactional ID in Kafka's message
+ * specifications, for all client APIs and versions.
  */
 class EveryNameTest {
 
   private static final String PREFIX = "team-a.";
   private static final String OTHER = "team-b.";
 
-  /**
-   * Fields that are no tenant's: the log of the controllers has a topic's name, the same for all.
-   */
+  /** These fields name the KRaft metadata log, which belongs to no tenant. */
   private static final Set<String> LEFT_ALONE =
       Set.of("DescribeQuorumRequest:Topics.TopicName", "DescribeQuorumResponse:Topics.TopicName");
 
   /**
-   * Fields that hold names though the specifications do not say so, with what becomes of "it" on
-   * the way to the broker.
+   * Name fields without an entity type in the specification, mapped to the broker-side form of the
+   * value "it".
    */
   private static final Map<String, String> NAMES_AS_WELL =
       Map.ofEntries(
@@ -68,11 +66,14 @@ class EveryNameTest {
           Map.entry("DeleteAclsRequest:Filters.ResourceNameFilter", "team-a.it"),
           Map.entry("DeleteAclsResponse:FilterResults.MatchingAcls.ResourceName", "team-a.it"));
 
-  /** From which version on: before, only subscriptions to client metrics were listed. */
+  /**
+   * The first version in which a field is a name. ListConfigResources v0 lists only client metrics
+   * subscriptions.
+   */
   private static final Map<String, Short> SINCE =
       Map.of("ListConfigResourcesResponse:ConfigResources.ResourceName", (short) 1);
 
-  /** Named topics or groups, on a broker's listener, but only brokers send them (KIP-932). */
+  /** Available on broker listeners, but sent only by brokers (KIP-932). */
   private static final Set<ApiKeys> BETWEEN_BROKERS =
       EnumSet.of(
           ApiKeys.INITIALIZE_SHARE_GROUP_STATE,

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Brokers match whole names with RE2/J. */
+/** Matches entire names with RE2/J, as brokers do. */
 class PrefixedPatternTest {
 
   private static final Prefix PREFIX = new Prefix("team-a.");

@@ -16,10 +16,9 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** Kafka's own specification of a message, and messages filled in by it. */
+/** Loads Kafka's JSON specification of a message and generates messages from it. */
 final class Specification {
 
-  /** What Kafka says that a field names. */
   private static final Set<String> NAMES = Set.of("topicName", "groupId", "transactionalId");
 
   private static final JsonMapper JSON =
@@ -63,10 +62,9 @@ final class Specification {
     return name;
   }
 
-  /** A field that holds text: its path, the message's version, whether Kafka says it is a name. */
+  /** A string field in one version of the message. */
   record Field(String path, short version, boolean isName) {}
 
-  /** The fields that hold text in some version. */
   List<Field> texts(short version) {
     var fields = new ArrayList<Field>();
     filled(
@@ -78,7 +76,7 @@ final class Specification {
     return fields;
   }
 
-  /** A message with a value in every field, and one element in every list. */
+  /** Returns a message with a value in every field and one element in every array. */
   JsonNode filled(short version, Function<Field, String> text) {
     return object(root.path("fields"), "", version, text);
   }
@@ -142,7 +140,6 @@ final class Specification {
         && version <= Integer.parseInt(ends[ends.length - 1]);
   }
 
-  /** From JSON, by Kafka's own converter. */
   ApiMessage read(JsonNode json, short version) {
     try {
       return (ApiMessage)
@@ -152,7 +149,6 @@ final class Specification {
     }
   }
 
-  /** To JSON, by Kafka's own converter. */
   JsonNode written(ApiMessage message, short version) {
     for (var method : converter().getMethods()) {
       if (method.getName().equals("write") && method.getParameterCount() == 2) {

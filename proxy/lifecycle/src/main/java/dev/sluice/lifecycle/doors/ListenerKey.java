@@ -4,21 +4,23 @@ import dev.sluice.lifecycle.reload.BindAddress;
 import java.util.Comparator;
 
 /**
- * What makes a door the same as another.
+ * Identifies a listener.
  *
- * @param names by which its clients ask for it at a place that is shared; empty: they just arrive
+ * @param names the SNI host names that select it on a shared port; empty for an exclusive port
  */
 public record ListenerKey(BindAddress place, String names) implements Comparable<ListenerKey> {
 
   private static final Comparator<ListenerKey> ORDER =
       Comparator.comparing(ListenerKey::place).thenComparing(ListenerKey::names);
 
-  /** Of somebody who shares it with nobody. */
+  /** Creates the key of a listener on an exclusive port. */
   public ListenerKey(BindAddress place) {
     this(place, "");
   }
 
-  /** Whether whoever arrives at its port at a narrower address arrives here when that is closed. */
+  /**
+   * Returns whether this listener gets the connections of a closed specific address on its port.
+   */
   boolean isWide() {
     return place.isEverywhere() && !place.shared();
   }

@@ -18,36 +18,38 @@ import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
 /**
- * The open doors of one virtual cluster. A door is open while a generation names it. When none does
- * any more it lingers, for clients that have heard of it and not yet of another, where
+ * The open listeners of one virtual cluster.
+ *
+ * <p>A listener is open while a generation references it. It then lingers for clients with stale
+ * metadata, provided that:
  *
  * <ul>
- *   <li>somebody was admitted there, so that clients know it;
- *   <li>its gateway is still there, and reached at that address: who takes away a gateway, or the
- *       address of one, wants nobody to come that way any more;
- *   <li>its port is not listened on in another way.
+ *   <li>it was active at some point, so clients may know it;
+ *   <li>its gateway still exists on the same local address, because removing a gateway or an
+ *       address is meant to revoke access;
+ *   <li>no active listener conflicts with it.
  * </ul>
  *
- * <p>It is closed after {@link #LONGEST}, or as soon as somebody else wants its place, or nobody
- * names any door of the cluster.
+ * <p>A lingering listener closes after {@link #LONGEST}, when its address is needed, or when none
+ * of the cluster's listeners is referenced.
  *
- * @param standing of each open door
- * @param served the gateway to which each door belongs that is named by who is admitted; empty:
- *     nobody is
+ * @param standing the state of each open listener
+ * @param served the gateway name for each listener of the serving generation; empty if none is
+ *     serving
  */
 public record ListenerSet(
     SortedMap<ListenerKey, ListenerState> standing, SortedMap<ListenerKey, String> served) {
 
   /**
-   * For how long a door lingers: after that every client has asked for metadata again (the default
-   * of {@code metadata.max.age.ms}, and of {@code topic.metadata.refresh.interval.ms}).
+   * The time a listener lingers. Matches the defaults of {@code metadata.max.age.ms} and {@code
+   * topic.metadata.refresh.interval.ms}, after which clients have refreshed their metadata.
    */
   public static final Duration LONGEST = Duration.ofMinutes(5);
 
-  /** How many doors linger; when there are more the oldest are closed. */
+  /** The maximum number of lingering listeners. The oldest are closed first. */
   public static final int MOST_LINGERING = 1_000;
 
-  /** None is open. */
+  /** The set without listeners. */
   public static final ListenerSet NONE = new ListenerSet(new TreeMap<>(), new TreeMap<>());
 
   public ListenerSet {
@@ -56,11 +58,11 @@ public record ListenerSet(
   }
 
   /**
-   * What follows.
+   * The new set and the socket changes it requires.
    *
-   * @param opening doors to be opened
-   * @param leaving doors that linger from now on
-   * @param closing doors to be closed; they are forgotten
+   * @param opening the listeners to bind
+   * @param leaving the listeners that start lingering
+   * @param closing the listeners to close, which are no longer in the set
    */
   public record Turn(
       ListenerSet doors,
@@ -68,9 +70,7 @@ public record ListenerSet(
       SortedSet<ListenerKey> leaving,
       SortedSet<ListenerKey> closing) {}
 
-  // ---- what happens --------------------------------------------------------------------------
-
-  /** A generation names these, each once. */
+  /** Adds a generation's references to the given listeners, which must be distinct. */
   public Turn named(Collection<ListenerKey> wanted) {
     var next = new TreeMap<>(standing);
     var opening = new TreeSet<ListenerKey>();
@@ -83,7 +83,7 @@ public record ListenerSet(
     return new Turn(new ListenerSet(next, served), opening, new TreeSet<>(), new TreeSet<>());
   }
 
-  /** A generation names these no more. Those that were closed over its head are passed over. */
+  /** Removes a generation's references, ignoring listeners that are already closed. */
   public Turn unnamed(Collection<ListenerKey> left, Instant now) {
     var next = new TreeMap<>(standing);
     left.forEach(door -> next.computeIfPresent(door, (_, before) -> before.unnamed()));
@@ -91,9 +91,9 @@ public record ListenerSet(
   }
 
   /**
-   * A generation is admitted: whatever door clients arrive at, it serves them.
+   * Records that a generation now serves connections from all open listeners.
    *
-   * @param named the doors that it names, with their gateways
+   * @param named the gateway name for each of the generation's listeners
    */
   public Turn admitted(SortedMap<ListenerKey, String> named, Instant now) {
     var next = new TreeMap<>(standing);
@@ -102,26 +102,30 @@ public record ListenerSet(
     return settled(next, named, now);
   }
 
-  /** Nobody is admitted: who arrives waits. What lingers stays, and nothing begins to. */
+  /**
+   * Records that no generation is serving. Lingering listeners stay open, but no others start
+   * lingering.
+   */
   public ListenerSet held() {
     return new ListenerSet(standing, new TreeMap<>());
   }
 
-  /** These could not be opened: nobody listens there, whoever names them. */
+  /** Removes listeners that could not be bound, even if they are referenced. */
   public Turn failed(Collection<ListenerKey> refused) {
     var next = new TreeMap<>(standing);
     refused.forEach(next::remove);
     return turn(next, served);
   }
 
-  /** Somebody else wants to listen at these places, and gets those that are only lingered at. */
+  /** Closes unreferenced listeners that conflict with addresses another cluster needs. */
   public Turn wanted(Collection<BindAddress> places, Instant now) {
     return givenUp(places, BindAddress::meets, now);
   }
 
   /**
-   * A generation of its own wants to: what is lingered at gives way where one of the two shares its
-   * port by names and the other does not. Otherwise both can be listened on, or are the same.
+   * Closes unreferenced listeners that conflict with a new generation of this cluster. Only a
+   * change between an SNI port and an exclusive port conflicts; other listeners coexist or are
+   * reused.
    */
   public Turn wantedByItself(Collection<BindAddress> places, Instant now) {
     return givenUp(places, (one, other) -> one.shared() != other.shared() && one.meets(other), now);
@@ -142,30 +146,28 @@ public record ListenerSet(
     return settled(next, served, now);
   }
 
-  /** Time has passed: see {@link #next}. */
+  /** Closes lingering listeners that have expired. Call this at {@link #next}. */
   public Turn at(Instant now) {
     return settled(new TreeMap<>(standing), served, now);
   }
 
-  /** All of them are closed, whoever names them. */
+  /** Closes all listeners, even if they are referenced. */
   public Turn shut() {
     return turn(new TreeMap<>(), new TreeMap<>());
   }
 
-  // ---- what can be seen ----------------------------------------------------------------------
-
-  /** When the next of those that linger is to be closed. */
+  /** Returns the earliest expiry time of a lingering listener. */
   public Optional<Instant> next() {
     return lingering().values().stream().min(Comparator.naturalOrder());
   }
 
-  /** Whether a door is one of those. */
+  /** Returns whether the listener is lingering. */
   public boolean lingers(ListenerKey door) {
     var one = standing.get(door);
     return one != null && one.lingers();
   }
 
-  /** The doors that linger, and until when. */
+  /** Returns the lingering listeners and their expiry times. */
   public SortedMap<ListenerKey, Instant> lingering() {
     var lingering = new TreeMap<ListenerKey, Instant>();
     standing.forEach(
@@ -176,8 +178,6 @@ public record ListenerSet(
         });
     return lingering;
   }
-
-  // ---- what stays ----------------------------------------------------------------------------
 
   private Turn settled(
       SortedMap<ListenerKey, ListenerState> next,
@@ -203,7 +203,8 @@ public record ListenerSet(
         });
     for (var door : left.keySet()) {
       var end = Optional.ofNullable(ends.get(door));
-      // The kernel has queued clients at a narrower one, and would reset them.
+      // Keep a listener covered by a wildcard open: closing it would reset the connections in its
+      // accept queue.
       if (end.isPresent() || covering.contains(door.place().port())) {
         next.computeIfPresent(door, (_, one) -> one.until(end));
       } else {

@@ -4,23 +4,23 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * How it stands with one door that is open.
+ * The state of an open listener.
  *
- * @param names how many generations name it
- * @param gateway whose address it was when somebody was last admitted there; empty: nobody ever was
- * @param until when it is closed at the latest; only of one that lingers, or did until it was named
- *     again by a generation that has not taken over
+ * @param names the number of generations that reference it
+ * @param gateway the gateway it last served, or empty if it was never active
+ * @param until the end of its linger period; kept when it is referenced again, until that
+ *     generation serves
  */
 public record ListenerState(int names, Optional<String> gateway, Optional<Instant> until) {
 
   static final ListenerState NEW = new ListenerState(0, Optional.empty(), Optional.empty());
 
-  /** Whether some generation wants its clients there. */
+  /** Returns whether any generation references the listener. */
   public boolean isNamed() {
     return names > 0;
   }
 
-  /** Whether it is open only for those who do not know yet where else to go. */
+  /** Returns whether the listener is open only for clients with stale metadata. */
   public boolean lingers() {
     return !isNamed() && until.isPresent();
   }

@@ -12,16 +12,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 
-/** Where a virtual cluster can be reached by what is admitted. */
+/** Indexes the addresses of the serving generation to decide which listeners may linger. */
 final class ReachableEndpoints {
 
   private final Map<String, Set<String>> addresses = new HashMap<>();
   private final Set<String> everywhere = new HashSet<>();
   private final Map<Integer, List<BindAddress>> byPort = new HashMap<>();
 
-  /**
-   * @param served gateways by the doors of who is admitted; empty: nobody is
-   */
   ReachableEndpoints(SortedMap<ListenerKey, String> served) {
     served.forEach(
         (door, gateway) -> {
@@ -34,7 +31,7 @@ final class ReachableEndpoints {
         });
   }
 
-  /** When a door that nobody names closes at the latest; empty: it does not linger. */
+  /** Returns when an unreferenced listener expires, or empty if it must not linger. */
   Optional<Instant> end(ListenerKey door, ListenerState one, Instant now) {
     if (addresses.isEmpty()) {
       return one.until();

@@ -1,23 +1,23 @@
 package dev.sluice.lifecycle.quiesce;
 
-/** What can happen while the connections of one client are marked node by node. */
+/** An event that affects the order in which one client's connections are quiesced. */
 public sealed interface ClientDrainEvent {
 
-  /** When, in nanoseconds. Never before the one told last. */
+  /** Returns the event time in nanoseconds. Must not precede the previous event. */
   long at();
 
-  /** Another connection of the client is to be marked, in its turn. */
+  /** Another connection of the client must be quiesced. */
   record Joined(long at, ConnectionKey link) implements ClientDrainEvent {}
 
-  /** A connection of the client is closed. */
+  /** A connection of the client closed. */
   record ConnectionClosed(long at, long connection) implements ClientDrainEvent {}
 
-  /** The client has connected to a node anew and got one answer. */
+  /** The client reconnected to a node and received a response. */
   record ReturnAnswered(long at, int node) implements ClientDrainEvent {}
 
-  /** The time that was asked for has come; harmless if it has not. */
+  /** The timer fired. Early or spurious timers are harmless. */
   record TimerRang(long at) implements ClientDrainEvent {}
 
-  /** All has to be marked sooner. */
+  /** All connections must start quiescing by an earlier deadline. */
   record MarkBySooner(long at, long markBy) implements ClientDrainEvent {}
 }

@@ -4,11 +4,10 @@ import java.util.List;
 import java.util.SortedSet;
 
 /**
- * How far the marking of one client's connections has come, node by node. A value.
+ * The progress of quiescing one client's connections node by node.
  *
- * @param ahead the nodes whose connections are not marked yet, in order
- * @param pacing how fast it goes on
- * @param waitsRanOut how often the client had not come back to a node before the next one
+ * @param ahead the nodes whose connections have not started quiescing, in order
+ * @param waitsRanOut how often the drain moved on before the client had reconnected
  */
 public record ClientDrainState(
     ConnectionKey.ClientKey client,
@@ -21,46 +20,47 @@ public record ClientDrainState(
     ahead = List.copyOf(ahead);
   }
 
-  /** When whatever is ahead is marked at once, in nanoseconds. */
+  /** Returns when all remaining connections start quiescing, in nanoseconds. */
   long markBy() {
     return pacing.markBy();
   }
 
-  /** Whether all connections of the client are marked. */
+  /** Returns whether all of the client's connections have started quiescing. */
   public boolean isDone() {
     return standing instanceof Standing.Done;
   }
 
-  /** All connections of the client to one node. */
+  /** The client's connections to one node. */
   public record Stop(int node, List<Long> connections) {
     public Stop {
       connections = List.copyOf(connections);
     }
   }
 
-  /** What is waited for. */
+  /** The condition the drain is waiting for. */
   public sealed interface Standing {
 
-    /** Its turn: clients begin a little apart. */
+    /** Waiting for the client's staggered start time. */
     record NotBegun(long beginAt) implements Standing {}
 
     /**
-     * The connections to a node are marked, and have to close.
+     * Waiting for the connections to a node to close.
      *
-     * @param open those that have not
-     * @param returned whether the client has been answered at that node by the new generation
-     * @param until when the next node comes whatever happens
+     * @param open the IDs of the connections that are still open
+     * @param returned whether the client has received a response from this node through the new
+     *     generation
+     * @param until when to move on to the next node regardless
      */
     record Closing(int node, SortedSet<Long> open, boolean returned, long until)
         implements Standing {}
 
-    /** They are closed; the client has to come back to that node and get an answer. */
+    /** Waiting for the client to reconnect to the node and receive a response. */
     record AwaitingReturn(int node, long until) implements Standing {}
 
-    /** It is back, and was answered: it has a moment to take notice. */
+    /** Waiting for the reconnected client to register that the node is up. */
     record Settling(long until) implements Standing {}
 
-    /** Nothing: all is marked. */
+    /** All connections have started quiescing. */
     record Done() implements Standing {}
   }
 }

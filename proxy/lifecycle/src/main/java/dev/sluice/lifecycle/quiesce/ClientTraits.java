@@ -3,28 +3,28 @@ package dev.sluice.lifecycle.quiesce;
 import java.time.Duration;
 
 /**
- * What is known of the client at the mark.
+ * The properties of a client that affect how its connection is quiesced.
  *
- * @param courtesy whether it is known to stop sending when it is throttled
- * @param roundTrip between proxy and client, in nanoseconds; 0 where it is not known
+ * @param courtesy whether the client stops sending when throttled
+ * @param roundTrip the round-trip time to the client, or 0 if unknown
  * @param sharing whether the connection has been used for share groups
  */
 public record ClientTraits(Courtesy courtesy, long roundTrip, boolean sharing) {
 
-  /** What becomes of a request to pause. */
+  /** A client's reaction to {@code throttle_time_ms} (KIP-219). */
   public enum Courtesy {
-    /** Known to pause: Java, franz-go, sarama. Never suspected. */
+    /** Known to stop sending: the Java client, franz-go and sarama. */
     HONOURS,
-    /** Believed to pause, until a request comes while it should not. */
+    /** Assumed to stop sending until a request arrives during the throttle period. */
     UNKNOWN,
-    /** Known not to pause: librdkafka. */
+    /** Known to keep sending: librdkafka. */
     IGNORES
   }
 
-  /** A client of which nothing is known. */
+  /** The traits of an unidentified client. */
   public static final ClientTraits UNKNOWN = new ClientTraits(Courtesy.UNKNOWN, 0, false);
 
-  /** The same, as one that is not asked to pause. */
+  /** Returns a copy for a client that should not be throttled. */
   public ClientTraits thatIgnoresPauses() {
     return new ClientTraits(Courtesy.IGNORES, roundTrip, sharing);
   }
@@ -33,12 +33,12 @@ public record ClientTraits(Courtesy courtesy, long roundTrip, boolean sharing) {
     return sharing ? this : new ClientTraits(courtesy, roundTrip, true);
   }
 
-  /** How long requests may still come in that were sent before the client knew of the pause. */
+  /** Returns how long requests sent before the client saw the throttle may keep arriving. */
   long stragglers() {
     return Math.max(roundTrip, QuiesceLimits.SILENCE.toNanos());
   }
 
-  /** The pause for this client: a slow line gets a longer one, within the bounds. */
+  /** Returns the throttle time, extended up to the maximum for high-latency clients. */
   long pause(QuiesceOptions terms) {
     long needed = stragglers() + QuiesceLimits.SILENCE.plus(QuiesceLimits.CLOSE_MARGIN).toNanos();
     return Math.min(Math.max(terms.pause(), needed), QuiesceLimits.MAX_PAUSE.toNanos());

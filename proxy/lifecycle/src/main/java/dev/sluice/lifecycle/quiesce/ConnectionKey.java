@@ -1,17 +1,17 @@
 package dev.sluice.lifecycle.quiesce;
 
 /**
- * A connection, as far as the order of marking depends on it.
+ * Identifies a connection for drain ordering.
  *
- * @param connection what the shell knows it by; unique within the drain
- * @param node the broker that the client reached, or {@link #BOOTSTRAP}
+ * @param connection an ID that is unique within the drain
+ * @param node the broker's node ID, or {@link #BOOTSTRAP}
  */
 public record ConnectionKey(long connection, ClientKey client, int node) {
 
-  /** No broker in particular. Nobody comes back to it. */
+  /** The node ID of a bootstrap connection, which clients are not expected to reopen. */
   public static final int BOOTSTRAP = -1;
 
-  /** What makes connections those of one client: its id and the address it comes from. */
+  /** Identifies a client by client ID and source address. */
   public record ClientKey(String clientId, String address) implements Comparable<ClientKey> {
     @Override
     public int compareTo(ClientKey other) {

@@ -1,14 +1,14 @@
 package dev.sluice.lifecycle.quiesce;
 
-/** What was told, and is left unread until reading is resumed; nothing is read behind it. */
+/** A request that is left unread, along with everything after it, until reading resumes. */
 public sealed interface DeferredRequest {
 
-  /** Nothing. */
+  /** No request is deferred. */
   record Nothing() implements DeferredRequest {}
 
-  /** A request that gets an answer. */
+  /** A request that expects a response. */
   record Asking(RequestSummary request) implements DeferredRequest {}
 
-  /** A request that gets none. */
+  /** A produce request with {@code acks=0}. */
   record OneWay() implements DeferredRequest {}
 }

@@ -12,22 +12,22 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * In which order the connections of a virtual cluster are marked: those of one client node by node,
- * so that it has always somebody to talk to; different clients side by side, begun a little apart.
- * One client's tour knows nothing of another's.
+ * Decides the order in which a virtual cluster's connections are quiesced.
  *
- * <p>It ends whatever clients do: each node gets an equal share of the time that is left, and
- * whatever is not marked by {@link DrainPacing#markBy} is marked then.
+ * <p>Each client is drained node by node so that it always has a broker available. Clients are
+ * drained independently, with staggered starts.
+ *
+ * <p>Each node gets an equal share of the remaining time. At {@link DrainPacing#markBy}, all
+ * remaining connections start quiescing regardless of client behavior.
  */
 public final class DrainOrder {
 
-  /** How far apart clients begin, on average. */
+  /** The average interval between client starts. */
   public static final Duration SPREAD_PER_CLIENT = Duration.ofMillis(1);
 
-  /** Within what time all clients have begun, however many they are. */
+  /** The maximum time over which client starts are spread. */
   public static final Duration MAX_SPREAD = Duration.ofSeconds(1);
 
-  /** How many pauses it takes to close a connection once it is marked. */
   private static final int PAUSES_TO_CLOSE = 4;
 
   private static final Standing DONE = new Standing.Done();
@@ -35,10 +35,10 @@ public final class DrainOrder {
   private DrainOrder() {}
 
   /**
-   * What comes of an event.
+   * The result of an event.
    *
-   * @param marks the connections to mark now, in order
-   * @param ringAt when to tell {@link ClientDrainEvent.TimerRang}; empty once all is marked
+   * @param marks the IDs of the connections to start quiescing now, in order
+   * @param ringAt when to send {@link ClientDrainEvent.TimerRang}; empty when done
    */
   public record Step(ClientDrainState tour, List<Long> marks, OptionalLong ringAt) {
     public Step {
@@ -46,15 +46,15 @@ public final class DrainOrder {
     }
   }
 
-  /** By when a connection has to be marked to be closed in silence before the grace is over. */
+  /** Returns the latest time a connection can start quiescing and close within the grace period. */
   public static long markBy(QuiesceOptions terms) {
     return terms.grace() - PAUSES_TO_CLOSE * terms.pause();
   }
 
   /**
-   * A tour for each client, in the order of clients; each waits for its beginning.
+   * Returns the initial result for each client, sorted by client.
    *
-   * @param chance decides how far apart clients begin
+   * @param chance determines the staggered start times
    */
   public static List<Step> begin(
       long at, Collection<ConnectionKey> links, DrainPacing pacing, long chance) {
@@ -78,7 +78,7 @@ public final class DrainOrder {
     return steps;
   }
 
-  /** What follows from an event. Never throws. */
+  /** Returns the result of an event in the given state. Never throws. */
   public static Step on(ClientDrainState tour, ClientDrainEvent event) {
     return switch (event) {
       case ClientDrainEvent.TimerRang(long at) -> goOn(tour, at);
@@ -141,7 +141,7 @@ public final class DrainOrder {
     return new Step(tour, List.of(), OptionalLong.of(first ? tour.markBy() : until));
   }
 
-  /** Marks the next node's connections; all that is left once there is no time for more. */
+  /** Starts quiescing the next node's connections, or all remaining ones if time has run out. */
   private static Step next(ClientDrainState tour, long at, int ranOut) {
     var ahead = tour.ahead();
     int waits = ahead.isEmpty() ? tour.waitsRanOut() : tour.waitsRanOut() + ranOut;
@@ -165,8 +165,8 @@ public final class DrainOrder {
   }
 
   /**
-   * Its node's turn comes in the order of nodes. Where all were marked, the client gets the time to
-   * come back to the last of them.
+   * Adds a connection in node order. If the drain was done, the client first gets time to reconnect
+   * to the last node.
    */
   private static ClientDrainState with(ClientDrainState tour, ConnectionKey link, long at) {
     SortedMap<Integer, List<Long>> ahead = new TreeMap<>();
@@ -216,13 +216,13 @@ public final class DrainOrder {
         tour.client(), tour.ahead(), standing, tour.pacing(), tour.waitsRanOut());
   }
 
-  /** Never more than a tenth of the time. */
+  /** Returns the window for client starts, at most a tenth of the available time. */
   private static long spread(int clients, long time) {
     long wanted = (clients - 1L) * SPREAD_PER_CLIENT.toNanos();
     return Math.min(Math.min(wanted, MAX_SPREAD.toNanos()), time / 10);
   }
 
-  /** From 0 to below 1, evenly: the finaliser of SplitMix64 (Steele, Lea, Flood 2014). */
+  /** Returns a uniform value in [0, 1) using the SplitMix64 finalizer (Steele, Lea, Flood 2014). */
   private static double fraction(long chance, int client) {
     long mixed = chance + (client + 1L) * 0x9E37_79B9_7F4A_7C15L;
     mixed = (mixed ^ (mixed >>> 30)) * 0xBF58_476D_1CE4_E5B9L;

@@ -1,11 +1,10 @@
 package dev.sluice.lifecycle.quiesce;
 
 /**
- * How fast {@link DrainOrder} goes on.
+ * Timing settings for {@link DrainOrder}.
  *
- * @param markBy when whatever is ahead is marked at once, in nanoseconds
- * @param reconnectWait how long a client may take to come back to a node and be answered there, in
- *     nanoseconds
+ * @param markBy when all remaining connections start quiescing, in nanoseconds
+ * @param reconnectWait how long to wait for a client to reconnect to a node and receive a response
  */
 public record DrainPacing(long markBy, long reconnectWait) {
 

@@ -1,28 +1,28 @@
 package dev.sluice.lifecycle.quiesce;
 
 /**
- * A request whose response has not left for the client.
+ * A request whose response has not been written to the client's socket.
  *
- * @param readAt when its first byte was read
- * @param answerAt when the proxy's own answer is due; of meaning while held
+ * @param readAt when its first byte was read, in nanoseconds
+ * @param answerAt when the local response is due; only meaningful while the request is held
  */
 public record PendingRequest(RequestSummary request, Stage stage, long readAt, long answerAt) {
 
-  /** How far it is. */
+  /** The processing stage of a request. */
   public enum Stage {
-    /** With the broker. */
+    /** Sent to the broker. */
     FORWARDED,
-    /** Not forwarded, never will be; the proxy's own answer is due in a moment. */
+    /** Never forwarded; waiting for a local response. */
     HELD,
-    /** Its response is on its way through. */
+    /** The response is being streamed to the client. */
     ANSWERING,
-    /** The last byte of its response was handed to the client's channel. */
+    /** The complete response has been passed to the client channel. */
     ANSWERED,
-    /** Nobody answers it any more. */
+    /** No response will be sent. */
     ABANDONED
   }
 
-  /** As a shell hands over what was in flight at the mark. */
+  /** Creates an entry for a request that was in flight when quiescing started. */
   public static PendingRequest of(RequestSummary request, Stage stage, long readAt) {
     return new PendingRequest(request, stage, readAt, readAt);
   }
@@ -31,7 +31,7 @@ public record PendingRequest(RequestSummary request, Stage stage, long readAt, l
     return new PendingRequest(request, next, readAt, answerAt);
   }
 
-  /** Whether the broker may sit on it for longer than until then. */
+  /** Returns whether the broker may delay the response past the deadline. */
   boolean outlasts(long end) {
     return readAt + request.maxWait() - end > 0;
   }

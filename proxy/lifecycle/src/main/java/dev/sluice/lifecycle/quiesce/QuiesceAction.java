@@ -1,58 +1,58 @@
 package dev.sluice.lifecycle.quiesce;
 
-/** What the shell has to do, in the order given. */
+/** A side effect that the runtime executes, in order, on a quiescing connection. */
 public sealed interface QuiesceAction {
 
-  /** Pass the request that was just told on to the broker, to its last byte. */
+  /** Forwards the current request to the broker. */
   record Forward() implements QuiesceAction {}
 
-  /** Keep the request that was just told: it is not forwarded, {@link Answer} will come for it. */
+  /** Holds the current request without forwarding it. {@link Answer} follows later. */
   record Hold(long number) implements QuiesceAction {}
 
   /**
-   * Leave the request that was just told unread, and everything behind it; tell it anew after
+   * Leaves the current request and everything after it unread. The runtime reports it again after
    * {@link ResumeReading} or {@link SendEnd}.
    */
   record Park() implements QuiesceAction {}
 
-  /** Read the request that was just told to its end and forget it: it gets no answer. */
+  /** Reads and discards the current request without responding. */
   record Discard() implements QuiesceAction {}
 
   /**
-   * Answer in the broker's place, now: its turn has come. Tell {@link QuiesceEvent.Answered} for
-   * it. If it was forwarded the broker's response is still to come, and will be dropped.
+   * Sends a local response, then reports {@link QuiesceEvent.Answered}. If the request was
+   * forwarded, the broker's response is dropped later.
    *
-   * @param throttle the pause to ask for in it, in nanoseconds; 0 for none
+   * @param throttle the throttle time to set, or 0 for none
    */
   record Answer(long number, long throttle) implements QuiesceAction {}
 
-  /** Pass the response that has just come, as it is. */
+  /** Forwards the current response unchanged. */
   record Pass(long number) implements QuiesceAction {}
 
-  /** Pass the response that has just come, with this pause in place of its own. */
+  /** Forwards the current response with its {@code throttle_time_ms} replaced. */
   record Stamp(long number, long throttle) implements QuiesceAction {}
 
-  /** Drop the response that has just come: its request was answered in the broker's place. */
+  /** Drops the current response because the request was answered locally. */
   record Drop(long number) implements QuiesceAction {}
 
-  /** Finish the frame that is being read, and read nothing further. */
+  /** Stops reading after the current frame. */
   record StopReading() implements QuiesceAction {}
 
-  /** Read on, beginning with what was parked. */
+  /** Resumes reading, starting with the deferred request. */
   record ResumeReading() implements QuiesceAction {}
 
-  /** Put the new generation behind the connection: nothing is in flight. */
+  /** Switches the connection to the new generation. No requests are in flight. */
   record Switch() implements QuiesceAction {}
 
   /**
-   * Tell the client the end once all is written, and read on, beginning with what was parked, to
-   * the client's own. The upstream connection stays for one-way requests that come yet.
+   * Shuts down output after pending writes and reads until EOF, starting with the deferred request.
+   * The upstream connection stays open for late {@code acks=0} requests.
    */
   record SendEnd() implements QuiesceAction {}
 
-  /** Close both sockets; of the upstream one first write what was handed to it. */
+  /** Closes both channels after flushing pending upstream writes. */
   record Close() implements QuiesceAction {}
 
-  /** Tell {@link QuiesceEvent.TimerRang} then; the time asked for before is void. */
+  /** Schedules {@link QuiesceEvent.TimerRang}, replacing the previous timer. */
   record RingAt(long at) implements QuiesceAction {}
 }

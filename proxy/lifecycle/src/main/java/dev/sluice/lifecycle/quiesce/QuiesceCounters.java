@@ -6,16 +6,11 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/**
- * What is counted of a connection. Lives as long as the {@link QuiesceResultBuilder} that counts.
- */
+/** Accumulates a connection's report while one {@link QuiesceResultBuilder} is in use. */
 final class QuiesceCounters {
 
   private QuiesceReport report;
 
-  /**
-   * @param report what is counted so far
-   */
   QuiesceCounters(QuiesceReport report) {
     this.report = report;
   }
@@ -36,7 +31,7 @@ final class QuiesceCounters {
     add(counting(0, 0, 0, count, 0));
   }
 
-  /** The connection ends while a request was partly read. */
+  /** Records that the connection closed with a partially read request. */
   void endedWithinRequest() {
     add(counting(0, 0, 0, 0, 1));
   }
@@ -57,7 +52,6 @@ final class QuiesceCounters {
     return report;
   }
 
-  /** With how it ended, and how long it took. */
   QuiesceReport concluded(Optional<QuiesceOutcome> outcome, Duration took) {
     var outcomes = new TreeMap<QuiesceOutcome, Integer>();
     outcome.ifPresent(how -> outcomes.put(how, 1));

@@ -3,12 +3,12 @@ package dev.sluice.lifecycle.quiesce;
 import dev.sluice.lifecycle.quiesce.PendingRequest.Stage;
 import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
 
-/** When something may follow from time alone. */
+/** Computes when a quiescing connection's timer must fire. */
 final class QuiesceDeadlines {
 
   private QuiesceDeadlines() {}
 
-  /** The next such time: the deadline at the latest. */
+  /** Returns the next time a rule may apply without I/O, no later than the drain deadline. */
   static long next(QuiesceResultBuilder turn) {
     long next = turn.terms.deadline();
     next = sooner(turn, next, turn.terms.grace());
@@ -41,7 +41,7 @@ final class QuiesceDeadlines {
     return next;
   }
 
-  /** The sooner of two, as far as it is still to come. */
+  /** Returns the earlier time, ignoring a candidate that has already passed. */
   private static long sooner(QuiesceResultBuilder turn, long one, long other) {
     return turn.isPast(other) || other - one > 0 ? one : other;
   }

@@ -2,20 +2,20 @@ package dev.sluice.lifecycle.quiesce;
 
 import java.util.List;
 
-/** What can happen to a connection that goes quiet. */
+/** An input to the state machine that quiesces a connection. */
 public sealed interface QuiesceEvent {
 
-  /** When it happened, in nanoseconds. Never before the one told last. */
+  /** Returns the event time in nanoseconds. Must not precede the previous event. */
   long at();
 
   /**
-   * It is to go quiet.
+   * The connection must start quiescing.
    *
-   * @param inFlight in the order of reading; each forwarded, answering or answered
-   * @param oneWays how many one-way requests were read and not yet written upstream
-   * @param movedAt when a byte was last read from or written to the client
-   * @param whole as in {@link BytesRead}
-   * @param greeted whether the client has had the answer to some request beyond the handshake
+   * @param inFlight the forwarded requests whose responses are not yet written, in request order
+   * @param oneWays the number of {@code acks=0} requests read but not yet written upstream
+   * @param movedAt the time of the last client read or write
+   * @param whole see {@link BytesRead}
+   * @param greeted whether the client has received a response beyond the handshake
    */
   record Marked(
       long at,
@@ -32,63 +32,63 @@ public sealed interface QuiesceEvent {
     }
   }
 
-  /** It is to be quiet sooner, or in a stronger way: removal overtook a reload. */
+  /** An earlier deadline or a stronger mode applies, as when removal supersedes a reload. */
   record TermsTightened(long at, QuiesceOptions terms) implements QuiesceEvent {}
 
-  /** The header of a request was read, and nothing of it forwarded. */
+  /** A request header was read and nothing has been forwarded yet. */
   record RequestRead(long at, RequestSummary request) implements QuiesceEvent {}
 
-  /** The header of a request was read that gets no answer. */
+  /** The header of a produce request with {@code acks=0} was read. */
   record OneWayRead(long at) implements QuiesceEvent {}
 
   /**
-   * A burst of reading has ended, or what was parked was told anew.
+   * A read batch completed, or the deferred request was reported again.
    *
-   * @param whole whether all that was read is requests that were told, and read to their last byte
+   * @param whole whether all bytes read belong to complete, reported requests
    */
   record BytesRead(long at, boolean whole) implements QuiesceEvent {}
 
-  /** One-way requests have left for the broker, to their last byte. */
+  /** Requests with {@code acks=0} were completely written to the broker. */
   record OneWaysWritten(long at, int count) implements QuiesceEvent {}
 
   /**
-   * The header of a broker's response has come, and nothing of it went to the client.
+   * A response header arrived from the broker and nothing has been forwarded yet.
    *
-   * @param carriesThrottle whether the client would pause if asked to in this response
-   * @param throttle for how long it asks already, in nanoseconds
+   * @param carriesThrottle whether a throttle time in this response would pause the client
+   * @param throttle the throttle time set by the broker
    */
   record ResponseCame(long at, long number, boolean carriesThrottle, long throttle)
       implements QuiesceEvent {}
 
-  /** The last byte of a response, the broker's or the proxy's own, went to the client's channel. */
+  /** The last byte of a broker or local response was passed to the client channel. */
   record Answered(long at, long number) implements QuiesceEvent {}
 
-  /** Every response to a request before this number has left for the client's socket. */
+  /** All responses before the given sequence number were written to the client's socket. */
   record Written(long at, long upTo) implements QuiesceEvent {}
 
-  /** The time that was asked for has come; harmless if it has not. */
+  /** The timer fired. Early or spurious timers are harmless. */
   record TimerRang(long at) implements QuiesceEvent {}
 
-  /** The client has sent its last byte. */
+  /** The client shut down its output. */
   record ClientEnded(long at) implements QuiesceEvent {}
 
-  /** The client's socket is gone. */
+  /** The client channel closed. */
   record ClientLost(long at) implements QuiesceEvent {}
 
-  /** The broker has sent its last byte, or its socket is gone; not that of a switch. */
+  /** The upstream channel reached EOF or closed, other than as part of a switch. */
   record UpstreamEnded(long at) implements QuiesceEvent {}
 
   /**
-   * The new generation is behind the connection.
+   * The connection now uses the new generation.
    *
-   * @param renewed whether the upstream connection is another one: what a broker still owes on the
-   *     former one never comes
+   * @param renewed whether the upstream connection was replaced, so that its outstanding responses
+   *     never arrive
    */
   record SwitchMade(long at, boolean renewed) implements QuiesceEvent {}
 
   /**
-   * The new generation could not be put behind the connection; the old one still is. If that is
-   * gone, {@link UpstreamEnded} follows.
+   * The connection remains on the previous generation. If its upstream connection is closed, {@link
+   * UpstreamEnded} follows.
    */
   record SwitchFailed(long at) implements QuiesceEvent {}
 }

@@ -7,7 +7,7 @@ import dev.sluice.lifecycle.quiesce.QuiesceOptions.Way;
 import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
 import dev.sluice.lifecycle.quiesce.RequestSummary.WhenLate;
 
-/** Takes an event in: what was read is forwarded, held, or not; what came is passed or stamped. */
+/** Applies an event to the state and decides how to handle the request or response it reports. */
 final class QuiesceEventApplier {
 
   private QuiesceEventApplier() {}
@@ -61,8 +61,6 @@ final class QuiesceEventApplier {
     }
   }
 
-  // ---- what was read -------------------------------------------------------------------------
-
   private static void request(QuiesceResultBuilder turn, RequestSummary request) {
     turn.reads(request);
     if (turn.isIn(QuiescePhase.STILLING, QuiescePhase.STILL)) {
@@ -88,7 +86,7 @@ final class QuiesceEventApplier {
     }
   }
 
-  /** Sent, as far as can be known, after the client knew that it should not. */
+  /** Returns whether the request was probably sent after the client had seen the throttle. */
   private static boolean offends(QuiesceResultBuilder turn) {
     return turn.phase == QuiescePhase.PAUSING
         && turn.client.courtesy() == Courtesy.UNKNOWN
@@ -112,7 +110,9 @@ final class QuiesceEventApplier {
     }
   }
 
-  /** From the first refusal on, so that what is refused is a suffix of the connection. */
+  /**
+   * Applies from the first rejection on, so that a later request cannot overtake a rejected one.
+   */
   private static void admitLate(QuiesceResultBuilder turn, RequestSummary request) {
     switch (request.whenLate()) {
       case ANSWERED -> hold(turn, request, turn.pauseLength(), QuiesceReason.REFUSES);
@@ -144,7 +144,7 @@ final class QuiesceEventApplier {
     turn.act(why, new QuiesceAction.Hold(request.number()));
   }
 
-  /** What is not forwarded of these is lost: the client takes it for done when it has sent it. */
+  /** Forwards whenever possible, because clients never retry a lost {@code acks=0} request. */
   private static void oneWay(QuiesceResultBuilder turn) {
     if (turn.isIn(QuiescePhase.STILLING, QuiescePhase.STILL)) {
       turn.park(new DeferredRequest.OneWay(), QuiesceReason.STILLS);
@@ -159,8 +159,6 @@ final class QuiesceEventApplier {
       turn.act(QuiesceReason.NOTED, new QuiesceAction.Forward());
     }
   }
-
-  // ---- what came -----------------------------------------------------------------------------
 
   private static void response(QuiesceResultBuilder turn, ResponseCame came) {
     var entry = turn.find(came.number()).filter(each -> each.stage() == Stage.FORWARDED);
@@ -209,8 +207,6 @@ final class QuiesceEventApplier {
     turn.pause = turn.pause.written(upTo, turn.at);
   }
 
-  // ---- what ended ----------------------------------------------------------------------------
-
   private static void upstreamEnded(QuiesceResultBuilder turn) {
     if (turn.phase == QuiescePhase.STILL || turn.upstreamEnded) {
       return;
@@ -240,7 +236,7 @@ final class QuiesceEventApplier {
     }
   }
 
-  /** What is behind it stays, so the client can be asked to come back elsewhere. */
+  /** Falls back to throttling and closing, so that the client reconnects to the new generation. */
   private static void switchFailed(QuiesceResultBuilder turn) {
     if (turn.phase == QuiescePhase.STILL) {
       turn.terms = turn.terms.by(Way.PAUSE_AND_CLOSE);

@@ -3,27 +3,24 @@ package dev.sluice.lifecycle.quiesce;
 import java.time.Duration;
 
 /**
- * What a connection is marked with.
+ * The mode and timing for quiescing a connection. All times are in nanoseconds.
  *
- * @param pause for how long the client is asked to send nothing, in nanoseconds
- * @param grace from when on new requests are refused
- * @param deadline when it is closed, whatever is left
+ * @param pause the time for which the client is throttled
+ * @param grace the end of the grace period, after which new requests are rejected
+ * @param deadline when the connection is force-closed
  */
 public record QuiesceOptions(Way way, long pause, long grace, long deadline) {
 
-  /** How it is to go quiet; the later one is the stronger. */
+  /** The ways to quiesce a connection, from weakest to strongest. */
   public enum Way {
-    /**
-     * The client's connection stays, and the broker's, too: what stands between them is switched in
-     * a moment without requests.
-     */
+    /** Switches generations between requests, keeping the client and upstream connections. */
     BETWEEN,
-    /** The client's connection stays: all that is behind it is switched in such a moment. */
+    /** Switches generations between requests and replaces the upstream connection. */
     IN_PLACE,
-    /** The client's connection ends: in a pause that the client is asked for. */
+    /** Throttles the client and closes its connection during the throttle period. */
     PAUSE_AND_CLOSE;
 
-    /** Whether the client's connection stays. */
+    /** Returns whether the client connection stays open. */
     public boolean stays() {
       return this != PAUSE_AND_CLOSE;
     }
@@ -50,10 +47,10 @@ public record QuiesceOptions(Way way, long pause, long grace, long deadline) {
   }
 
   /**
-   * The usual terms: the last part of the drain, two seconds or half of it, is for those who are
-   * still there.
+   * Creates options whose grace period ends two seconds before the deadline, or halfway through a
+   * short drain.
    *
-   * @param now when the drain began
+   * @param now the start time of the drain
    */
   public static QuiesceOptions of(Way way, Duration pause, long now, Duration drainTimeout) {
     long timeout = drainTimeout.toNanos();
@@ -61,7 +58,7 @@ public record QuiesceOptions(Way way, long pause, long grace, long deadline) {
     return new QuiesceOptions(way, pause.toNanos(), now + timeout - lastPart, now + timeout);
   }
 
-  /** Both at once: an end is stronger than a switch, and times may only come nearer. */
+  /** Merges two sets of options, taking the stronger mode and the earlier deadlines. */
   QuiesceOptions tightenedBy(QuiesceOptions other) {
     boolean nearer = other.deadline - deadline < 0;
     long sooner = other.grace - grace < 0 ? other.grace : grace;
@@ -69,17 +66,20 @@ public record QuiesceOptions(Way way, long pause, long grace, long deadline) {
         way.orStronger(other.way), other.pause, sooner, nearer ? other.deadline : deadline);
   }
 
-  /** The same times, another way. */
+  /** Returns a copy with a different mode. */
   public QuiesceOptions by(Way other) {
     return new QuiesceOptions(other, pause, grace, deadline);
   }
 
-  /** For who could stay until the grace: what is left of the time, with half of it as grace. */
+  /**
+   * Returns options for closing a connection that could not switch within the grace period. Half of
+   * the remaining time becomes its new grace period.
+   */
   QuiesceOptions lastPart() {
     return new QuiesceOptions(Way.PAUSE_AND_CLOSE, pause, grace + (deadline - grace) / 2, deadline);
   }
 
-  /** By when a poll has to end, so that there is time for a pause before the grace is over. */
+  /** Returns when fetches must complete to leave time for throttling within the grace period. */
   long pollsEndBy() {
     return grace - 2 * pause;
   }

@@ -2,24 +2,26 @@ package dev.sluice.lifecycle.quiesce;
 
 import java.util.Locale;
 
-/** How it ended for one connection. */
+/** The outcome of quiescing one connection. */
 public enum QuiesceOutcome {
-  /** Closed in silence: nothing was in flight, and the client was pausing or idle. */
+  /** Closed with no requests in flight while the client was throttled or idle. */
   QUIESCED,
-  /** As quiesced, but something was refused before. */
+  /** Quiesced after at least one request was rejected. */
   REFUSED_THEN_QUIESCED,
-  /** Switched in place: the client's connection goes on. */
+  /** Switched in place; the client connection stays open. */
   SWITCHED,
-  /** Nothing was in flight, but the client was not read any more and may have sent something. */
+  /**
+   * Closed with no requests in flight, but the client may have sent requests that were not read.
+   */
   CLOSED_UNREAD,
-  /** Closed at the deadline with something in flight. */
+  /** Force-closed at the deadline with requests in flight. */
   FORCED,
-  /** The broker closed. */
+  /** The broker closed the connection. */
   UPSTREAM_LOST,
-  /** The client closed by itself. */
+  /** The client closed the connection. */
   CLIENT_LEFT;
 
-  /** As people and metrics see it. */
+  /** Returns the name used in output and metrics. */
   public String label() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }

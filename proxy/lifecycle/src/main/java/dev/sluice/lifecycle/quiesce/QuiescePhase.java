@@ -2,34 +2,39 @@ package dev.sluice.lifecycle.quiesce;
 
 import java.util.Locale;
 
-/** What a connection is doing about going quiet. */
+/** The phases of quiescing a connection. */
 public enum QuiescePhase {
-  /** Nobody wants it to go quiet. */
+  /** Quiescing has not been requested. */
   OPEN,
-  /** Marked; the handshake and a first answer come first. */
+  /** Waiting for the handshake and the first regular response. */
   SHAKING_HANDS,
-  /** Marked; waits for a response that can ask for the pause, or for the client to be idle. */
+  /** Waiting for a response that supports throttling, or for the client to become idle. */
   MARKED,
-  /** The client was asked for a pause. What comes all the same is forwarded. */
+  /** The client is throttled. Requests that still arrive are forwarded. */
   PAUSING,
-  /** The grace is over: what is read from here on is not forwarded as a matter of course. */
+  /**
+   * The grace period has ended. New requests are handled according to their late request policy.
+   */
   REFUSING,
-  /** The client does not pause, or cannot be served: it is not read, what is in flight ends. */
+  /**
+   * Reads are suspended because the client ignores throttling or cannot be served. In-flight
+   * requests complete.
+   */
   UNREAD,
-  /** Remains on the old generation: a group that waits, or a share consumer. */
+  /** The switch is deferred by a pending group request or a share consumer. */
   STAYING,
-  /** For the switch in place: not read, what is in flight ends. */
+  /** Reads are suspended until in-flight requests complete and the switch can start. */
   STILLING,
-  /** Nothing is in flight: the switch is being made. */
+  /** The switch is in progress, with no requests in flight. */
   STILL,
-  /** The new generation is behind it. */
+  /** The connection uses the new generation. */
   SWITCHED,
-  /** The client was told the end; its own is awaited. */
+  /** Output is shut down; waiting for the client's EOF. */
   HALF_CLOSED,
-  /** Over. */
+  /** The connection is closed. */
   CLOSED;
 
-  /** As people see it: lower case. */
+  /** Returns the lowercase display name. */
   public String label() {
     return name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }

@@ -6,15 +6,14 @@ import dev.sluice.lifecycle.quiesce.QuiesceOptions.Way;
 import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
 import dev.sluice.lifecycle.quiesce.RequestSummary.WhenLate;
 
-/** What follows, once an event is taken in: phases, answers whose turn has come, the end. */
+/** Applies phase changes, due local responses and close conditions after each event. */
 final class QuiescePhaseRules {
 
-  /** What the wait for stragglers leaves of the shortest pause beside the margin. */
+  /** Keeps a window for closing between the wait for in-transit requests and the close margin. */
   private static final long LEEWAY = QuiesceLimits.SILENCE.toNanos() / 2;
 
   private QuiescePhaseRules() {}
 
-  /** The first phase of a connection that is marked. */
   static void begin(QuiesceResultBuilder turn) {
     if (turn.terms.way().stays()) {
       if (mustStay(turn)) {
@@ -31,7 +30,6 @@ final class QuiescePhaseRules {
     }
   }
 
-  /** The client has its first answer. */
   static void greet(QuiesceResultBuilder turn) {
     if (turn.phase == QuiescePhase.SHAKING_HANDS) {
       begin(turn);
@@ -56,8 +54,9 @@ final class QuiescePhaseRules {
   }
 
   /**
-   * Closing the upstream connection of a share consumer gives back the records that it holds. Where
-   * that one is kept, its polls are only not cut short: a moment between two of them will do.
+   * Returns whether a switch would disrupt a pending group request or a share consumer. Closing a
+   * share consumer's upstream connection releases its acquired records; if that connection is kept,
+   * a gap between requests is enough.
    */
   private static boolean mustStay(QuiesceResultBuilder turn) {
     boolean sharing =
@@ -69,7 +68,10 @@ final class QuiescePhaseRules {
                     each.request().kind() == Kind.GROUP_WAIT && each.stage() == Stage.FORWARDED);
   }
 
-  /** What a broker still owes on a connection that is kept would keep the client waiting, too. */
+  /**
+   * Returns whether a deferred switch turns into a close. On a retained upstream connection, an
+   * outstanding response would block the client's later requests.
+   */
   private static boolean hasToEnd(QuiesceResultBuilder turn) {
     return turn.client.sharing() || turn.terms.way() == Way.BETWEEN;
   }
@@ -93,8 +95,6 @@ final class QuiescePhaseRules {
     }
   }
 
-  // ---- answers of our own --------------------------------------------------------------------
-
   private static void answerInTurn(QuiesceResultBuilder turn, PendingRequest head) {
     if (head.stage() == Stage.HELD && turn.isPast(head.answerAt())) {
       answer(turn, head);
@@ -104,7 +104,7 @@ final class QuiescePhaseRules {
     }
   }
 
-  /** What had to wait for answers of our own goes on. */
+  /** Resumes a request that was deferred behind held requests. */
   private static void readOn(QuiesceResultBuilder turn) {
     if (!(turn.parked instanceof DeferredRequest.Nothing)
         && !turn.has(Stage.HELD)
@@ -113,7 +113,10 @@ final class QuiescePhaseRules {
     }
   }
 
-  /** What is being read is taken in first, and answered a moment later at the soonest. */
+  /**
+   * Returns whether an early response is due for the request being read. It is sent on the next
+   * timer event so that the runtime can register the request first.
+   */
   static boolean answersAtOnce(QuiesceResultBuilder turn, PendingRequest head) {
     return turn.isBeingRead(head) && head.stage() == Stage.FORWARDED && endsEarly(turn, head);
   }
@@ -131,7 +134,7 @@ final class QuiescePhaseRules {
     };
   }
 
-  /** The budget of a poll: short where the client is not read meanwhile. */
+  /** Returns when a fetch must complete. The limit is short while reads are suspended. */
   static long pollsEndBy(QuiesceResultBuilder turn) {
     return turn.isIn(QuiescePhase.STILLING, QuiescePhase.UNREAD)
         ? turn.phaseSince() + QuiesceLimits.IN_PLACE_BUDGET.toNanos()
@@ -160,8 +163,6 @@ final class QuiescePhaseRules {
         new QuiesceAction.Answer(request.number(), throttle));
   }
 
-  // ---- the end -------------------------------------------------------------------------------
-
   private static void endIfQuiet(QuiesceResultBuilder turn) {
     if (!turn.isEmpty()) {
       endAmongOneWays(turn);
@@ -178,9 +179,8 @@ final class QuiescePhaseRules {
   }
 
   /**
-   * A client that sends one-way requests without a break is never empty and never asked for
-   * anything. It may be told the end at any time: what it has sent is read and forwarded after
-   * that, too.
+   * Half-closes a client that sends {@code acks=0} requests continuously, and so is never idle and
+   * cannot be throttled. This is safe because such requests are still forwarded afterwards.
    */
   private static void endAmongOneWays(QuiesceResultBuilder turn) {
     if (!turn.inFlight.isEmpty() || turn.clientEnded || turn.upstreamEnded) {
@@ -197,7 +197,7 @@ final class QuiescePhaseRules {
     return turn.phase == QuiescePhase.MARKED && turn.isPast(patienceEndsAt(turn));
   }
 
-  /** Until when a marked connection waits for a response that can ask for the pause. */
+  /** Returns when to stop waiting for a response that supports throttling. */
   static long patienceEndsAt(QuiesceResultBuilder turn) {
     return turn.phaseSince() + patience(turn);
   }
@@ -242,7 +242,10 @@ final class QuiescePhaseRules {
     }
   }
 
-  /** After the grace only a client that has sent nothing since it was asked is waited for. */
+  /**
+   * Returns whether the client has sent nothing since it saw the throttle. Only such clients are
+   * waited for after the grace period.
+   */
   static boolean pausesWell(QuiesceResultBuilder turn) {
     return turn.pause instanceof ThrottleState.Running(long since, long until)
         && until - turn.at >= QuiesceLimits.CLOSE_MARGIN.toNanos()
@@ -250,9 +253,10 @@ final class QuiescePhaseRules {
   }
 
   /**
-   * When nothing has been read for long enough, and what was on its way must have come: not before
-   * the middle of the pause. A client on a busy machine reads of the pause late, and sends until
-   * then; it notices the end late, too, and may be awake before that. Both get half of the time.
+   * Returns when the quiet period has elapsed and in-transit requests must have arrived.
+   *
+   * <p>A busy client sees both the throttle and the EOF late, so waiting until the middle of the
+   * throttle period gives it equal time for each.
    */
   static long silentAt(QuiesceResultBuilder turn) {
     long silent = turn.readAt + QuiesceLimits.SILENCE.toNanos();
@@ -265,7 +269,10 @@ final class QuiescePhaseRules {
     return arrived - silent > 0 ? arrived : silent;
   }
 
-  /** When it counts as idle: not just when a pause runs out, for then the client sends. */
+  /**
+   * Returns when the connection becomes idle. Time spent throttled does not count, because the
+   * client sends again right afterwards.
+   */
   static long idleAt(QuiesceResultBuilder turn) {
     if (turn.phase == QuiescePhase.SHAKING_HANDS) {
       return turn.movedAt + QuiesceLimits.HANDSHAKE_PATIENCE.toNanos();

@@ -2,7 +2,7 @@ package dev.sluice.lifecycle.quiesce;
 
 import java.util.Locale;
 
-/** Why a step was taken: the last thing that was decided in it. */
+/** The reason for the last decision made while handling a quiesce event. */
 public enum QuiesceReason {
   NOTED("A fact was noted; nothing follows from it yet."),
   NOT_MARKED("It is not to go quiet."),
@@ -38,12 +38,12 @@ public enum QuiesceReason {
     this.sentence = sentence;
   }
 
-  /** For people. */
+  /** Returns a human-readable explanation. */
   public String sentence() {
     return sentence;
   }
 
-  /** As logs and tables show it. */
+  /** Returns the name used in generated documentation. */
   public String label() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }

@@ -7,18 +7,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What going quiet came to, of one connection or of many.
+ * Statistics from quiescing one or more connections.
  *
- * @param outcomes how many connections ended how
- * @param stamps responses that asked for a pause
- * @param earlyAnswers polls that were answered in the broker's place
- * @param lateAnswersDropped responses of brokers that came after that
- * @param refused requests that were refused, by API
- * @param unanswered requests that were read and got no answer, by API: what a client may notice
- * @param oneWaysLost one-way requests that were read and did not reach the broker
- * @param endedWithinRequest connections that ended while a request was partly read
- * @param reconnectWaitsRanOut how often a client had not come back to a node before the next one
- * @param longest from the mark to the end, of the connection that took longest
+ * @param outcomes the number of connections by outcome
+ * @param stamps responses in which the proxy set a throttle time
+ * @param earlyAnswers fetch requests answered locally
+ * @param lateAnswersDropped broker responses dropped after a local response
+ * @param refused rejected requests by API
+ * @param unanswered requests that were read but got no response, by API
+ * @param oneWaysLost {@code acks=0} requests that were read but did not reach the broker
+ * @param endedWithinRequest connections closed with a partially read request
+ * @param reconnectWaitsRanOut how often the drain moved on before a client had reconnected
+ * @param longest the longest time a connection took to quiesce
  */
 public record QuiesceReport(
     SortedMap<QuiesceOutcome, Integer> outcomes,
@@ -32,7 +32,7 @@ public record QuiesceReport(
     int reconnectWaitsRanOut,
     Duration longest) {
 
-  /** Of no connection. */
+  /** The report for no connections. */
   public static final QuiesceReport NONE =
       new QuiesceReport(
           new TreeMap<>(), 0, 0, 0, new TreeMap<>(), new TreeMap<>(), 0, 0, 0, Duration.ZERO);
@@ -43,7 +43,7 @@ public record QuiesceReport(
     unanswered = Collections.unmodifiableSortedMap(new TreeMap<>(unanswered));
   }
 
-  /** Of both. */
+  /** Returns the combination of both reports. */
   public QuiesceReport plus(QuiesceReport other) {
     return new QuiesceReport(
         sum(outcomes, other.outcomes),
@@ -58,19 +58,19 @@ public record QuiesceReport(
         longest.compareTo(other.longest) >= 0 ? longest : other.longest);
   }
 
-  /** With the reconnect waits of a {@link DrainOrder}. */
+  /** Adds the reconnect timeouts counted by {@link DrainOrder}. */
   public QuiesceReport withReconnectWaitsRanOut(int more) {
     return plus(
         new QuiesceReport(
             NONE.outcomes, 0, 0, 0, NONE.refused, NONE.unanswered, 0, 0, more, Duration.ZERO));
   }
 
-  /** How many connections ended like this. */
+  /** Returns the number of connections with the given outcome. */
   public int count(QuiesceOutcome outcome) {
     return outcomes.getOrDefault(outcome, 0);
   }
 
-  /** How many requests clients may have noticed: read, and not answered. */
+  /** Returns the number of unanswered requests plus lost {@code acks=0} requests. */
   public int noticed() {
     return total(unanswered) + oneWaysLost;
   }

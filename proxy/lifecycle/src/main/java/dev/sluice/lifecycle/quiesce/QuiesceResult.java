@@ -3,10 +3,10 @@ package dev.sluice.lifecycle.quiesce;
 import java.util.List;
 
 /**
- * The answer of {@link QuiesceStateMachine#on} to an event.
+ * The result of {@link QuiesceStateMachine#on}.
  *
- * @param actions what the shell has to do, in order
- * @param because the last thing that was decided in it
+ * @param actions the actions to execute, in order
+ * @param because the reason for the last decision
  */
 public record QuiesceResult(
     QuiesceState state, List<QuiesceAction> actions, QuiesceReason because) {

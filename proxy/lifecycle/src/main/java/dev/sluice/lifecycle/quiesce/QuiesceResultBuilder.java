@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * One step while it is being worked out: what changes is changed in place, and becomes a value at
- * the {@link #end}. Lives for one call of {@link QuiesceStateMachine#on}.
+ * A mutable copy of the state that collects changes and actions during one call to {@link
+ * QuiesceStateMachine#on}.
  */
 final class QuiesceResultBuilder {
 
@@ -86,8 +86,6 @@ final class QuiesceResultBuilder {
     tally = new QuiesceCounters(QuiesceReport.NONE);
   }
 
-  // ---- asking --------------------------------------------------------------------------------
-
   boolean isPast(long time) {
     return at - time >= 0;
   }
@@ -100,27 +98,26 @@ final class QuiesceResultBuilder {
     return phaseSince;
   }
 
-  /** For how long this client is asked to pause. */
   long pauseLength() {
     return client.pause(terms);
   }
 
-  /** Whether another pause has to be asked for. */
+  /** Returns whether the throttle must be set or renewed. */
   boolean needsPause() {
     return pause.left(at) < pauseLength() / 2;
   }
 
-  /** Whether nothing is in flight that can still be answered. */
+  /** Returns whether no in-flight request can still complete. */
   boolean isEmpty() {
     return oneWays == 0 && inFlight.stream().allMatch(each -> each.stage() == Stage.ABANDONED);
   }
 
-  /** The request whose turn it is to be answered. */
+  /** Returns the request whose response is due next. */
   Optional<PendingRequest> head() {
     return inFlight.stream().filter(each -> each.stage() != Stage.ANSWERED).findFirst();
   }
 
-  /** Whether this is the request of which the step tells what becomes of it. */
+  /** Returns whether the current event reports this request. */
   boolean isBeingRead(PendingRequest entry) {
     return beingRead.isPresent() && beingRead.getAsLong() == entry.request().number();
   }
@@ -132,8 +129,6 @@ final class QuiesceResultBuilder {
   Optional<PendingRequest> find(long number) {
     return inFlight.stream().filter(each -> each.request().number() == number).findFirst();
   }
-
-  // ---- deciding ------------------------------------------------------------------------------
 
   void reads(RequestSummary request) {
     beingRead = OptionalLong.of(request.number());
@@ -171,12 +166,12 @@ final class QuiesceResultBuilder {
     inFlight.set(inFlight.indexOf(entry), entry.at(next));
   }
 
-  /** Nothing from here on can be answered: answers keep the order of requests. */
+  /** Abandons all requests without a complete response, because responses must stay in order. */
   void abandonUnanswered() {
     inFlight.replaceAll(each -> each.stage() == Stage.ANSWERED ? each : each.at(Stage.ABANDONED));
   }
 
-  /** The end is sent: everything that could be answered was. */
+  /** Shuts down output once all possible responses have been written. */
   void finish(QuiesceOutcome how, QuiesceReason why) {
     countUnanswered();
     if (!whole && oneWays == 0) {
@@ -187,7 +182,7 @@ final class QuiesceResultBuilder {
     enter(QuiescePhase.HALF_CLOSED, why, new QuiesceAction.SendEnd());
   }
 
-  /** What is left gets no answer any more. */
+  /** Records all in-flight, deferred and partial requests as lost. */
   void countLeft() {
     countUnanswered();
     tally.oneWaysLost(oneWays);
@@ -201,7 +196,7 @@ final class QuiesceResultBuilder {
     }
   }
 
-  /** Both sockets are closed, whatever is left. */
+  /** Closes both channels. An outcome recorded earlier takes precedence. */
   void close(QuiesceOutcome how, QuiesceReason why) {
     if (outcome.isEmpty()) {
       outcome = Optional.of(how);
@@ -216,13 +211,16 @@ final class QuiesceResultBuilder {
     resumeReading();
   }
 
-  /** Leaves what was just told unread. */
+  /** Leaves the current request unread. */
   void park(DeferredRequest what, QuiesceReason why) {
     parked = what;
     act(why, new QuiesceAction.Park());
   }
 
-  /** What was parked will be told: until then it is not whole, and nobody is to blame for it. */
+  /**
+   * Resumes reading. A deferred request counts as a partial frame until it is reported again, and
+   * does not count as a throttle violation.
+   */
   void resumeReading() {
     if (!(parked instanceof DeferredRequest.Nothing)) {
       whole = false;
@@ -232,7 +230,7 @@ final class QuiesceResultBuilder {
     actions.add(new QuiesceAction.ResumeReading());
   }
 
-  /** Asks for a time, unless an earlier one will come anyway. */
+  /** Schedules the timer unless an earlier one is pending. */
   void ringAt(long next) {
     if (isPast(ringAt) || next - ringAt < 0) {
       ringAt = next;
@@ -240,9 +238,7 @@ final class QuiesceResultBuilder {
     }
   }
 
-  // ---- counting ------------------------------------------------------------------------------
-
-  /** What is in flight gets no answer any more. */
+  /** Counts all in-flight requests as unanswered and removes them. */
   void countUnanswered() {
     inFlight.forEach(each -> tally.unanswered(each.request()));
     inFlight.clear();
@@ -252,7 +248,6 @@ final class QuiesceResultBuilder {
     return tally.concluded(outcome, Duration.ofNanos(at - markedAt));
   }
 
-  /** The step as a value. */
   QuiesceResult end() {
     QuiesceState next =
         switch (phase) {

@@ -3,13 +3,13 @@ package dev.sluice.lifecycle.quiesce;
 import java.util.List;
 import java.util.Optional;
 
-/** How far a connection is with going quiet. A value. */
+/** The immutable quiesce state of a connection. */
 public sealed interface QuiesceState {
 
-  /** The name in tables and views. */
+  /** Returns the current phase. */
   QuiescePhase phase();
 
-  /** Nobody wants it to go quiet. */
+  /** Quiescing has not been requested. */
   record Open() implements QuiesceState {
     @Override
     public QuiescePhase phase() {
@@ -18,20 +18,20 @@ public sealed interface QuiesceState {
   }
 
   /**
-   * On its way.
+   * Quiescing is in progress. All times are in nanoseconds.
    *
-   * @param phaseSince when it came into this phase
-   * @param inFlight in the order of reading
-   * @param late answered in the broker's place while the broker still owes a response
-   * @param oneWays how many were read and not yet written upstream
-   * @param whole as in {@link QuiesceEvent.BytesRead}
-   * @param greeted whether some request beyond the handshake was answered
-   * @param parked what waits for {@link QuiesceAction.ResumeReading}
-   * @param readAt when a byte was last read from the client
-   * @param movedAt when a byte was last read from or written to it
-   * @param ringAt the time last asked for
-   * @param outcome how it ends, once that is known
-   * @param report what is counted so far
+   * @param phaseSince when the phase was entered
+   * @param inFlight the pending requests, in request order
+   * @param late requests answered locally whose broker response is still outstanding
+   * @param oneWays the number of {@code acks=0} requests read but not yet written upstream
+   * @param whole see {@link QuiesceEvent.BytesRead}
+   * @param greeted whether a request beyond the handshake has completed
+   * @param parked the request waiting for {@link QuiesceAction.ResumeReading}
+   * @param readAt the time of the last client read
+   * @param movedAt the time of the last client read or write
+   * @param ringAt the time for which the timer was last scheduled
+   * @param outcome the outcome, once known
+   * @param report the statistics so far
    */
   record Quieting(
       QuiescePhase phase,
@@ -61,9 +61,9 @@ public sealed interface QuiesceState {
   }
 
   /**
-   * Switched in place. Goes on like an open one, and can be marked again.
+   * The connection switched in place. It behaves like an open one and can be quiesced again.
    *
-   * @param late as above: a broker's response that is still owed is dropped when it comes
+   * @param late requests whose broker responses must be dropped on arrival
    */
   record Switched(List<PendingRequest> late, QuiesceReport report) implements QuiesceState {
     public Switched {
@@ -76,7 +76,7 @@ public sealed interface QuiesceState {
     }
   }
 
-  /** Over, with what it came to. */
+  /** The connection is closed. */
   record Closed(QuiesceReport report) implements QuiesceState {
     @Override
     public QuiescePhase phase() {

@@ -12,21 +12,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How one connection goes quiet, as one total function: the same state and the same event give the
- * same step, always.
+ * Quiesces one connection, as a pure function of state and event.
  *
- * <p>An event is first taken in ({@link QuiesceEventApplier}): a request that was read and a
- * response that came get their answer there. Then it is seen what follows ({@link
- * QuiescePhaseRules}): phases change, polls are ended, the end is sent.
+ * <p>{@link QuiesceEventApplier} first decides how to handle the reported request or response.
+ * {@link QuiescePhaseRules} then changes the phase, sends local responses, and switches or closes
+ * the connection.
  */
 public final class QuiesceStateMachine {
 
-  /** Where every connection begins. */
+  /** The initial state. */
   public static final QuiesceState OPEN = new Open();
 
   private QuiesceStateMachine() {}
 
-  /** What follows from an event in a state. Never throws. */
+  /** Returns the result of an event in the given state. Never throws. */
   public static QuiesceResult on(QuiesceState state, QuiesceEvent event) {
     return switch (state) {
       case Open _ -> whileServing(state, List.of(), event);
@@ -42,7 +41,7 @@ public final class QuiesceStateMachine {
     return turn.end();
   }
 
-  /** Nobody wants it quiet; there may be responses to drop from when somebody did. */
+  /** Passes traffic through, except for responses already sent locally during an earlier switch. */
   private static QuiesceResult whileServing(
       QuiesceState now, List<PendingRequest> late, QuiesceEvent event) {
     return switch (event) {

@@ -1,40 +1,41 @@
 package dev.sluice.lifecycle.quiesce;
 
 /**
- * A request that gets an answer, as far as going quiet depends on it.
+ * The properties of a request that affect quiescing. Not used for {@code acks=0} requests.
  *
- * @param number in the order of reading on its connection; one-way requests are not numbered
- * @param api its name, for the report
- * @param maxWait how long the broker may sit on it if nothing happens, in nanoseconds; 0 unless a
- *     poll
- * @param whenLate what becomes of it where it is not forwarded as a matter of course
- * @param carriesThrottle whether its response, when it is the proxy's own, can ask for a pause
+ * @param number the position on its connection, not counting {@code acks=0} requests
+ * @param api the API name used in reports
+ * @param maxWait how long the broker may wait for data; 0 unless the request is a fetch
+ * @param whenLate how to handle the request after the grace period
+ * @param carriesThrottle whether a local response can throttle the client
  */
 public record RequestSummary(
     long number, String api, Kind kind, long maxWait, WhenLate whenLate, boolean carriesThrottle) {
 
-  /** What it is to a drain. */
+  /** The request categories that a drain distinguishes. */
   public enum Kind {
     ORDINARY,
-    /** Fetch: the broker waits for data; may be answered empty in its place at any time. */
+    /** Fetch, which may get an empty local response at any time. */
     POLL,
-    /** ShareFetch without acknowledgements: may be answered empty only while not forwarded. */
+    /**
+     * ShareFetch without acknowledgements, which may get an empty local response unless forwarded.
+     */
     SHARE_POLL,
-    /** Acknowledges records of a share group, or is otherwise about one. */
+    /** A share group request such as an acknowledgement. */
     SHARING,
-    /** JoinGroup, SyncGroup: the broker may wait for minutes, for other members. */
+    /** JoinGroup or SyncGroup, which may wait minutes for other members. */
     GROUP_WAIT,
     /** ApiVersions, SaslHandshake, SaslAuthenticate. */
     HANDSHAKE
   }
 
-  /** What becomes of it after the grace. */
+  /** The handling of a request that arrives after the grace period. */
   public enum WhenLate {
-    /** The proxy answers it in the broker's place, in a way that this client takes quietly. */
+    /** Sends a local response that the client handles without surfacing an error. */
     ANSWERED,
-    /** It is forwarded all the same: it is short, and no client takes an error for it quietly. */
+    /** Forwards the request, because it completes quickly and clients would surface any error. */
     FORWARDED,
-    /** The connection ends without an answer to it. */
+    /** Closes the connection without a response. */
     CLOSED
   }
 

@@ -1,22 +1,23 @@
 package dev.sluice.lifecycle.quiesce;
 
-/** The pause that the client was asked for. */
+/** The state of the KIP-219 throttle applied to a client. */
 public sealed interface ThrottleState {
 
-  /** None was asked for yet. */
+  /** The client has not been throttled. */
   record None() implements ThrottleState {}
 
-  /** Asked for in a response that has not left. */
+  /** The throttle is set in a response that has not been written yet. */
   record Asked(long number, long length) implements ThrottleState {}
 
   /**
-   * The response has left; the client pauses from when it has read it, so at least until then.
+   * The response was written. The client starts pausing when it reads it, so {@code until} is a
+   * lower bound.
    *
-   * @param since when it left, or when the client was read again after that
+   * @param since when the response was written or reading last resumed
    */
   record Running(long since, long until) implements ThrottleState {}
 
-  /** How much is left, in nanoseconds; all of it while the response has not left. */
+  /** Returns the remaining throttle time, which is the full duration while pending. */
   default long left(long at) {
     return switch (this) {
       case None _ -> 0;
@@ -25,14 +26,14 @@ public sealed interface ThrottleState {
     };
   }
 
-  /** Takes note that every response before a number has left. */
+  /** Activates a pending throttle if its response precedes the given sequence number. */
   default ThrottleState written(long upTo, long at) {
     return this instanceof Asked(long number, long length) && number < upTo
         ? new Running(at, at + length)
         : this;
   }
 
-  /** What is read from here on may have been sent long before. */
+  /** Resets the start time, because requests read from now on may predate the throttle. */
   default ThrottleState unreadUntil(long at) {
     return this instanceof Running running ? new Running(at, running.until) : this;
   }

@@ -5,11 +5,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Where something listens.
+ * A local address and TCP port to listen on.
  *
- * @param address a local address; empty: all of them
- * @param port of TCP
- * @param shared whether several owners listen there together, who all say so
+ * @param address the local address, or an empty string for the wildcard address
+ * @param shared whether the port can be shared with other listeners that also set this flag
  */
 public record BindAddress(String address, int port, boolean shared)
     implements Comparable<BindAddress> {
@@ -21,15 +20,15 @@ public record BindAddress(String address, int port, boolean shared)
           .thenComparing(BindAddress::address)
           .thenComparing(BindAddress::shared);
 
-  /** It belongs to one owner. */
+  /** Creates an exclusive address. */
   public BindAddress(String address, int port) {
     this(address, port, false);
   }
 
   /**
-   * As it is configured.
+   * Creates an exclusive, normalized address from configuration.
    *
-   * @param bindAddress empty: all local addresses
+   * @param bindAddress the host, or empty for the wildcard address
    */
   public static BindAddress of(Optional<String> bindAddress, int port) {
     return new BindAddress(
@@ -40,12 +39,12 @@ public record BindAddress(String address, int port, boolean shared)
         port);
   }
 
-  /** The same, for several owners. */
+  /** Returns a shareable copy. */
   public BindAddress asShared() {
     return new BindAddress(address, port, true);
   }
 
-  /** Whether it is at all local addresses. */
+  /** Returns whether this covers all local addresses. */
   public boolean isEverywhere() {
     return address.equals(EVERYWHERE);
   }
@@ -54,7 +53,7 @@ public record BindAddress(String address, int port, boolean shared)
     return address.equals("localhost") ? "127.0.0.1" : address;
   }
 
-  /** Whether not both can be listened on by owners of their own. */
+  /** Returns whether the two addresses cannot be bound by different owners at the same time. */
   public boolean meets(BindAddress other) {
     return port == other.port
         && !(shared && other.shared && address.equals(other.address))

@@ -7,22 +7,20 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** What a configuration means for one virtual cluster. */
+/** The effect of a new configuration on one virtual cluster. */
 public sealed interface ClusterChange {
 
   String name();
 
-  /** It is what it should be: nothing is done. */
+  /** The cluster already has the desired configuration. */
   record Unchanged(String name) implements ClusterChange {}
 
   /**
-   * It has another configuration than the one that it runs, or failed with.
+   * The configuration differs from the one the cluster runs or failed with.
    *
-   * @param aspects that differ; at least one
-   * @param beside whether it serves, so that the next generation is prepared beside; otherwise it
-   *     is set up at once
-   * @param after clusters that have to be gone, or to have switched, first: they hold ports that it
-   *     needs
+   * @param aspects the sections that differ; not empty
+   * @param beside whether the current generation keeps serving while the next one is prepared
+   * @param after the clusters that must first release ports this one needs
    */
   record Changed(String name, Set<ConfigSection> aspects, boolean beside, SortedSet<String> after)
       implements ClusterChange {
@@ -33,11 +31,10 @@ public sealed interface ClusterChange {
   }
 
   /**
-   * It begins a life: a new name, or one that was stopped.
+   * The cluster is new or was stopped.
    *
-   * @param after clusters that have to be gone, or to have switched, first: they hold ports that it
-   *     needs
-   * @param renamedFrom the removed cluster that it looks like
+   * @param after the clusters that must first release ports this one needs
+   * @param renamedFrom a removed cluster with the same gateways and upstream addresses
    */
   record Added(String name, SortedSet<String> after, Optional<String> renamedFrom)
       implements ClusterChange {
@@ -46,13 +43,13 @@ public sealed interface ClusterChange {
     }
   }
 
-  /** It is no longer configured. */
+  /** The cluster is no longer configured. */
   record Removed(String name) implements ClusterChange {}
 
   /**
-   * It has failed, and the same configuration is asked for again.
+   * The cluster has failed and its configuration is unchanged.
    *
-   * @param after as of one that changes
+   * @param after the clusters that must first release ports this one needs
    */
   record Retried(String name, SortedSet<String> after) implements ClusterChange {
     public Retried {
@@ -60,7 +57,7 @@ public sealed interface ClusterChange {
     }
   }
 
-  /** Clusters that have to be gone, or to have switched, before it can be prepared. */
+  /** Returns the clusters that must stop or switch before this one can be prepared. */
   default SortedSet<String> waitsFor() {
     return switch (this) {
       case Changed changed -> changed.after();
@@ -70,12 +67,12 @@ public sealed interface ClusterChange {
     };
   }
 
-  /** Whether it can keep the others of an atomic reload from being switched. */
+  /** Returns whether a failure of this change aborts an atomic reload. */
   default boolean hasVeto() {
     return this instanceof Changed || this instanceof Added;
   }
 
-  /** The name of its kind in the API and metrics. */
+  /** Returns the name used in the API and metrics. */
   default String kind() {
     return switch (this) {
       case Unchanged _ -> "unchanged";
@@ -86,7 +83,7 @@ public sealed interface ClusterChange {
     };
   }
 
-  /** Why, as a sentence. */
+  /** Returns a human-readable description. */
   default String sentence() {
     return switch (this) {
       case Unchanged _ -> "It runs as configured.";

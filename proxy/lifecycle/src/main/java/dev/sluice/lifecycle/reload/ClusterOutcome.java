@@ -1,39 +1,41 @@
 package dev.sluice.lifecycle.reload;
 
-/** What a reload came to for one virtual cluster. */
+/** The outcome of a reload for one virtual cluster. */
 public sealed interface ClusterOutcome {
 
-  /** It runs the new generation, which took over this way. */
+  /** The cluster switched to the new generation. */
   record Switched(SwitchDecision choice) implements ClusterOutcome {}
 
-  /** It did not serve before, and does now. */
+  /** The cluster started serving. */
   record Begun() implements ClusterOutcome {}
 
-  /** It is removed. */
+  /** The cluster was removed. */
   record Gone() implements ClusterOutcome {}
 
-  /** The new generation could not be prepared: it never left the one that it runs. */
+  /** The new generation could not be prepared, and the previous one kept serving. */
   record Kept(String cause) implements ClusterOutcome {}
 
-  /** The new generation could not be installed after the drain: the former one serves again. */
+  /**
+   * The new generation could not be installed after the drain, and the previous one was restored.
+   */
   record RolledBack(SwitchDecision choice, String cause) implements ClusterOutcome {}
 
-  /** It could not be set up, and is not there, as before. */
+  /** The new cluster failed to initialize and was removed again. */
   record NotAdded(String cause) implements ClusterOutcome {}
 
-  /** It has failed: the failure policy goes on from here. */
+  /** The cluster failed, and the failure policy now applies. */
   record Failed(String cause) implements ClusterOutcome {}
 
-  /** Nothing could be asked of it now. */
+  /** The change is not possible in the current state. */
   record Refused(String why) implements ClusterOutcome {}
 
-  /** Left as it was because of another cluster of an atomic reload. */
+  /** The cluster is unchanged because another cluster in an atomic reload failed. */
   record Cancelled(String vetoedBy) implements ClusterOutcome {}
 
-  /** The proxy shut down in the middle. */
+  /** The proxy shut down during the reload. */
   record CutShort() implements ClusterOutcome {}
 
-  /** Whether it came to what was asked for. */
+  /** Returns whether the requested change was applied. */
   default boolean isAsAsked() {
     return switch (this) {
       case Switched _, Begun _, Gone _ -> true;
@@ -41,7 +43,7 @@ public sealed interface ClusterOutcome {
     };
   }
 
-  /** The name in the API and metrics. */
+  /** Returns the name used in the API and metrics. */
   default String label() {
     return switch (this) {
       case Switched _ -> "switched";
@@ -57,7 +59,7 @@ public sealed interface ClusterOutcome {
     };
   }
 
-  /** What was done, and why not more, as a sentence. */
+  /** Returns a human-readable description. */
   default String sentence() {
     return switch (this) {
       case Switched(var choice) ->

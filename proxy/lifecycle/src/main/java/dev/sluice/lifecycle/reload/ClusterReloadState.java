@@ -2,39 +2,39 @@ package dev.sluice.lifecycle.reload;
 
 import java.util.Optional;
 
-/** How far one virtual cluster is within a reload. */
+/** The progress of one virtual cluster within a reload. */
 public sealed interface ClusterReloadState {
 
   ClusterChange change();
 
-  /** Nothing was asked of it yet: others have to be gone first, or the commit is awaited. */
+  /** Waiting for dependencies or the commit. No command has been sent yet. */
   record Held(ClusterChange change) implements ClusterReloadState {}
 
-  /** Whom it waited for is done; what that held is not free yet. */
+  /** Dependencies have completed, but their ports are not released yet. */
   record AwaitingPorts(ClusterChange change) implements ClusterReloadState {}
 
-  /** Its next generation is being prepared, or its first. */
+  /** The generation is being prepared. */
   record Preparing(ClusterChange change) implements ClusterReloadState {}
 
   /**
-   * All of it is acquired; it waits for the others of an atomic reload.
+   * Prepared and waiting for the other clusters of an atomic reload.
    *
-   * @param upstream of one that serves; empty: it waits behind its barrier
+   * @param upstream present for a serving cluster; empty for one waiting at its barrier
    */
   record Prepared(ClusterChange change, Optional<UpstreamIdentity> upstream)
       implements ClusterReloadState {}
 
   /**
-   * It was told to go over, to go, or to try again.
+   * The cluster is switching, starting, being removed or being retried.
    *
-   * @param choice of a cluster that serves
+   * @param choice present if a serving cluster is switching generations
    */
   record Switching(ClusterChange change, Optional<SwitchDecision> choice)
       implements ClusterReloadState {}
 
-  /** It was begun in vain and is being removed; then the outcome holds. */
+  /** A newly added cluster is being removed again, after which the outcome applies. */
   record Withdrawing(ClusterChange change, ClusterOutcome outcome) implements ClusterReloadState {}
 
-  /** Nothing more is done to it. */
+  /** The reload has finished with this cluster. */
   record Ended(ClusterChange change, ClusterOutcome outcome) implements ClusterReloadState {}
 }

@@ -10,11 +10,12 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * A configuration of a virtual cluster as far as it can be compared: for each aspect a text that is
- * equal exactly where the aspect is. It holds no secrets: of a file there is a digest.
+ * A comparable summary of a virtual cluster's configuration. It contains no secrets; files are
+ * represented by digests.
  *
- * @param values by aspect; an aspect that is not there has its default
- * @param places where it listens
+ * @param values a string per section that changes exactly when the section does; absent for
+ *     defaults
+ * @param places the addresses the cluster listens on
  */
 public record ConfigFingerprint(Map<ConfigSection, String> values, SortedSet<BindAddress> places) {
 
@@ -29,7 +30,7 @@ public record ConfigFingerprint(Map<ConfigSection, String> values, SortedSet<Bin
     return copy;
   }
 
-  /** In what they differ. */
+  /** Returns the sections that differ. */
   public Set<ConfigSection> differences(ConfigFingerprint other) {
     var differing = EnumSet.noneOf(ConfigSection.class);
     for (var aspect : ConfigSection.values()) {
@@ -40,14 +41,13 @@ public record ConfigFingerprint(Map<ConfigSection, String> values, SortedSet<Bin
     return Collections.unmodifiableSet(differing);
   }
 
-  /** Whether a person would take the one for the other under another name. */
+  /** Returns whether gateways and upstream addresses match, which suggests a rename. */
   boolean looksLike(ConfigFingerprint other) {
     var differing = differences(other);
     return !differing.contains(ConfigSection.GATEWAYS)
         && !differing.contains(ConfigSection.UPSTREAM_ADDRESSES);
   }
 
-  /** Where it listens and the other does not. */
   SortedSet<BindAddress> placesBeyond(ConfigFingerprint other) {
     var beyond = new TreeSet<>(places);
     beyond.removeAll(other.places);

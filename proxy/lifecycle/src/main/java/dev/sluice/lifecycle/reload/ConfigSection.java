@@ -2,29 +2,34 @@ package dev.sluice.lifecycle.reload;
 
 import dev.sluice.lifecycle.VirtualClusterState.Way;
 
-/** What can differ between two configurations of a virtual cluster, and what that costs. */
+/** A part of a virtual cluster's configuration and the switch mode required to change it. */
 public enum ConfigSection {
-  /** How long a drain may take, and how it goes on. */
+  /** The drain timeout and related settings. */
   DRAIN_TIMEOUT("drainTimeout", Way.IN_PLACE),
-  /** Bounds on what clients may ask for. */
+  /** Client limits. */
   LIMITS("limits", Way.IN_PLACE),
-  /** What is logged of its traffic. */
+  /** Traffic logging. */
   LOGGING("logging", Way.IN_PLACE),
-  /** Keys and certificates shown to clients, by their content. */
+  /** The content of the server keys and certificates. */
   CERTIFICATES("certificates", Way.IN_PLACE),
-  /** Filters, and the definitions of those that it uses. */
+  /** The filter chain and the definitions it references. */
   FILTERS("filters", Way.IN_PLACE),
-  /** Where its Kafka cluster is reached. Whether it is another one is asked there. */
+  /**
+   * The bootstrap servers. The cluster ID determines whether they belong to the same Kafka cluster.
+   */
   UPSTREAM_ADDRESSES("upstream addresses", Way.IN_PLACE),
-  /** How its Kafka cluster is trusted, by content. */
+  /** The content of the upstream TLS settings. */
   UPSTREAM_TLS("upstream TLS", Way.IN_PLACE),
-  /** Where clients reach it, and the addresses told to them. */
+  /** The listener and advertised addresses. */
   GATEWAYS("gateways", Way.HANDOVER),
-  /** Who authenticates clients: credentials that passed through belong to their connection. */
+  /** Client authentication. Passthrough credentials are tied to their connection. */
   AUTHENTICATION("authentication", Way.HANDOVER),
-  /** The API versions told to clients, which they ask for once in a connection. */
+  /** The advertised API versions, which clients request once per connection. */
   API_VERSIONS("API versions", Way.HANDOVER),
-  /** What clients call topics and groups: under other names there is another Kafka for them. */
+  /**
+   * The mapping of topic and group names. To clients, a change looks like a different Kafka
+   * cluster.
+   */
   NAMES("names of topics and groups", Way.DRAIN);
 
   private final String label;
@@ -35,12 +40,12 @@ public enum ConfigSection {
     this.leastWay = leastWay;
   }
 
-  /** As people read it. */
+  /** Returns the display name. */
   public String label() {
     return label;
   }
 
-  /** The least disruptive way that is correct for it, as long as the Kafka cluster is the same. */
+  /** Returns the least disruptive safe mode, assuming the Kafka cluster is unchanged. */
   public Way leastWay() {
     return leastWay;
   }

@@ -7,15 +7,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Clusters that wait for each other: each needs a port that another one gives up only when it has
- * got its own. Whoever answers at such a port would have to be two at once, since clients of the
- * one still know it when those of the other come.
+ * Detects cycles of clusters that each need a port another releases only after switching.
+ *
+ * <p>Ports cannot be swapped in one reload, because clients of both clusters would connect to the
+ * same port.
  */
 final class PortDeadlockDetector {
 
   private PortDeadlockDetector() {}
 
-  /** What it is, as a sentence; empty where there is none. */
+  /** Returns an error message if the changes contain a cycle. */
   static Optional<String> among(Map<String, ClusterChange> changes) {
     var waiting = new TreeMap<String, Set<String>>();
     changes.forEach((name, change) -> waiting.put(name, new TreeSet<>(change.waitsFor())));
@@ -23,7 +24,7 @@ final class PortDeadlockDetector {
       waiting.values().forEach(others -> others.retainAll(waiting.keySet()));
     }
     while (waiting.keySet().removeIf(name -> isWaitedForByNone(name, waiting))) {
-      // Who only waits for those in it is not in it.
+      // Prune clusters that depend on the cycle but are not part of it.
     }
     return waiting.isEmpty()
         ? Optional.empty()

@@ -6,15 +6,18 @@ import java.util.Collections;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** What the shell has to do to one virtual cluster; what comes of it is told as events. */
+/** A side effect of a reload on one virtual cluster. Results are reported as events. */
 public sealed interface ReloadAction {
 
   String name();
 
-  /** Something is asked of the cluster. */
+  /** A command sent to the cluster. */
   sealed interface Request extends ReloadAction {}
 
-  /** Tell {@link ReloadEvent.PortsFreed} when others hold nothing more that they have let go of. */
+  /**
+   * Reports {@link ReloadEvent.PortsFreed} once the given clusters have finished releasing their
+   * ports.
+   */
   record AwaitPorts(String name, SortedSet<String> of) implements ReloadAction {
     public AwaitPorts {
       of = Collections.unmodifiableSortedSet(new TreeSet<>(of));
@@ -22,29 +25,29 @@ public sealed interface ReloadAction {
   }
 
   /**
-   * Feed {@link dev.sluice.lifecycle.LifecycleEvent.RetryDue} with this time to it, if it is there:
-   * nothing is done to it any more.
+   * Delivers {@link dev.sluice.lifecycle.LifecycleEvent.RetryDue} to the cluster if it still
+   * exists.
    */
   record LetRetry(String name, Instant due) implements ReloadAction {}
 
-  /** Let it accept the asked configuration as its next generation. */
+  /** Submits the desired configuration as the next generation. */
   record Prepare(String name) implements Request {}
 
-  /** Begin its life, behind a barrier. */
+  /** Starts the cluster behind a closed barrier. */
   record Begin(String name) implements Request {}
 
-  /** Try it again with the configuration that it has. */
+  /** Retries the cluster with its current configuration. */
   record Retry(String name) implements Request {}
 
-  /** Open the barrier of one that does not serve yet. */
+  /** Opens the barrier of a cluster that is not serving yet. */
   record Admit(String name) implements Request {}
 
-  /** Let the prepared generation take over. */
+  /** Switches to the prepared generation. */
   record Switch(String name, SwitchDecision choice, Fallback fallback) implements Request {}
 
-  /** Give up the generation that is prepared, or being prepared, beside the serving one. */
+  /** Aborts the next generation while the current one keeps serving. */
   record Cancel(String name) implements Request {}
 
-  /** Drain and remove it. */
+  /** Drains and removes the cluster. */
   record Remove(String name) implements Request {}
 }

@@ -2,48 +2,48 @@ package dev.sluice.lifecycle.reload;
 
 import java.time.Instant;
 
-/** What happens during a reload; what is named concerns one virtual cluster. */
+/** An input to the reload state machine. */
 public sealed interface ReloadEvent {
 
-  /** A fact about one virtual cluster. */
+  /** An event about one virtual cluster. */
   sealed interface OfCluster extends ReloadEvent {
     String name();
   }
 
-  /** What those held that it waited for is free. */
+  /** The ports the cluster was waiting for are free. */
   record PortsFreed(String name) implements OfCluster {}
 
-  /** All is acquired, beside the serving generation. */
+  /** The next generation of a serving cluster is prepared. */
   record Prepared(String name, UpstreamIdentity upstream) implements OfCluster {}
 
-  /** All is acquired, and it waits behind its barrier. */
+  /** The cluster is prepared and waiting at its barrier. */
   record BarrierReached(String name) implements OfCluster {}
 
-  /** It could not be prepared beside; the serving generation serves on. */
+  /** The next generation could not be prepared; the current one keeps serving. */
   record PrepareFailed(String name, String cause) implements OfCluster {}
 
-  /** The asked generation serves, and nothing of a former one is left. */
+  /** The desired generation is serving and no previous generation remains. */
   record Served(String name) implements OfCluster {}
 
-  /** The former generation serves again. */
+  /** The previous generation is serving again. */
   record RolledBack(String name, String cause) implements OfCluster {}
 
-  /** It entered failed. */
+  /** The cluster entered the failed state. */
   record Failed(String name, String cause) implements OfCluster {}
 
-  /** Its life is over. */
+  /** The cluster stopped. */
   record Gone(String name) implements OfCluster {}
 
-  /** What was asked of it was refused. */
+  /** The cluster rejected the reload's command. */
   record Refused(String name, String why) implements OfCluster {}
 
   /**
-   * An automatic retry of a virtual cluster is due, whether the reload concerns that or not.
+   * An automatic retry is due for a cluster, which need not be part of the reload.
    *
-   * @param due as in {@link dev.sluice.lifecycle.LifecycleEvent.RetryDue}
+   * @param due the time for which the retry was scheduled
    */
   record RetryDue(String name, Instant due) implements ReloadEvent {}
 
-  /** The proxy shuts down. */
+  /** The proxy is shutting down. */
   record ShutdownAsked() implements ReloadEvent {}
 }

@@ -13,15 +13,14 @@ import dev.sluice.lifecycle.VirtualClusterState.SetUp;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.util.Optional;
 
-/** Reads from the step of a virtual cluster what a reload has to know. */
+/** Maps lifecycle transitions to reload events. */
 public final class ReloadEventMapper {
 
   private ReloadEventMapper() {}
 
   /**
-   * What a step means for a reload; empty: nothing. Of a cluster that is prepared, whether the
-   * Kafka cluster behind it is the same is not known yet. That somebody else was refused something
-   * is none of its affairs.
+   * Returns the reload event for a transition, if any. Prepared events carry an unknown upstream
+   * identity. Rejections are ignored because the command may have come from another caller.
    */
   public static Optional<ReloadEvent.OfCluster> of(
       String name, VirtualClusterState before, TransitionResult step) {
@@ -34,7 +33,7 @@ public final class ReloadEventMapper {
     };
   }
 
-  /** What the answer to something that a reload itself asked means for it beyond that. */
+  /** Returns an event if the cluster rejected a command that the reload itself sent. */
   public static Optional<ReloadEvent.OfCluster> ofAnswer(String name, TransitionResult answer) {
     return answer instanceof TransitionResult.Refused(var reason)
         ? Optional.of(new ReloadEvent.Refused(name, reason.sentence()))

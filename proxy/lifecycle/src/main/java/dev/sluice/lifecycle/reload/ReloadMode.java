@@ -1,9 +1,9 @@
 package dev.sluice.lifecycle.reload;
 
-/** What the failure of one cluster means for the others of a reload: {@code reload.mode}. */
+/** The effect of one cluster's failure on the rest of a reload ({@code reload.mode}). */
 public enum ReloadMode {
-  /** Nothing. */
+  /** The other clusters are reloaded regardless. */
   BEST_EFFORT,
-  /** If one that is new or changed cannot be prepared none is switched. */
+  /** No cluster switches if a new or changed cluster cannot be prepared. */
   ATOMIC
 }

@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a configuration means for every virtual cluster, before anything is done.
+ * The changes required to apply a configuration.
  *
- * @param changes one for each name, sorted by name
- * @param warnings sentences for whoever asked
- * @param obstacle why none of it can be done at once, as a sentence; empty: it can
+ * @param changes one per virtual cluster, sorted by name
+ * @param warnings messages for the operator
+ * @param obstacle why the changes cannot be applied in one reload, or empty if they can
  */
 public record ReloadPlan(
     List<ClusterChange> changes, List<String> warnings, Optional<String> obstacle) {
@@ -18,7 +18,7 @@ public record ReloadPlan(
     warnings = List.copyOf(warnings);
   }
 
-  /** Those to which something is done. */
+  /** Returns the changes that require action. */
   public List<ClusterChange> affected() {
     return changes.stream().filter(change -> !(change instanceof ClusterChange.Unchanged)).toList();
   }

@@ -23,7 +23,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Holds what is asked for against what is actually running. */
+/** Compares the desired configuration with the running virtual clusters. */
 public final class ReloadPlanner {
 
   private final SortedMap<String, RunningCluster> running = new TreeMap<>();
@@ -44,10 +44,10 @@ public final class ReloadPlanner {
   }
 
   /**
-   * What kind of change each virtual cluster is in for. Never fails.
+   * Computes the change for each virtual cluster. Never throws.
    *
-   * @param present every cluster that there is, stopped ones too
-   * @param asked by name
+   * @param present all clusters, including stopped ones
+   * @param asked the desired configuration by cluster name
    */
   public static ReloadPlan of(
       Collection<RunningCluster> present, SortedMap<String, ConfigFingerprint> asked) {
@@ -83,7 +83,7 @@ public final class ReloadPlanner {
     return state instanceof Serving || state instanceof Draining;
   }
 
-  /** Who listens where this one wants to, and goes, or goes elsewhere: only then it is free. */
+  /** Returns the other clusters that are about to release an address this one needs. */
   private SortedSet<String> formerOwners(String name, ConfigFingerprint wanted) {
     var fresh =
         Optional.ofNullable(running.get(name))
@@ -104,7 +104,7 @@ public final class ReloadPlanner {
     return others.stream().anyMatch(one::meets);
   }
 
-  /** Places that a cluster listens at now, and is to leave. */
+  /** Returns the addresses a cluster gives up in this reload. */
   private SortedSet<BindAddress> givenUp(RunningCluster present) {
     var next = asked.get(present.name());
     if (next == null) {
@@ -142,7 +142,7 @@ public final class ReloadPlanner {
     return warnings;
   }
 
-  /** One that a person drained is still configured; one that was removed is not. */
+  /** Returns whether the cluster is gone. A manually drained cluster is still configured. */
   private static boolean isForgotten(VirtualClusterState state) {
     return state instanceof Stopped(_, var ending, _) && ending != Ending.DRAINED;
   }

@@ -3,15 +3,15 @@ package dev.sluice.lifecycle.reload;
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 
 /**
- * How reloads are done.
+ * The settings that control a reload.
  *
- * @param mode what the failure of one cluster means for the others
- * @param strategy which way to prefer
- * @param onFailure what becomes of a cluster whose new generation cannot be brought up
+ * @param mode the effect of one cluster's failure on the others
+ * @param strategy the preferred switch mode
+ * @param onFailure the behavior when a new generation fails to start
  */
 public record ReloadPolicy(ReloadMode mode, ReloadStrategy strategy, Fallback onFailure) {
 
-  /** What holds where the configuration says nothing. */
+  /** The policy used when none is configured. */
   public static final ReloadPolicy DEFAULT =
       new ReloadPolicy(ReloadMode.BEST_EFFORT, ReloadStrategy.LEAST_DISRUPTIVE, Fallback.ROLL_BACK);
 }

@@ -3,27 +3,26 @@ package dev.sluice.lifecycle.reload;
 import java.util.OptionalLong;
 
 /**
- * Reloads one after the other: one runs, at most one waits, and a newer one takes the place of the
- * one that waits.
+ * Serializes reloads. At most one reload waits, and a newer one supersedes it.
  *
- * @param running the number of the one that runs
- * @param waiting the number of the one that waits; only while one runs
+ * @param running the ID of the running reload
+ * @param waiting the ID of the waiting reload; present only while another is running
  */
 public record ReloadQueue(OptionalLong running, OptionalLong waiting) {
 
-  /** Nothing runs. */
+  /** The idle queue. */
   public static final ReloadQueue EMPTY =
       new ReloadQueue(OptionalLong.empty(), OptionalLong.empty());
 
   /**
-   * What follows.
+   * The result of a queue operation.
    *
-   * @param starts the one that runs from now on
-   * @param superseded the one that never runs
+   * @param starts the reload to start now
+   * @param superseded the reload that will never run
    */
   public record Turn(ReloadQueue line, OptionalLong starts, OptionalLong superseded) {}
 
-  /** A reload is asked for. */
+  /** Starts or enqueues a reload. */
   public Turn asked(long number) {
     var one = OptionalLong.of(number);
     return running.isEmpty()
@@ -31,7 +30,7 @@ public record ReloadQueue(OptionalLong running, OptionalLong waiting) {
         : new Turn(new ReloadQueue(running, one), OptionalLong.empty(), waiting);
   }
 
-  /** The one that ran has ended. */
+  /** Completes the running reload and starts the waiting one, if any. */
   public Turn ended() {
     return new Turn(new ReloadQueue(waiting, OptionalLong.empty()), waiting, OptionalLong.empty());
   }

@@ -7,11 +7,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * How far a reload is.
+ * The immutable state of a reload.
  *
- * @param commitment whether clusters may be switched
- * @param courses of the affected clusters, by name; nothing is asked of one that is not among them
- * @param yielding when automatic retries were due that wait until nothing is done to their cluster
+ * @param commitment whether clusters may switch
+ * @param courses the progress of each affected cluster, by name
+ * @param yielding the due times of automatic retries deferred until their cluster completes
  */
 public record ReloadState(
     ReloadPolicy policy,
@@ -24,27 +24,27 @@ public record ReloadState(
     yielding = Collections.unmodifiableSortedMap(new TreeMap<>(yielding));
   }
 
-  /** Whether clusters may be switched. */
+  /** Indicates whether clusters may switch. */
   public enum Commitment {
-    /** Not before all of an atomic reload are prepared. */
+    /** An atomic reload is waiting for all clusters to be prepared. */
     AWAITED,
-    /** Each as soon as it is prepared. */
+    /** Each cluster switches as soon as it is prepared. */
     GIVEN,
-    /** No: one of an atomic reload could not be prepared. */
+    /** A cluster in an atomic reload could not be prepared. */
     WITHHELD
   }
 
-  /** What a reload as a whole is doing: derived. */
+  /** The overall phase, derived from the cluster states. */
   public enum Phase {
-    /** Generations are being prepared, and nothing else happens yet. */
+    /** Generations are being prepared. */
     PREPARING,
-    /** Committed: what is prepared takes over, or an atomic one is being undone. */
+    /** Clusters are switching, or an atomic reload is being reverted. */
     SWITCHING,
-    /** Every affected cluster has its outcome. */
+    /** Every affected cluster has an outcome. */
     DONE
   }
 
-  /** What it is doing as a whole. */
+  /** Returns the overall phase. */
   public Phase phase() {
     if (courses.values().stream().allMatch(ClusterReloadState.Ended.class::isInstance)) {
       return Phase.DONE;
@@ -58,20 +58,20 @@ public record ReloadState(
     return moving ? Phase.SWITCHING : Phase.PREPARING;
   }
 
-  /** Whether every affected cluster has its outcome. */
+  /** Returns whether every affected cluster has an outcome. */
   public boolean isDone() {
     return phase() == Phase.DONE;
   }
 
-  /** Whether something is done to a cluster, or is about to. */
+  /** Returns whether the cluster is affected and has no outcome yet. */
   public boolean concerns(String name) {
     var course = courses.get(name);
     return course != null && !(course instanceof ClusterReloadState.Ended);
   }
 
   /**
-   * Whether something was asked of a cluster: what happens to it before, such as the end of an
-   * attempt of the failure policy, is no answer.
+   * Returns whether a command to the cluster is in progress. Earlier transitions, such as the end
+   * of an automatic retry, are not results of the reload.
    */
   public boolean expects(String name) {
     return switch (courses.get(name)) {
@@ -88,7 +88,7 @@ public record ReloadState(
     };
   }
 
-  /** The outcome for one cluster, once it has ended. */
+  /** Returns the cluster's outcome, or empty if it has not completed. */
   public Optional<ClusterOutcome> outcome(String name) {
     return courses.get(name) instanceof ClusterReloadState.Ended(_, var outcome)
         ? Optional.of(outcome)

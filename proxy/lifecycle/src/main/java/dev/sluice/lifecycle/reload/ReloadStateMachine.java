@@ -20,9 +20,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The course of one reload as a total function. Affected clusters go their ways side by side; they
- * meet only where one needs ports that another gives up, and where {@link ReloadMode#ATOMIC} makes
- * them wait for each other.
+ * Coordinates one reload, as a pure function of state and event.
+ *
+ * <p>Clusters progress independently unless one needs ports that another releases, or the mode is
+ * {@link ReloadMode#ATOMIC}.
  */
 public final class ReloadStateMachine {
 
@@ -33,7 +34,7 @@ public final class ReloadStateMachine {
     this.state = state;
   }
 
-  /** The beginning: every affected cluster is held, or asked for the first thing. */
+  /** Returns the initial state and the first action for each cluster that can proceed. */
   public static ReloadTransition begin(ReloadPlan plan, ReloadPolicy policy) {
     var courses = new TreeMap<String, ClusterReloadState>();
     plan.affected().forEach(change -> courses.put(change.name(), new Held(change)));
@@ -44,7 +45,7 @@ public final class ReloadStateMachine {
     return reload.step();
   }
 
-  /** What follows from an event. What is about something that is over changes nothing. */
+  /** Returns the result of an event. Stale events are ignored. */
   public static ReloadTransition on(ReloadState state, ReloadEvent event) {
     var reload = new ReloadStateMachine(state);
     switch (event) {
@@ -63,7 +64,6 @@ public final class ReloadStateMachine {
     return new ReloadTransition(state, actions);
   }
 
-  /** Nothing is touched. */
   private void refuse(String why) {
     state
         .courses()
@@ -87,7 +87,10 @@ public final class ReloadStateMachine {
     }
   }
 
-  /** It yields: what others hold it could only fail with, and this may give it another form. */
+  /**
+   * Defers the retry of an affected cluster, whose ports may still be in use and whose
+   * configuration may change.
+   */
   private void retryDue(String name, Instant due) {
     if (state.concerns(name)) {
       var yielding = new TreeMap<>(state.yielding());
@@ -98,7 +101,6 @@ public final class ReloadStateMachine {
     }
   }
 
-  /** Nobody has to be waited for any more. */
   private void goAhead(ClusterChange change) {
     if (change instanceof Retried) {
       put(new Switching(change, Optional.empty()));
@@ -166,8 +168,8 @@ public final class ReloadStateMachine {
   }
 
   /**
-   * Going back, for one that was not there before, is not to be there. One that stays is not held
-   * by the barrier of this reload when it is retried.
+   * Rolls back an added cluster by removing it. If it is kept instead, its barrier is opened so
+   * that a later retry can serve.
    */
   private void failedAtOnce(ClusterChange change, String cause) {
     boolean goesBack =
@@ -211,7 +213,10 @@ public final class ReloadStateMachine {
     }
   }
 
-  /** Whether it serves is known by now: one that waited for ports may have begun meanwhile. */
+  /**
+   * Switches or admits a prepared cluster. The event decides which, not the plan, because the
+   * cluster may have started serving while it waited for ports.
+   */
   private void goOver(ClusterChange change, Optional<UpstreamIdentity> upstream) {
     if (change instanceof Changed changed && upstream.isPresent()) {
       var choice = SwitchDecision.of(changed.aspects(), upstream.get(), state.policy().strategy());
@@ -228,7 +233,7 @@ public final class ReloadStateMachine {
     veto(change.name());
   }
 
-  /** Of an atomic reload none is switched any more; what was prepared is given up. */
+  /** Aborts an uncommitted atomic reload and cancels its prepared generations. */
   private void veto(String name) {
     if (state.commitment() != Commitment.AWAITED) {
       return;
@@ -260,7 +265,10 @@ public final class ReloadStateMachine {
     actions.add(new ReloadAction.Remove(change.name()));
   }
 
-  /** What needs the ports of one that goes is prepared after the commit, and has no veto. */
+  /**
+   * Commits once no cluster is preparing. Clusters waiting for ports are prepared after the commit
+   * and cannot abort it.
+   */
   private void commitIfPossible() {
     if (state.commitment() != Commitment.AWAITED
         || state.courses().values().stream().anyMatch(Preparing.class::isInstance)) {

@@ -1,9 +1,9 @@
 package dev.sluice.lifecycle.reload;
 
-/** Which way to prefer: {@code reload.strategy}. */
+/** The preferred switch mode ({@code reload.strategy}). */
 public enum ReloadStrategy {
-  /** The least disruptive way that is correct. */
+  /** Uses the least disruptive safe mode. */
   LEAST_DISRUPTIVE,
-  /** Always by drain. */
+  /** Always drains. */
   DRAIN
 }

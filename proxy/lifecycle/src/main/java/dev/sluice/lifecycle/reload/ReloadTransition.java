@@ -3,9 +3,9 @@ package dev.sluice.lifecycle.reload;
 import java.util.List;
 
 /**
- * What follows from an event of a reload.
+ * The result of a reload event.
  *
- * @param actions to obey in order; they concern different clusters or build on each other
+ * @param actions the actions to execute, in order
  */
 public record ReloadTransition(ReloadState state, List<ReloadAction> actions) {
 

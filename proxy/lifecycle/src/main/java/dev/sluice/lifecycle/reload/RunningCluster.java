@@ -3,8 +3,8 @@ package dev.sluice.lifecycle.reload;
 import dev.sluice.lifecycle.VirtualClusterState;
 
 /**
- * A virtual cluster as it actually is, whatever was asked for last.
+ * The actual state of a virtual cluster, which may differ from the last requested configuration.
  *
- * @param blueprint of the generation that its state is about
+ * @param blueprint the fingerprint of the state's generation
  */
 public record RunningCluster(String name, VirtualClusterState state, ConfigFingerprint blueprint) {}

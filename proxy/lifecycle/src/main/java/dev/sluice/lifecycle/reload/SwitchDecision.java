@@ -9,19 +9,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * By which way a cluster switches, and why.
+ * The switch mode chosen for a cluster and the reason for it.
  *
- * @param aspects that made it so; empty where {@code because} says it all
+ * @param aspects the sections that require this mode; empty if the strategy chose it
  */
 public record SwitchDecision(Way way, Because because, Set<ConfigSection> aspects) {
 
-  /** What decided. */
+  /** The reason for choosing a mode. */
   public enum Because {
-    /** What changed asks for this way, and for no more. */
+    /** The changed sections require this mode. */
     OF_WHAT_CHANGED,
-    /** Behind it is another Kafka cluster. */
+    /** The new upstream is a different Kafka cluster. */
     ANOTHER_KAFKA_CLUSTER,
-    /** Its addresses changed, and nobody there said which Kafka cluster it is. */
+    /** The upstream addresses changed and the cluster ID could not be determined. */
     UNKNOWN_KAFKA_CLUSTER,
     /** {@code reload.strategy} is drain. */
     OF_THE_STRATEGY
@@ -32,10 +32,10 @@ public record SwitchDecision(Way way, Because because, Set<ConfigSection> aspect
   }
 
   /**
-   * The least disruptive way that is correct. Never fails.
+   * Chooses the least disruptive safe mode that the strategy allows.
    *
-   * @param changed at least one
-   * @param upstream counts only where the upstream addresses changed
+   * @param changed the changed sections; not empty
+   * @param upstream only considered if the upstream addresses changed
    */
   public static SwitchDecision of(
       Set<ConfigSection> changed, UpstreamIdentity upstream, ReloadStrategy strategy) {
@@ -57,7 +57,7 @@ public record SwitchDecision(Way way, Because because, Set<ConfigSection> aspect
     return new SwitchDecision(way, Because.OF_WHAT_CHANGED, decisive);
   }
 
-  /** The ways that it may come to: which Kafka cluster is there is asked when it is prepared. */
+  /** Returns the modes that are possible before the upstream cluster ID is known. */
   public static List<Way> possible(Set<ConfigSection> changed, ReloadStrategy strategy) {
     return Stream.of(UpstreamIdentity.SAME, UpstreamIdentity.OTHER)
         .map(upstream -> of(changed, upstream, strategy).way())
@@ -65,7 +65,7 @@ public record SwitchDecision(Way way, Because because, Set<ConfigSection> aspect
         .toList();
   }
 
-  /** Why, for a person. */
+  /** Returns a human-readable reason. */
   public String sentence() {
     return switch (because) {
       case OF_WHAT_CHANGED ->

@@ -2,20 +2,20 @@ package dev.sluice.lifecycle.reload;
 
 import java.util.Optional;
 
-/** Whether the Kafka cluster behind the next generation is the one behind the running one. */
+/** Indicates whether the current and next generations target the same Kafka cluster. */
 public enum UpstreamIdentity {
-  /** It is. */
+  /** The cluster IDs match. */
   SAME,
-  /** It is another one. */
+  /** The cluster IDs differ. */
   OTHER,
-  /** At least one of them did not say. */
+  /** At least one cluster ID is unknown. */
   UNKNOWN;
 
   /**
-   * By their cluster ids.
+   * Compares two cluster IDs.
    *
-   * @param running of the generation that serves; empty: it was never heard
-   * @param next of the prepared one; empty: it did not answer
+   * @param running the serving generation's cluster ID, if known
+   * @param next the prepared generation's cluster ID, if known
    */
   public static UpstreamIdentity of(Optional<String> running, Optional<String> next) {
     if (running.isEmpty() || next.isEmpty()) {

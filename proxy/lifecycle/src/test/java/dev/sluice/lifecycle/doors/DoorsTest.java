@@ -12,7 +12,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Which doors are open, and for how long one is that has been left. */
+/** Tests listener reference counting and lingering. */
 class DoorsTest {
 
   private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
@@ -21,8 +21,6 @@ class DoorsTest {
   private static final String GATEWAY = "internal";
   private static final ListenerKey OLD = at(LOCAL, 1);
   private static final ListenerKey NEW = at(LOCAL, 2);
-
-  // ---- named and not -------------------------------------------------------------------------
 
   @Test
   void a_door_is_opened_once_whoever_names_it() {
@@ -60,8 +58,6 @@ class DoorsTest {
     assertThat(shut.closing()).containsExactly(OLD, NEW);
     assertThat(shut.doors().unnamed(Set.of(NEW), NOW).closing()).isEmpty();
   }
-
-  // ---- lingering -----------------------------------------------------------------------------
 
   @Test
   void a_door_that_clients_know_lingers_when_it_is_left() {
@@ -143,8 +139,6 @@ class DoorsTest {
     assertThat(doors.lingering()).containsOnlyKeys(second);
   }
 
-  // ---- what does not linger ------------------------------------------------------------------
-
   @Test
   void a_gateway_that_is_taken_away_leaves_nothing_behind() {
     var doors = serving(OLD).named(Set.of(NEW)).doors();
@@ -184,8 +178,6 @@ class DoorsTest {
     assertThat(go(covered, List.of(at("", 2)), List.of(wide), NOW).lingering())
         .containsOnlyKeys(wide, OLD);
   }
-
-  // ---- who else wants it ---------------------------------------------------------------------
 
   @Test
   void who_else_wants_a_place_gets_it() {
@@ -229,8 +221,6 @@ class DoorsTest {
     assertThat(left.wantedByItself(Set.of(shared), NOW).closing()).isEmpty();
   }
 
-  // ---- what cannot be opened -----------------------------------------------------------------
-
   @Test
   void one_that_could_not_be_opened_is_tried_again_also_beside_a_wider_one() {
     var named = serving(at("", 1)).named(Set.of(OLD)).doors();
@@ -241,8 +231,6 @@ class DoorsTest {
         .containsOnlyKeys(at("", 1));
     assertThat(failed.doors().named(Set.of(OLD)).opening()).containsExactly(OLD);
   }
-
-  // ---- in the words of the tests -------------------------------------------------------------
 
   private static ListenerKey at(String address, int port) {
     return new ListenerKey(new BindAddress(address, port));
@@ -258,7 +246,7 @@ class DoorsTest {
     return go(ListenerSet.NONE, List.of(door), List.of(), NOW);
   }
 
-  /** Another generation serves, and the former one still is there. */
+  /** Returns a set in which the new generation serves and the previous one is not yet released. */
   private static ListenerSet movingTo(ListenerKey next) {
     return serving(OLD).named(Set.of(next)).doors().admitted(gateway(next), NOW).doors();
   }
@@ -267,7 +255,6 @@ class DoorsTest {
     return movingTo(NEW).unnamed(Set.of(OLD), NOW).doors();
   }
 
-  /** A whole handover, from the one to the other. */
   private static ListenerSet go(
       ListenerSet doors, List<ListenerKey> next, List<ListenerKey> left, Instant now) {
     return doors

@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** One client's connections are marked node by node, and all of them in time. */
+/** Tests that each client's connections are quiesced node by node and before the deadline. */
 class DrainOrderTest {
 
   private static final long MILLI = Duration.ofMillis(1).toNanos();
@@ -185,7 +185,10 @@ class DrainOrderTest {
     }
   }
 
-  /** Plays all tours; courteous clients close and come back, others mostly do not. */
+  /**
+   * Simulates a drain and returns when the last connection started quiescing. Only cooperative
+   * clients always close and reconnect.
+   */
   private static long lastMark(
       List<ConnectionKey> links, SplittableRandom random, boolean courteous) {
     var steps = new ArrayList<>(DrainOrder.begin(0, links, PACING, random.nextLong()));
@@ -245,7 +248,6 @@ class DrainOrderTest {
     return new ConnectionKey(connection, CLIENT, node);
   }
 
-  /** The moment that it has for taking notice passes. */
   private void settles(int since) {
     assertThat(step.ringAt()).hasValue(since * MILLI + QuiesceLimits.RETURN_SETTLES.toNanos());
     tell(new TimerRang(step.ringAt().getAsLong()));

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of a client that is still there when the grace is over. */
+/** Tests connections that are still open when the grace period ends. */
 class GraceAndDeadlineTest {
 
   private final Wire wire = new Wire().with(produce(1));

@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** A connection that stays, and is switched to another generation. */
+/** Tests switching an open connection to another generation. */
 class InPlaceTest {
 
   private static final QuiesceAction STOP = new QuiesceAction.StopReading();

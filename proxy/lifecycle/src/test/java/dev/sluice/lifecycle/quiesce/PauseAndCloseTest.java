@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** A connection that has to end, before the grace is over. */
+/** Tests throttling and closing a connection within the grace period. */
 class PauseAndCloseTest {
 
   private static final QuiesceAction END = new QuiesceAction.SendEnd();

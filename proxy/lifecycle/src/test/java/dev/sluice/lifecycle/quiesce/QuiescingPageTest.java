@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The function is total, and {@code docs/generated/quiescing.md} says what it does. To write the
- * page anew, add {@code -Dgenerate=true}.
+ * Checks every state and event combination and verifies {@code docs/generated/quiescing.md}. Run
+ * with {@code -Dgenerate=true} to regenerate the page.
  */
 class QuiescingPageTest {
 
@@ -112,8 +112,6 @@ class QuiescingPageTest {
         .filter(each -> !(each instanceof QuiesceAction.StopReading))
         .toList();
   }
-
-  // ---- the page ------------------------------------------------------------------------------
 
   private static String text() {
     return String.join(

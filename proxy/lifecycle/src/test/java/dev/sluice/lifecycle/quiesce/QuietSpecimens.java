@@ -16,10 +16,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Some states of each phase, each reached by events, and some events of each kind. */
+/** Sample states for every quiesce phase and sample events of every type. */
 final class QuietSpecimens {
 
-  /** When an event happens to a specimen: all of these have been reached by then. */
+  /** The time of the sample events, by which all sample states have been reached. */
   private static final long NOW = GRACE * MILLI + 15 * MILLI;
 
   private QuietSpecimens() {}
@@ -99,7 +99,7 @@ final class QuietSpecimens {
     return new QuiesceEvent.Marked(NOW, lateTerms(way), client, List.of(), 0, NOW, true, true);
   }
 
-  /** A connection whose drain begins just before now. */
+  /** Returns a driver whose drain starts shortly before {@link #NOW}. */
   private static Wire late() {
     return new Wire().beginning(NOW - 51 * MILLI);
   }

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** The two values at the ends of going quiet. */
+/** Tests {@link QuiesceOptions} and {@link QuiesceReport}. */
 class TermsAndReportTest {
 
   private static final long SECOND = Duration.ofSeconds(1).toNanos();

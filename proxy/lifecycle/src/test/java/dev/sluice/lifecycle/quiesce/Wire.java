@@ -12,8 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A connection as tests tell it: times are milliseconds since the mark, the pause is 100 ms, the
- * drain takes 10 s, so that the grace is over after 8 s. Rings are left out of the actions.
+ * Drives the quiesce state machine in tests.
+ *
+ * <p>Times are milliseconds since quiescing started. The throttle time is 100 ms, the grace period
+ * 8 s and the drain timeout 10 s.
  */
 final class Wire {
 
@@ -60,7 +62,7 @@ final class Wire {
     return request(number, Kind.GROUP_WAIT, 0, WhenLate.ANSWERED);
   }
 
-  /** Lets the mark be at another time than 0. */
+  /** Sets the time at which quiescing starts, in nanoseconds. */
   Wire beginning(long at) {
     origin = at;
     now = at;
@@ -147,7 +149,7 @@ final class Wire {
     return tell(new QuiesceEvent.Written(now, number + 1));
   }
 
-  /** The broker's response, from its first byte until it has left. */
+  /** Receives, queues and writes a broker response. */
   Wire responds(long number) {
     return came(number).answered(number).written(number);
   }
@@ -162,12 +164,11 @@ final class Wire {
     return now;
   }
 
-  /** What the last event made the shell do. */
+  /** Returns the actions of the last event, excluding timers. */
   List<QuiesceAction> actions() {
     return last.actions().stream().filter(each -> !(each instanceof QuiesceAction.RingAt)).toList();
   }
 
-  /** What the last event made the shell ring at. */
   Wire rings(int millis) {
     assertThat(last.actions()).contains(new QuiesceAction.RingAt(origin + millis * MILLI));
     return this;

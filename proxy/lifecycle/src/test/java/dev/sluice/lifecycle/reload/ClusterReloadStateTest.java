@@ -40,7 +40,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** The course of one reload. */
+/** Tests the coordination of clusters within one reload. */
 class ClusterReloadStateTest {
 
   private static final String CAUSE = "Port 9192 is taken.";

@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The words in which these tests speak. */
+/** States, changes and plans for reload tests. */
 final class Plans {
 
   static final Instant NOON = Instant.parse("2026-01-01T12:00:00Z");

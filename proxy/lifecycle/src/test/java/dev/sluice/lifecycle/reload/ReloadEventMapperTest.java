@@ -24,7 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Facts are read from steps of the real lifecycle. */
+/** Tests the mapping with transitions from the real lifecycle state machine. */
 class ReloadEventMapperTest {
 
   private static final LifecycleEvent ACCEPTED = new ConfigurationAccepted(4);

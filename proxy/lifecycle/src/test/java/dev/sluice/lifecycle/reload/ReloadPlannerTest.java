@@ -22,7 +22,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** What kind of change each cluster is in for. */
+/** Tests how configuration differences are classified and ordered. */
 class ReloadPlannerTest {
 
   private static final ConfigFingerprint NOW = blueprint("few", "east:9092", 9192);

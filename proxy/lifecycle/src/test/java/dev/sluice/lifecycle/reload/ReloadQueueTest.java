@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** One at a time; of those that wait the newest. */
+/** Tests that reloads run one at a time and only the newest one waits. */
 class ReloadQueueTest {
 
   @Test

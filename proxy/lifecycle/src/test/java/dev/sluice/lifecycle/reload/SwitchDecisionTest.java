@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** By which way, and why. */
+/** Tests the choice of switch mode. */
 class SwitchDecisionTest {
 
   @ParameterizedTest

@@ -3,14 +3,14 @@ package dev.sluice.proxy.tls;
 import java.util.List;
 
 /**
- * Which of many may be used.
+ * Selects TLS protocols or cipher suites.
  *
- * @param allow in order of preference; empty: what is usual
- * @param deny left out of those
+ * @param allow the allowed names in order of preference, or empty for the defaults
+ * @param deny the names to exclude
  */
 public record AllowDenyList(List<String> allow, List<String> deny) {
 
-  /** What is usual. */
+  /** Selects the defaults. */
   public static final AllowDenyList USUAL = new AllowDenyList(List.of(), List.of());
 
   public AllowDenyList {

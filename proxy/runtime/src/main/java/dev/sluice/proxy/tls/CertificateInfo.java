@@ -7,18 +7,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What everybody can see of a certificate who is shown it.
+ * The public details of a certificate.
  *
- * @param subject its distinguished name (RFC 2253)
- * @param issuer the same of who signed it
- * @param names hosts and addresses that it is for; at most {@value #MOST_NAMES}
- * @param notBefore from when it is good
- * @param notAfter until when
+ * @param subject the subject's distinguished name (RFC 2253)
+ * @param issuer the issuer's distinguished name
+ * @param names up to {@value #MOST_NAMES} DNS names and IP addresses
+ * @param notBefore the start of the validity period
+ * @param notAfter the end of the validity period
  */
 public record CertificateInfo(
     String subject, String issuer, List<String> names, Instant notBefore, Instant notAfter) {
 
-  /** The number of names that are told. */
+  /** The maximum number of subject alternative names reported. */
   public static final int MOST_NAMES = 100;
 
   private static final int DNS = 2;
@@ -49,7 +49,7 @@ public record CertificateInfo(
         }
       }
     } catch (CertificateParsingException _) {
-      // Nobody can read them: it is for no name.
+      // Treat a malformed extension as having no names.
     }
     return names;
   }

@@ -8,26 +8,25 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
- * A file that a configuration names.
+ * A file referenced by the configuration.
  *
- * @param path absolute, or relative to the working directory
- * @param digest of what was in it when the configuration was read; {@link #UNREADABLE} if nothing
- *     could be
+ * @param path an absolute path, or one relative to the working directory
+ * @param digest the digest of the content when the configuration was loaded, or {@link #UNREADABLE}
  */
 public record FileReference(Path path, String digest) {
 
-  /** Of larger files only so many bytes are looked at. */
+  /** The maximum number of bytes included in a digest. */
   public static final int MAX_BYTES = 16 * 1024 * 1024;
 
-  /** Stands for the content of a file that is not there, or cannot be read. */
+  /** The digest of a missing or unreadable file. */
   public static final String UNREADABLE = "unreadable";
 
-  /** As it is now. Blocks. */
+  /** Creates a reference with the digest of the file's current content. Blocking. */
   public static FileReference now(Path path) {
     return new FileReference(path, digestOf(path));
   }
 
-  /** SHA-256 of the content, in hexadecimal digits; links are followed. Blocks. */
+  /** Returns the hexadecimal SHA-256 digest of a file, following symbolic links. Blocking. */
   public static String digestOf(Path path) {
     try (var in = Files.newInputStream(path)) {
       return digestOf(in.readNBytes(MAX_BYTES));
@@ -44,7 +43,7 @@ public record FileReference(Path path, String digest) {
     }
   }
 
-  /** Whether it could be read. */
+  /** Returns whether the file was readable when the reference was created. */
   public boolean isReadable() {
     return !digest.equals(UNREADABLE);
   }

@@ -7,15 +7,15 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 
 /**
- * A private key and its certificates.
+ * A private key and its certificate chain.
  *
- * @param chain the own certificate first; at least that
+ * @param chain at least one certificate, leaf first
  */
 record KeyAndChain(PrivateKey key, List<X509Certificate> chain) {
 
   private static final byte[] ANYTHING = {1, 2, 3};
 
-  /** What the one signs the other verifies. Of keys that cannot be tried: true. */
+  /** Checks the key against the leaf certificate with a test signature. Unknown algorithms pass. */
   boolean matches() {
     var algorithm =
         switch (key.getAlgorithm()) {

@@ -2,17 +2,17 @@ package dev.sluice.proxy.tls;
 
 import java.util.Optional;
 
-/** A private key and the certificates that go with it. */
+/** The source of a private key and its certificate chain. */
 public sealed interface KeyConfig {
 
-  /** What opens the key itself; absent: it is not encrypted, or as its store. */
+  /** Returns the key's password, or empty if the key is unencrypted or uses the store password. */
   Optional<PasswordSource> keyPassword();
 
   /**
-   * PEM files.
+   * Separate PEM files for the certificates and the key.
    *
-   * @param certificates the own one first, then those between it and the root
-   * @param privateKey PKCS#8, also encrypted, or PKCS#1
+   * @param certificates the leaf certificate, followed by any intermediates
+   * @param privateKey a PKCS#8 key, optionally encrypted, or a PKCS#1 key
    */
   record Pair(
       FileReference certificates, FileReference privateKey, Optional<PasswordSource> keyPassword)

@@ -16,13 +16,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A PKCS12 or JKS file that its password has opened.
+ * A loaded PKCS12 or JKS key store.
  *
- * @param key of the configuration, as far as {@code storeFile} goes
+ * @param key the configuration key that contains {@code storeFile}, for error messages
  */
 record LoadedKeyStore(String key, StoreConfig spec, KeyStore store) {
 
-  /** Blocks: reads the file. */
+  /** Loads a key store from its file. Blocking. */
   static LoadedKeyStore open(String key, StoreConfig spec) throws TlsMaterialException {
     var path = spec.file().path();
     var password = password(spec.password(), key + ".storePassword");
@@ -67,7 +67,7 @@ record LoadedKeyStore(String key, StoreConfig spec, KeyStore store) {
             + Arrays.toString(StoreConfig.Type.values()));
   }
 
-  /** The certificates that it trusts; at least one. */
+  /** Returns the trusted certificates, and fails if there are none. */
   List<X509Certificate> trusted() throws TlsMaterialException {
     var trusted = new ArrayList<X509Certificate>();
     try {
@@ -92,7 +92,7 @@ record LoadedKeyStore(String key, StoreConfig spec, KeyStore store) {
     return trusted;
   }
 
-  /** Its first private key, and the certificates that go with it. */
+  /** Returns the first private key with its certificate chain. */
   KeyAndChain pairing(Optional<PasswordSource> keyPassword) throws TlsMaterialException {
     var password =
         password(

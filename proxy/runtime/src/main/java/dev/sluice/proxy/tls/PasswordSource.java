@@ -5,31 +5,31 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.Optional;
 
-/** A password. What it is, it tells nobody but who opens a store with it. */
+/** The source of a password. Its string representation never contains the password. */
 public sealed interface PasswordSource {
 
-  /** It stands in the first line of a file. */
+  /** A password in the first line of a file. */
   record InFile(FileReference file) implements PasswordSource {}
 
-  /** It stands in the configuration, or in a variable that is named there. */
+  /** A password given in the configuration, directly or through an environment variable. */
   record Given(String value) implements PasswordSource {
 
-    /** Tells only whether it is the same as another. */
+    /** Returns a digest of the password, so that configuration fingerprints detect a change. */
     @Override
     public String toString() {
       return "Given[" + FileReference.digestOf(value.getBytes(StandardCharsets.UTF_8)) + "]";
     }
   }
 
-  /** The file that it stands in. */
+  /** Returns the file that contains the password, if any. */
   default Optional<FileReference> inFile() {
     return this instanceof InFile(var file) ? Optional.of(file) : Optional.empty();
   }
 
   /**
-   * The password itself. Blocks.
+   * Reads the password. Blocking.
    *
-   * @param key of the configuration that it is for, for the message
+   * @param key the configuration key, for error messages
    */
   default char[] characters(String key) throws TlsMaterialException {
     return switch (this) {

@@ -15,13 +15,12 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * A file of PEM blocks (RFC 7468); text around them is overlooked.
+ * A file of PEM blocks (RFC 7468). Text outside the blocks is ignored.
  *
- * @param key of the configuration that names it
+ * @param key the configuration key of the file, for error messages
  */
 record PemFile(String key, Path path, List<Block> blocks) {
 
-  /** One block. */
   static final class Block {
     private final String label;
     private final byte[] content;
@@ -33,7 +32,7 @@ record PemFile(String key, Path path, List<Block> blocks) {
       this.encrypted = encrypted;
     }
 
-    /** Such as {@code CERTIFICATE}. */
+    /** Returns the label, such as {@code CERTIFICATE}. */
     String label() {
       return label;
     }
@@ -42,7 +41,7 @@ record PemFile(String key, Path path, List<Block> blocks) {
       return content;
     }
 
-    /** Whether it is in the old style, with headers, that only OpenSSL reads. */
+    /** Returns whether the block uses OpenSSL's legacy header-based encryption. */
     boolean isEncrypted() {
       return encrypted;
     }
@@ -52,7 +51,7 @@ record PemFile(String key, Path path, List<Block> blocks) {
   private static final Pattern BLOCK =
       Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----\\s(.*?)-----END \\1-----", Pattern.DOTALL);
 
-  /** Blocks: reads the file. */
+  /** Reads and parses a file. Blocking. */
   static PemFile read(String key, Path path) throws TlsMaterialException {
     try {
       var text = Files.readString(path, StandardCharsets.ISO_8859_1);
@@ -73,7 +72,7 @@ record PemFile(String key, Path path, List<Block> blocks) {
     }
   }
 
-  /** At least one, in the order of the file. */
+  /** Returns the certificates in file order, and fails if there are none. */
   List<X509Certificate> certificates() throws TlsMaterialException {
     var certificates = new ArrayList<X509Certificate>();
     try {
@@ -98,7 +97,7 @@ record PemFile(String key, Path path, List<Block> blocks) {
     return certificates;
   }
 
-  /** The first private key. */
+  /** Returns the first private key block, if any. */
   Optional<Block> privateKey() {
     return blocks.stream().filter(block -> block.label().endsWith("PRIVATE KEY")).findFirst();
   }

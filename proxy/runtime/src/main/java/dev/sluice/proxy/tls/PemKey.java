@@ -16,12 +16,15 @@ import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 import org.jspecify.annotations.Nullable;
 
-/** A private key from a PEM block: PKCS#8 (RFC 5208), encrypted or not, and PKCS#1 (RFC 8017). */
+/**
+ * Reads a private key from a PEM file. Supports plain and encrypted PKCS#8 (RFC 5208), and PKCS#1
+ * (RFC 8017).
+ */
 final class PemKey {
 
   private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA", "RSASSA-PSS");
 
-  /** Version 0 and the algorithm {@code rsaEncryption}, as PKCS#8 has them before the key. */
+  /** The PKCS#8 fields that precede the key: version 0 and the {@code rsaEncryption} algorithm. */
   private static final byte[] RSA_PREFIX =
       HexFormat.of().parseHex("020100300d06092a864886f70d0101010500");
 
@@ -34,9 +37,6 @@ final class PemKey {
   private final PemFile file;
   private final @Nullable PasswordSource password;
 
-  /**
-   * @param password for a key that is encrypted
-   */
   PemKey(PemFile file, Optional<PasswordSource> password) {
     this.file = file;
     this.password = password.orElse(null);
@@ -64,7 +64,7 @@ final class PemKey {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(spec);
       } catch (InvalidKeySpecException _) {
-        // Another kind of key.
+        // Try the next algorithm.
       } catch (GeneralSecurityException e) {
         throw new IllegalStateException("every JDK has " + algorithm, e);
       }
@@ -80,7 +80,7 @@ final class PemKey {
     var encrypted = encrypted(content);
     var characters = new PBEKeySpec(password.characters("tls.key.keyPassword"));
     try {
-      // Of PBES2 only the parameters tell which algorithms it stands for.
+      // For PBES2, the parameters identify the actual algorithm.
       var algorithm =
           encrypted.getAlgName().equals("PBES2")
               ? encrypted.getAlgParameters().toString()
@@ -100,7 +100,10 @@ final class PemKey {
     }
   }
 
-  /** Triple DES, which {@code openssl req} takes unasked, no JDK knows within PBES2. */
+  /**
+   * Fails for PBES2 with Triple DES, the default of {@code openssl req}, which the JDK does not
+   * support.
+   */
   private EncryptedPrivateKeyInfo encrypted(byte[] content) throws TlsMaterialException {
     try {
       return new EncryptedPrivateKeyInfo(content);
@@ -121,8 +124,6 @@ final class PemKey {
         "convert it with '" + TO_PKCS8 + "'");
   }
 
-  // ---- PKCS#1 in PKCS#8 ----------------------------------------------------------------------
-
   private static byte[] pkcs8(byte[] pkcs1) {
     var inner = new ByteArrayOutputStream();
     inner.writeBytes(RSA_PREFIX);
@@ -130,7 +131,7 @@ final class PemKey {
     return tagged(SEQUENCE, inner.toByteArray());
   }
 
-  /** With its tag and length before it, in DER. */
+  /** Prefixes the content with a DER tag and length. */
   private static byte[] tagged(int tag, byte[] content) {
     var out = new ByteArrayOutputStream();
     out.write(tag);

@@ -6,12 +6,11 @@ import java.util.List;
 import javax.net.ssl.SSLContext;
 
 /**
- * What those are spoken with who come: the clients of a gateway, or the callers of the management
- * API.
+ * Server-side TLS context for a gateway or the management API.
  *
- * @param context for Netty
- * @param protocols that may be agreed upon
- * @param shown the certificate that they are shown
+ * @param context the Netty context
+ * @param protocols the enabled protocols
+ * @param shown the certificate presented to clients
  */
 public record ServerTlsContext(
     JdkSslContext context, List<String> protocols, ClientAuth clientAuth, CertificateInfo shown) {
@@ -20,12 +19,12 @@ public record ServerTlsContext(
     protocols = List.copyOf(protocols);
   }
 
-  /** For a server that is not Netty's. */
+  /** Returns the JDK context, for servers that do not use Netty. */
   public SSLContext forOthers() {
     return context.context();
   }
 
-  /** That may be agreed upon, by their names in Java. */
+  /** Returns the JSSE names of the enabled cipher suites. */
   public List<String> cipherSuites() {
     return context.cipherSuites();
   }

@@ -16,8 +16,7 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 
 /**
- * Reads what a {@link TlsConfig} names and makes of it what speaks TLS. Blocks: not for event
- * loops.
+ * Builds SSL contexts from a {@link TlsConfig}. Reads files, so it must not run on an event loop.
  */
 public final class SslContextLoader {
 
@@ -38,30 +37,30 @@ public final class SslContextLoader {
   }
 
   /**
-   * What is spoken with who comes.
+   * Builds a server context.
    *
-   * @param spec has a key
+   * @param spec a configuration that has a key
    */
   public static ServerTlsContext towardsClients(TlsConfig spec) throws TlsMaterialException {
     return new SslContextLoader(spec).server();
   }
 
-  /** What is spoken with brokers. */
+  /** Builds a client context for broker connections. */
   public static SslContext towardsBrokers(TlsConfig spec) throws TlsMaterialException {
     return new SslContextLoader(spec).client();
   }
 
-  /** What a client that is not Netty's speaks. That names of hosts are checked is up to it. */
+  /** Builds a JDK client context. The caller is responsible for host name verification. */
   public static SSLContext ofCaller(TlsConfig spec) throws TlsMaterialException {
     return new SslContextLoader(spec).client().context();
   }
 
-  /** Opens all that is named, as {@link #towardsClients} does, and keeps nothing. */
+  /** Checks that {@link #towardsClients} succeeds for the configuration. */
   public static void checkTowardsClients(TlsConfig spec) throws TlsMaterialException {
     var _ = towardsClients(spec);
   }
 
-  /** Opens all that is named, as {@link #towardsBrokers} does, and keeps nothing. */
+  /** Checks that {@link #towardsBrokers} succeeds for the configuration. */
   public static void checkTowardsBrokers(TlsConfig spec) throws TlsMaterialException {
     var _ = towardsBrokers(spec);
   }
@@ -104,15 +103,13 @@ public final class SslContextLoader {
       builder.ciphers(cipherSuites(), IdentityCipherSuiteFilter.INSTANCE);
     }
     try {
-      // That of this provider.
+      // The JDK provider always builds this type.
       return (JdkSslContext) builder.build();
     } catch (SSLException | IllegalArgumentException e) {
       throw new TlsMaterialException(
           "expected tls to make a TLS context, found: " + e.getMessage() + "; correct it");
     }
   }
-
-  // ---- keys and certificates -----------------------------------------------------------------
 
   private static KeyAndChain shown(KeyConfig key) throws TlsMaterialException {
     var pairing =
@@ -148,8 +145,6 @@ public final class SslContextLoader {
         ? PemFile.read(TRUST + ".storeFile", store.file().path()).certificates()
         : LoadedKeyStore.open(TRUST, store).trusted();
   }
-
-  // ---- what is agreed upon -------------------------------------------------------------------
 
   private List<String> protocols() throws TlsMaterialException {
     var known = Arrays.asList(supported.getProtocols());

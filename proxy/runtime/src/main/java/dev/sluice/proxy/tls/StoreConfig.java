@@ -3,13 +3,13 @@ package dev.sluice.proxy.tls;
 import java.util.Optional;
 
 /**
- * A file with keys or certificates.
+ * A key store or trust store file.
  *
- * @param password that opens it; PEM files have none
+ * @param password the store password, if it has one
  */
 public record StoreConfig(FileReference file, Type type, Optional<PasswordSource> password) {
 
-  /** How keys and certificates are written in it. */
+  /** The file format. */
   public enum Type {
     PEM,
     PKCS12,

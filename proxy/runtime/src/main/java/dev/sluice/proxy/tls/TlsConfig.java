@@ -8,12 +8,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * How TLS is spoken on one side: with the clients of a gateway, or with brokers.
+ * The TLS settings of a gateway or of broker connections.
  *
- * @param key what the proxy shows; a gateway has one
- * @param trust whom the proxy believes
- * @param protocols such as {@code TLSv1.3}
- * @param cipherSuites by their names in Java
+ * @param key the key and certificate to present; required for a gateway
+ * @param trust the certificates to trust
+ * @param protocols the protocols, such as {@code TLSv1.3}
+ * @param cipherSuites the cipher suites, by JSSE name
  */
 public record TlsConfig(
     Optional<KeyConfig> key,
@@ -21,7 +21,7 @@ public record TlsConfig(
     AllowDenyList protocols,
     AllowDenyList cipherSuites) {
 
-  /** All files that it stands on, in the order of the configuration. */
+  /** Returns all referenced files, in configuration order. */
   public List<FileReference> files() {
     var files = new ArrayList<FileReference>();
     key.ifPresent(
@@ -46,7 +46,7 @@ public record TlsConfig(
     store.password().flatMap(PasswordSource::inFile).ifPresent(files::add);
   }
 
-  /** The same, with what is in the files by now. Blocks. */
+  /** Returns the digest that each file had when the configuration was loaded. */
   public Map<Path, String> digests() {
     var digests = new TreeMap<Path, String>();
     files().forEach(file -> digests.put(file.path(), file.digest()));
@@ -54,26 +54,26 @@ public record TlsConfig(
   }
 
   /**
-   * What is shown and believed, by content: two of these are equal exactly where a new handshake
-   * comes to the same. Tells no secrets.
+   * Returns a string that changes when the key or trust material does. Passwords appear only as
+   * digests.
    */
   public String material() {
     return key + " " + (trust instanceof TrustConfig.Stored(var store, _) ? store : trust);
   }
 
-  /** What is agreed upon in handshakes: all that is no content of files. */
+  /** Returns a string that changes when the protocols or cipher suites do. */
   public String manners() {
     return protocols + " " + cipherSuites;
   }
 
-  /** Whether clients have to show certificates. */
+  /** Returns the client authentication mode. */
   public TrustConfig.ClientAuth clientAuth() {
     return trust instanceof TrustConfig.Stored(_, var clientAuth)
         ? clientAuth
         : TrustConfig.ClientAuth.NONE;
   }
 
-  /** Whether what certificates say is checked, names of hosts included. */
+  /** Returns whether peer certificates and host names are verified. */
   public boolean verifies() {
     return !(trust instanceof TrustConfig.Insecure);
   }

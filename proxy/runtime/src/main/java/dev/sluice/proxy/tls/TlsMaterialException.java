@@ -4,8 +4,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Keys or certificates cannot be used. The message is a sentence that begins with the key of the
- * configuration, from {@code tls} on, and tells no secret.
+ * Indicates that a key or certificate cannot be used. The message names the configuration key,
+ * starting at {@code tls}, and contains no secrets.
  */
 public final class TlsMaterialException extends Exception {
 
@@ -18,7 +18,7 @@ public final class TlsMaterialException extends Exception {
     this.sentence = message;
   }
 
-  /** The message. */
+  /** Returns the message, which is never null. */
   public String sentence() {
     return sentence;
   }

@@ -1,22 +1,22 @@
 package dev.sluice.proxy.tls;
 
-/** Whose certificates are believed. */
+/** Determines which peer certificates are trusted. */
 public sealed interface TrustConfig {
 
-  /** Those that the platform trusts; of clients: none is asked for one. */
+  /** Uses the platform's trust store. Client certificates are not requested. */
   record Platform() implements TrustConfig {}
 
-  /** All, whatever name they are for. */
+  /** Trusts every certificate and skips host name verification. */
   record Insecure() implements TrustConfig {}
 
   /**
-   * Those of a store, and those that they have signed.
+   * Uses the given trust store.
    *
-   * @param clientAuth whether clients are asked for a certificate; of no meaning towards brokers
+   * @param clientAuth the client authentication mode; ignored for broker connections
    */
   record Stored(StoreConfig store, ClientAuth clientAuth) implements TrustConfig {}
 
-  /** Whether clients have to show a certificate. */
+  /** Whether clients must present a certificate. */
   enum ClientAuth {
     NONE,
     REQUESTED,

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every way in which a file holds keys, and what is said where it cannot be used. */
+/** Tests the supported key and trust store formats and the errors for unusable files. */
 class SslContextLoaderTest {
 
   private static final String PASSWORD = "a-secret-of-ours";
@@ -36,8 +36,6 @@ class SslContextLoaderTest {
     server = authority.issue("server", "dns:localhost");
     rsa = authority.issueBy("RSA", "rsa", "dns:localhost");
   }
-
-  // ---- what can be used ----------------------------------------------------------------------
 
   @Test
   void a_pair_of_pem_files() throws Exception {
@@ -115,8 +113,6 @@ class SslContextLoaderTest {
         .containsExactly("TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256");
   }
 
-  // ---- what cannot ---------------------------------------------------------------------------
-
   @Test
   void a_wrong_password_is_told_with_its_key_and_without_itself() {
     var store = server.store(at("closed.p12"), "PKCS12", PASSWORD);
@@ -130,7 +126,7 @@ class SslContextLoaderTest {
         .doesNotContain(WRONG);
   }
 
-  /** Its password is {@code not-secret}; made by {@code openssl pkcs8 -topk8 -v2 des3}. */
+  /** The key was generated with {@code openssl pkcs8 -topk8 -v2 des3}. */
   @Test
   void a_key_that_is_encrypted_by_what_no_jdk_knows_is_not_called_a_wrong_password()
       throws IOException {
@@ -221,8 +217,6 @@ class SslContextLoaderTest {
     assertThat(tls.toString() + tls.material() + tls.manners()).doesNotContain(PASSWORD);
   }
 
-  // ---- in the words of the tests -------------------------------------------------------------
-
   private static Path at(String name) {
     return folder.resolve(name);
   }
@@ -257,11 +251,12 @@ class SslContextLoaderTest {
     assertThat(made.isClient()).isTrue();
   }
 
-  /** What PKCS#8 wraps. */
+  /** Writes the PKCS#1 key that is wrapped in the PKCS#8 encoding. */
   private static Path pkcs1(PrivateKey key) throws IOException {
     var pkcs8 = key.getEncoded();
     int header =
-        4 + 3 + 15 + 4; // Sequence, version, algorithm, octets, each of them with its length.
+        // DER sequence header, version, algorithm identifier and octet string header.
+        4 + 3 + 15 + 4;
     var inner = Arrays.copyOfRange(pkcs8, header, pkcs8.length);
     return Files.writeString(
         at("rsa.key"),

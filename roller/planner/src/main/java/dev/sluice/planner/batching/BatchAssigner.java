@@ -3,7 +3,7 @@ package dev.sluice.planner.batching;
 import java.util.Arrays;
 import java.util.BitSet;
 
-/** Puts the nodes of one puzzle into batches, one node at a time. Lives as long as one filling. */
+/** Assigns nodes to batches by greedy graph coloring. Each instance produces one assignment. */
 final class BatchAssigner {
 
   private final BatchConstraints puzzle;
@@ -22,7 +22,7 @@ final class BatchAssigner {
     Arrays.setAll(forbidden, _ -> new BitSet());
   }
 
-  /** The node that has the fewest batches left to go to, first; then the one that shares most. */
+  /** Assigns the node with the most forbidden batches first, breaking ties by degree (DSatur). */
   Filled bySaturation() {
     int[] degree = new int[puzzle.nodes];
     Arrays.setAll(degree, puzzle.sharing::count);
@@ -45,7 +45,10 @@ final class BatchAssigner {
     return filled();
   }
 
-  /** In a given order. An order that keeps the batches of a filling together needs no more. */
+  /**
+   * Assigns nodes in the given order. If they are grouped by a previous assignment, the batch count
+   * cannot grow.
+   */
   Filled inOrder(int[] order) {
     for (int node : order) {
       put(node);
@@ -97,7 +100,7 @@ final class BatchAssigner {
     }
   }
 
-  /** A finished filling: the batch of each node, how many there are, and the steps it took. */
+  /** The batch of each node. */
   static final class Filled {
     private final int[] batchOf;
     private final int batches;
@@ -117,7 +120,7 @@ final class BatchAssigner {
       return batches;
     }
 
-    /** To be held against a bound. */
+    /** Returns the number of steps that the assignment took, which is used to limit the search. */
     long work() {
       return work;
     }

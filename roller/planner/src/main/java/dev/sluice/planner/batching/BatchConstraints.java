@@ -3,10 +3,10 @@ package dev.sluice.planner.batching;
 import java.util.Arrays;
 
 /**
- * Which nodes may go together. Immutable.
+ * Immutable constraints on which nodes can share a batch.
  *
- * <p>A limit of one is kept as pairs in a matrix, whatever the number of partitions behind it; a
- * limit with slack is kept as its set of nodes, each distinct one once.
+ * <p>A limit of one is stored as pairs in a matrix, regardless of the number of partitions. Each
+ * distinct larger limit is stored once, as a set of nodes.
  */
 public final class BatchConstraints {
 
@@ -52,9 +52,9 @@ public final class BatchConstraints {
   }
 
   /**
-   * Begins a puzzle.
+   * Creates a builder.
    *
-   * @param nodes how many there are, numbered from 0
+   * @param nodes the number of nodes, which are indexed from 0
    */
   public static Builder builder(int nodes) {
     int[] ones = new int[nodes];
@@ -62,7 +62,7 @@ public final class BatchConstraints {
     return new Builder(nodes, ones);
   }
 
-  /** The same limits between groups of nodes, of which no two of a group share a limit. */
+  /** Merges each group into one weighted node. The nodes of a group must not share a limit. */
   BatchConstraints between(int[] group, int groups) {
     int[] sizes = new int[groups];
     for (int node = 0; node < nodes; node++) {
@@ -87,7 +87,7 @@ public final class BatchConstraints {
     return grouped.build(sizeMax);
   }
 
-  /** The puzzle in which nodes that share anything may not go together. */
+  /** Returns stricter constraints in which any two nodes that share a limit conflict. */
   BatchConstraints strict() {
     Builder strict = new Builder(nodes, weights);
     strict.conflicts.copy(sharing);
@@ -95,7 +95,7 @@ public final class BatchConstraints {
     return strict.build(sizeMax);
   }
 
-  /** Takes limits in, one at a time. */
+  /** Collects and deduplicates limits. */
   public static final class Builder {
     private final int nodes;
     private final int[] weights;
@@ -115,9 +115,10 @@ public final class BatchConstraints {
     }
 
     /**
-     * At most {@code slack} of the first {@code count} of {@code set} may go together.
+     * Allows at most {@code slack} of the first {@code count} nodes in one batch. May reorder the
+     * array.
      *
-     * @param slack at least 1; a limit that nobody can break is left out
+     * @param slack at least 1; a limit that cannot be exceeded is ignored
      */
     public void atMost(int slack, int[] set, int count) {
       if (slack < 1 || count <= slack) {
@@ -135,9 +136,9 @@ public final class BatchConstraints {
     }
 
     /**
-     * The puzzle.
+     * Builds the constraints.
      *
-     * @param sizeMax the most nodes of one batch, at least 1
+     * @param sizeMax the maximum number of nodes in a batch, at least 1
      */
     public BatchConstraints build(int sizeMax) {
       return new BatchConstraints(this, sizeMax);

@@ -7,21 +7,20 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Solves puzzles. */
+/** Heuristically divides nodes into as few batches as the constraints allow. */
 public final class BatchSolver {
 
-  /** The most steps that improving one filling may take; a step is some nanoseconds. */
+  /** The maximum number of steps spent improving an assignment. A step takes a few nanoseconds. */
   static final long WORK_MAX = 20_000_000;
 
-  /** Rounds without a batch less after which improving ends. */
   static final int ROUNDS_WITHOUT_GAIN_MAX = 200;
 
   private BatchSolver() {}
 
   /**
-   * Finds batches: every node in exactly one, no limit broken, as few as it can. The largest first,
-   * then by the lowest node; no later batch has a node that the first could take in. The same
-   * puzzle always has the same answer.
+   * Returns batches that contain each node once and satisfy all limits. They are ordered by
+   * descending size, then by lowest node, and no later node could join the first batch. The result
+   * is deterministic.
    */
   public static List<int[]> of(BatchConstraints puzzle) {
     if (puzzle.nodes == 0) {
@@ -47,8 +46,8 @@ public final class BatchSolver {
   }
 
   /**
-   * First groups that share nothing, such as the servers of one rack; then as many groups together
-   * as slack allows. Sees a structure that looking at single servers does not.
+   * Groups nodes that share no limit, such as the brokers of a rack, then merges groups as slack
+   * allows. This finds structure that assigning single nodes misses.
    */
   private static Filled byGroups(BatchConstraints puzzle) {
     Filled groups = new BatchAssigner(puzzle.strict()).bySaturation();
@@ -59,7 +58,10 @@ public final class BatchSolver {
     return new Filled(batchOf, together.batches(), groups.work() + together.work());
   }
 
-  /** Fills again in orders that keep batches together: never worse, and often better. */
+  /**
+   * Applies iterated greedy coloring, which reorders whole batches and never increases their
+   * number.
+   */
   private static Filled improve(BatchConstraints puzzle, Filled start, int bound) {
     SplittableRandom chance = new SplittableRandom(puzzle.nodes);
     Filled best = start;
@@ -80,7 +82,7 @@ public final class BatchSolver {
     return best;
   }
 
-  /** Fewer batches than this are impossible; the truth may be above it. */
+  /** Returns a lower bound on the number of batches, which may not be achievable. */
   private static int lowerBound(BatchConstraints puzzle) {
     int total = Arrays.stream(puzzle.weights).sum();
     int bound = Math.ceilDiv(total, puzzle.sizeMax);
@@ -91,7 +93,7 @@ public final class BatchSolver {
     return Math.max(bound, clique(puzzle.conflicts, puzzle.nodes));
   }
 
-  /** The size of some set of nodes of which no two may go together. */
+  /** Returns the size of a set of mutually conflicting nodes, not necessarily the largest. */
   private static int clique(BitMatrix conflicts, int nodes) {
     List<Integer> members = new ArrayList<>();
     Integer[] order = new Integer[nodes];

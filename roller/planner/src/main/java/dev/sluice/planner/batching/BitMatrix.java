@@ -1,6 +1,6 @@
 package dev.sluice.planner.batching;
 
-/** Symmetric, square, with an empty diagonal. A million pairs take 125 KB. */
+/** A symmetric bit matrix with an empty diagonal. A million entries take 125 KB. */
 final class BitMatrix {
 
   final int width;
@@ -22,7 +22,7 @@ final class BitMatrix {
     return (words[one * width + (other >>> 6)] & (1L << other)) != 0;
   }
 
-  /** The first set column of a row from a column on; -1 when there is none. */
+  /** Returns the first set column of the row at or after the given column, or -1. */
   int next(int row, int from) {
     int word = from >>> 6;
     if (word >= width) {

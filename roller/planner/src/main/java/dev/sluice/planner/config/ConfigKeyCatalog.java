@@ -8,9 +8,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Kafka's own table of its keys, of one release of it.
+ * The broker config definitions of one Kafka release.
  *
- * @param kinds by key
+ * @param kinds the definitions by config name
  */
 public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> kinds) {
 
@@ -26,9 +26,9 @@ public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> kinds) {
   }
 
   /**
-   * Reads the form in which tables are kept: one key a line, tab-separated: key, scope, type,
-   * default or {@code -}, and the roles that read it ({@code b}, {@code c} or {@code bc}). Lines
-   * that begin with {@code #} are comments.
+   * Parses a catalog with one config per line. The tab-separated columns are name, update mode,
+   * type, default or {@code -}, and roles ({@code b}, {@code c} or {@code bc}). Lines that start
+   * with {@code #} are comments.
    */
   public static ConfigKeyCatalog parse(List<String> lines) {
     SortedMap<String, ConfigKeyInfo> kinds = new TreeMap<>();
@@ -55,13 +55,14 @@ public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> kinds) {
     return new ConfigKeyCatalog(kinds);
   }
 
-  /** What is known of a key; a key with a listener's prefix is what it is without the prefix. */
+  /** Returns the definition of a config, ignoring a listener prefix. */
   Optional<ConfigKeyInfo> kind(String key) {
     return Optional.ofNullable(kinds.get(baseKey(key)));
   }
 
   /**
-   * Whether two texts mean the same as values of a key; of an unknown key, whether they are equal.
+   * Returns whether two values of a config are equivalent. Values of unknown configs are compared
+   * as strings.
    */
   public boolean same(String key, String one, String other) {
     return kind(key)

@@ -4,13 +4,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Kafka says about one of its keys.
+ * The definition of a broker config.
  *
- * @param scope where it can change while running
- * @param form how its text is to be read
- * @param defaultValue as text; null when there is none
- * @param forControllers whether a server that is only a controller reads it
- * @param forBrokers whether a server that is only a broker reads it
+ * @param scope the level at which the config can be updated dynamically
+ * @param defaultValue the default, or null if there is none
+ * @param forControllers whether a dedicated controller uses the config
+ * @param forBrokers whether a dedicated broker uses the config
  */
 public record ConfigKeyInfo(
     ConfigUpdateMode scope,
@@ -24,16 +23,19 @@ public record ConfigKeyInfo(
     Objects.requireNonNull(form, "form");
   }
 
-  /** How the text of a value is to be read before two are compared. */
+  /** Determines how values are parsed for comparison. */
   public enum Form {
     BOOLEAN,
     NUMBER,
     LIST,
     TEXT,
-    /** Never told by Kafka, so never compared, and never printed. */
+    /** A sensitive value. Kafka does not return it, and it is never compared or printed. */
     SECRET;
 
-    /** Whether two texts mean the same: {@code 1.024E8} is {@code 102400000}. */
+    /**
+     * Returns whether two strings denote the same value, such as {@code 1.024E8} and {@code
+     * 102400000}.
+     */
     boolean same(String one, String other) {
       String left = one.strip();
       String right = other.strip();
@@ -55,7 +57,7 @@ public record ConfigKeyInfo(
             ? Long.parseLong(left) == Long.parseLong(right)
             : Double.compare(Double.parseDouble(left), Double.parseDouble(right)) == 0;
       } catch (NumberFormatException _) {
-        return false; // not numbers after all, and their texts differ
+        return false; // The strings differ and are not both numbers.
       }
     }
 

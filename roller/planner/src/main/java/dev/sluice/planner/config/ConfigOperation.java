@@ -2,18 +2,15 @@ package dev.sluice.planner.config;
 
 import java.util.Objects;
 
-/** One change of a running server's configuration, or of its cluster's. */
+/** A dynamic config update for one broker or the whole cluster. */
 public sealed interface ConfigOperation {
 
   String key();
 
-  /**
-   * {@link ConfigUpdateMode#PER_BROKER}: at this broker; {@link ConfigUpdateMode#CLUSTER_WIDE}: for
-   * the cluster.
-   */
+  /** Returns {@link ConfigUpdateMode#PER_BROKER} or {@link ConfigUpdateMode#CLUSTER_WIDE}. */
   ConfigUpdateMode scope();
 
-  /** What it does, in words that never contain a secret. */
+  /** Describes the operation without revealing secrets. */
   String sentence();
 
   /**
@@ -39,7 +36,7 @@ public sealed interface ConfigOperation {
     }
   }
 
-  /** Takes a dynamic value away, so that the next weaker one shows. */
+  /** Deletes a dynamic value, so that the source with the next lower precedence applies. */
   record Delete(String key, ConfigUpdateMode scope) implements ConfigOperation {
     public Delete {
       requireDynamic(key, scope);

@@ -1,11 +1,11 @@
 package dev.sluice.planner.config;
 
-/** Where Kafka lets a key change while a server runs. */
+/** The dynamic update mode of a broker config (KIP-226). */
 public enum ConfigUpdateMode {
-  /** Nowhere: a restart. */
+  /** Requires a restart. */
   READ_ONLY,
-  /** At one broker. */
+  /** Can be updated for each broker. */
   PER_BROKER,
-  /** For the whole cluster; at one broker as an override, which hides the cluster's value. */
+  /** Can be updated as a cluster default, which a per-broker value overrides. */
   CLUSTER_WIDE
 }

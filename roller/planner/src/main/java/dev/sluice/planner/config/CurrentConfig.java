@@ -6,11 +6,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The configuration that a server has.
+ * The configuration of a running node.
  *
- * @param entries by key, as Kafka describes them
- * @param broker whether it actually runs as a broker
- * @param controller whether it actually runs as a controller
+ * @param entries the result of DescribeConfigs, by config name
+ * @param broker whether the node currently has the broker role
+ * @param controller whether the node currently has the controller role
  */
 public record CurrentConfig(
     SortedMap<String, CurrentConfigEntry> entries, boolean broker, boolean controller) {

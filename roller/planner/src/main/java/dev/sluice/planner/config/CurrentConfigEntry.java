@@ -37,7 +37,7 @@ public record CurrentConfigEntry(
     return bySource.keySet().stream().min(Comparator.naturalOrder()).orElse(Source.DEFAULT);
   }
 
-  /** A value may be a secret: only where it comes from is shown. */
+  /** Omits the value, which may be a secret. */
   @Override
   public String toString() {
     return "a value from " + source();

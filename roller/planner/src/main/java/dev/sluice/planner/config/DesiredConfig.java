@@ -9,15 +9,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The configuration that a server should have.
+ * The configuration that a node should have.
  *
- * @param values by key
- * @param ignored keys, or prefixes that end in a dot or are a whole key, that never count: they
- *     make a server what it is, or belong to somebody else
+ * @param values the values by config name
+ * @param ignored config names, or prefixes ending in a dot, that are not compared
  */
 public record DesiredConfig(SortedMap<String, String> values, Set<String> ignored) {
 
-  /** What makes a server this server, and what the platform gives it. */
+  /** Configs that identify a node or are assigned by the platform. */
   public static final Set<String> IDENTITY =
       Collections.unmodifiableSet(
           new TreeSet<>(
@@ -43,7 +42,7 @@ public record DesiredConfig(SortedMap<String, String> values, Set<String> ignore
         .anyMatch(each -> each.endsWith(".") ? key.startsWith(each) : key.equals(each));
   }
 
-  /** Values may be secrets: only keys are shown. */
+  /** Omits the values, which may be secrets. */
   @Override
   public String toString() {
     return "Desired" + values.keySet();

@@ -11,15 +11,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Everything that one observation saw.
+ * The observed state of a cluster.
  *
- * @param now when the decision is made
- * @param servers by id
+ * @param now the time of the decision
+ * @param servers the node statuses by node ID
  * @param quorum the metadata quorum
- * @param partitions of all topics; missing as long as nobody needs them
- * @param reassignments under way
- * @param anotherRoll whoever else restarts servers of this cluster, by name
- * @param missingAcls cluster ACLs that explain missing facts, so that waiting for those is futile
+ * @param partitions the partitions of all topics; missing unless the decision needs them
+ * @param reassignments the reassignments in progress
+ * @param anotherRoll the name of another tool or operator that is restarting nodes
+ * @param missingAcls missing cluster ACLs that make observations fail, so that retrying is futile
  * @param estimatedChanges by node ID, the destructive changes in the desired file of a node whose
  *     configuration cannot be read, relative to its running peers
  */
@@ -61,7 +61,7 @@ public record ClusterSnapshot(
         });
   }
 
-  /** The same view without the facts that were taken before an instant. */
+  /** Returns a copy in which observations made before the cutoff are missing. */
   public ClusterSnapshot withFactsNotBefore(Instant oldest) {
     SortedMap<Integer, NodeStatus> young = new TreeMap<>();
     servers.forEach((id, server) -> young.put(id, server.withFactsNotBefore(oldest)));

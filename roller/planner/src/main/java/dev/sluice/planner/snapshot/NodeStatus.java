@@ -8,16 +8,16 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * What was seen of one server.
+ * The observations of one node.
  *
- * @param id the server's id in Kafka
- * @param roles as it actually runs, not as it is desired to; not empty
- * @param platform what its platform says
- * @param recovery what its recovery probe says
- * @param answering whether its own port answered; known to be false only when it was positively
- *     refused or was asked and stayed silent
- * @param fenced whether the controllers fence it; false for a server that is no broker
- * @param configuration how the desired configuration differs from the actual one
+ * @param id the {@code node.id}
+ * @param roles the roles that the node currently runs with; not empty
+ * @param platform the status reported by the platform
+ * @param recovery the result of the log recovery probe
+ * @param answering whether the node's listener responded; false only if the connection was refused
+ *     or a request timed out
+ * @param fenced whether the broker is fenced; false for a dedicated controller
+ * @param configuration the difference between the current and desired configuration
  */
 public record NodeStatus(
     int id,
@@ -49,7 +49,7 @@ public record NodeStatus(
     return roles.contains(Role.CONTROLLER);
   }
 
-  /** The same reading without the facts that were taken before an instant. */
+  /** Returns a copy in which observations made before the cutoff are missing. */
   NodeStatus withFactsNotBefore(Instant oldest) {
     return new NodeStatus(
         id,

@@ -5,18 +5,17 @@ import java.util.Objects;
 import java.util.function.Function;
 
 /**
- * One thing that was looked at. Each fact is bounded and fails alone, so that a server that does
- * not answer costs the facts about it and nothing else.
+ * An observed value, or the reason why it is missing. Observations fail independently, so an
+ * unresponsive node affects only its own values.
  *
- * @param <T> what is known when it is known
+ * @param <T> the type of the value
  */
 public sealed interface Observed<T> {
 
   /**
-   * It was seen.
+   * A successful observation.
    *
-   * @param value what was seen
-   * @param takenAt when it was seen; the beginning of the look, not its end
+   * @param takenAt when the observation started
    */
   record Known<T>(T value, Instant takenAt) implements Observed<T> {
     public Known {
@@ -26,9 +25,9 @@ public sealed interface Observed<T> {
   }
 
   /**
-   * It could not be seen, or nobody looked. Silence is never good news and never bad news.
+   * An observation that failed or was not attempted. It implies neither health nor failure.
    *
-   * @param why a clause that can follow a colon, such as "no answer within 10s"
+   * @param why a clause that can follow a colon
    */
   record Missing<T>(String why) implements Observed<T> {
     public Missing {
@@ -47,11 +46,7 @@ public sealed interface Observed<T> {
     return new Missing<>(why);
   }
 
-  /**
-   * The same fact, unless it is too old to decide on.
-   *
-   * @param oldest the earliest instant that is still young enough
-   */
+  /** Returns this observation, or a missing one if it was made before the cutoff. */
   default Observed<T> notBefore(Instant oldest) {
     return switch (this) {
       case Known<T>(_, Instant takenAt) when takenAt.isBefore(oldest) ->
@@ -61,7 +56,7 @@ public sealed interface Observed<T> {
     };
   }
 
-  /** The fact about a part of what was seen. */
+  /** Transforms the value if it is known. */
   default <U> Observed<U> map(Function<T, U> part) {
     return switch (this) {
       case Known<T>(T value, Instant takenAt) -> new Known<>(part.apply(value), takenAt);

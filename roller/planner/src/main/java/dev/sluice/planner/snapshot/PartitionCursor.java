@@ -4,15 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One partition while {@link PartitionTable#forEach} passes it by. The same object is used for all
- * of them: whoever wants to keep something of it, takes a copy.
+ * A view of the current partition in {@link PartitionTable#forEach}. The instance is reused, so
+ * callers must copy any values that they keep.
  */
 public final class PartitionCursor {
 
   static final int IN_SYNC = 1;
   static final int ELIGIBLE = 2;
 
-  /** The most replicas of a partition, a bound of this form and far above any use. */
+  /** The maximum number of replicas that the encoding supports. */
   public static final int REPLICAS_MAX = 127;
 
   String topic = "";
@@ -36,22 +36,21 @@ public final class PartitionCursor {
     return number;
   }
 
-  /** The topic's {@code min.insync.replicas}. */
+  /** Returns the topic's {@code min.insync.replicas}. */
   public int minimum() {
     return minimum;
   }
 
-  /** How many replicas it has. */
   public int size() {
     return size;
   }
 
-  /** The server of a replica. */
+  /** Returns the node ID of the replica at the given position. */
   public int replica(int position) {
     return servers[indexes[position]];
   }
 
-  /** The place of a replica's server in {@link PartitionTable#servers()}. */
+  /** Returns the index of the replica's node in {@link PartitionTable#servers()}. */
   public int index(int position) {
     return indexes[position];
   }
@@ -60,21 +59,20 @@ public final class PartitionCursor {
     return (marks[position] & IN_SYNC) != 0;
   }
 
-  /** Whether the replica is an eligible leader that is out of sync (KIP-966). */
+  /** Returns whether the replica is an eligible leader outside the ISR (KIP-966). */
   public boolean eligible(int position) {
     return (marks[position] & ELIGIBLE) != 0;
   }
 
   /**
-   * Whether losing a replica can do harm that not losing it would have spared. With as many
-   * replicas as the minimum, or fewer, every restart takes the partition below it: waiting helps
-   * nobody.
+   * Returns whether the replication factor exceeds min ISR. Otherwise every restart takes the
+   * partition below min ISR and waiting cannot help, so it does not block restarts.
    */
   public boolean constrains() {
     return size > minimum;
   }
 
-  /** A copy of the name. */
+  /** Returns the name in the form {@code topic-partition}. */
   public String name() {
     return topic + "-" + number;
   }

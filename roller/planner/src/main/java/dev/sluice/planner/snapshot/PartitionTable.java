@@ -8,21 +8,22 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The partitions of a cluster, reduced to what a plan needs. A partition of up to six replicas
- * takes at most 16 bytes: one for the number of replicas, one bit a replica for "in sync", one for
- * "eligible", two bytes a replica for the server. Names and minima are kept once a topic.
+ * A compact table of the partitions of a cluster.
  *
- * <p>Immutable, and safe to share between threads; each {@link #forEach} has its own cursor.
+ * <p>A partition with up to six replicas takes at most 16 bytes: one byte for the replica count
+ * and, per replica, an ISR bit, an ELR bit and a two-byte node index. The name and min ISR are
+ * stored per topic.
+ *
+ * <p>Immutable and thread-safe; each {@link #forEach} call has its own cursor.
  */
 public final class PartitionTable {
 
-  /** No partition at all. */
   public static final PartitionTable NONE = builder().build();
 
-  /** The most partitions of one reading: twice what the largest clusters of today hold. */
+  /** The maximum number of partitions, about twice that of the largest known clusters. */
   public static final int PARTITIONS_MAX = 4_000_000;
 
-  /** The most distinct servers that replicas may name. */
+  /** The maximum number of distinct nodes that host replicas. */
   public static final int SERVERS_MAX = 65_535;
 
   private static final int CHUNK_BYTES_MIN = 1 << 9;
@@ -48,7 +49,7 @@ public final class PartitionTable {
     this.visibility = from.visibility;
   }
 
-  /** Partitions of one topic with consecutive numbers, from one offset on. */
+  /** Consecutive partitions of one topic and the position of their encoded data. */
   private record Run(String topic, int minimum, int first, int length, int chunk, int offset) {}
 
   public static Builder builder() {
@@ -63,22 +64,22 @@ public final class PartitionTable {
     return count;
   }
 
-  /** How many have no more replicas than their minimum: every restart takes them below it. */
+  /** Returns the number of partitions whose replication factor does not exceed min ISR. */
   public int withNoneToSpare() {
     return withNoneToSpare;
   }
 
-  /** Bytes that the partitions themselves take, without the names of their topics. */
+  /** Returns the encoded size of the partitions, excluding topic names. */
   public long bytes() {
     return bytes;
   }
 
-  /** The servers that hold replicas, in the order in which they were first seen. */
+  /** Returns the IDs of the nodes that host replicas, in order of first appearance. */
   public int[] servers() {
     return servers.clone();
   }
 
-  /** In how many partitions that have a replica on this server it is not in sync. */
+  /** Returns the number of the node's replicas that are not in the ISR. */
   public int outOfSync(int server) {
     for (int i = 0; i < servers.length; i++) {
       if (servers[i] == server) {
@@ -88,7 +89,7 @@ public final class PartitionTable {
     return 0;
   }
 
-  /** Passes every partition by, topic by topic in the order in which they were added. */
+  /** Visits every partition in insertion order. */
   public void forEach(Consumer<PartitionCursor> visitor) {
     PartitionCursor cursor = new PartitionCursor(servers);
     for (Run run : runs) {
@@ -124,7 +125,7 @@ public final class PartitionTable {
     return at;
   }
 
-  /** Takes partitions in, one at a time, and keeps nothing else of where they came from. */
+  /** Encodes partitions as they are added, without retaining the input arrays. */
   public static final class Builder {
     private final List<byte[]> chunks = new ArrayList<>();
     private final List<Run> runs = new ArrayList<>();
@@ -148,9 +149,9 @@ public final class PartitionTable {
     private Builder() {}
 
     /**
-     * Begins a topic.
+     * Starts a topic.
      *
-     * @param minimum its {@code min.insync.replicas}
+     * @param minimum the topic's {@code min.insync.replicas}
      */
     public Builder topic(String name, int minimum) {
       endRun();
@@ -160,11 +161,11 @@ public final class PartitionTable {
     }
 
     /**
-     * Adds a partition of the topic begun last.
+     * Adds a partition to the current topic.
      *
-     * @param replicas by server id, at most {@link PartitionCursor#REPLICAS_MAX}
-     * @param inSync the in-sync set; members that hold no replica are left out
-     * @param eligible eligible leaders out of sync (KIP-966)
+     * @param replicas the node IDs, at most {@link PartitionCursor#REPLICAS_MAX}
+     * @param inSync the ISR; members that are not replicas are ignored
+     * @param eligible the eligible leader replicas (KIP-966)
      */
     public Builder partition(int number, int[] replicas, int[] inSync, int[] eligible) {
       int size = replicas.length;

@@ -6,19 +6,17 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * What the platform says about one server.
+ * The status of a node as reported by the platform that runs it.
  *
- * @param phase how far its process has come
- * @param since when this phase began; for {@link ProcessState#RUNNING} when the process started,
- *     which also tells one process from the next
- * @param ready whether the platform's own readiness test passes
- * @param why what the platform says about a process that does not start; may be empty
- * @param revisionRunning of the definition that the process was started from; empty when nothing
- *     runs
- * @param revisionDesired of the definition that it would be started from now
- * @param asked reasons to restart that a person or the platform gives
- * @param forbidden why the platform would not let it be restarted now, as a clause that can follow
- *     "may not be restarted: "; empty when it would, as far as it tells
+ * @param since when the process entered its state; for {@link ProcessState#RUNNING}, the start
+ *     time, which identifies the process
+ * @param ready whether the platform's readiness check passes
+ * @param why the platform's explanation of a process that does not start; may be empty
+ * @param revisionRunning the revision that the process started with; empty if there is no process
+ * @param revisionDesired the revision that a new process would start with
+ * @param asked the restarts requested by the operator or the platform
+ * @param forbidden a clause that explains why the platform would reject a restart now; empty if no
+ *     obstacle is known
  */
 public record PlatformStatus(
     ProcessState phase,
@@ -40,7 +38,7 @@ public record PlatformStatus(
     asked = List.copyOf(asked);
   }
 
-  /** Of a platform that forbids nothing. */
+  /** Creates the status of a node that the platform allows to restart. */
   public PlatformStatus(
       ProcessState phase,
       Instant since,
@@ -52,7 +50,7 @@ public record PlatformStatus(
     this(phase, since, ready, why, revisionRunning, revisionDesired, asked, Optional.empty());
   }
 
-  /** The same, with other reasons. */
+  /** Returns a copy with the given restart requests. */
   public PlatformStatus withAsked(List<Asked> reasons) {
     return new PlatformStatus(
         phase, since, ready, why, revisionRunning, revisionDesired, reasons, forbidden);
@@ -63,11 +61,10 @@ public record PlatformStatus(
   }
 
   /**
-   * A restart that was asked for.
+   * A request to restart a node.
    *
-   * @param kind who or what asks
-   * @param detail what for, in words of whoever asks
-   * @param at when; a process that started later has done it
+   * @param detail the requester's explanation
+   * @param at the time of the request; a process that started later fulfills it
    */
   public record Asked(Kind kind, String detail, Instant at) {
     public Asked {
@@ -77,13 +74,13 @@ public record PlatformStatus(
     }
   }
 
-  /** Who or what asks for a restart. */
+  /** The cause of a restart request. */
   public enum Kind {
-    /** A person. */
+    /** The operator requested the restart. */
     BY_HAND,
-    /** A certificate or an authority that the process has to load anew. */
+    /** The process must reload a certificate or CA. */
     CERTIFICATE,
-    /** A volume whose file system is resized at a start. */
+    /** A volume's file system is resized at the next start. */
     VOLUME
   }
 }

@@ -1,13 +1,15 @@
 package dev.sluice.planner.snapshot;
 
-/** How far the platform has come with a server's process. */
+/** The state of a node's process on its platform. */
 public enum ProcessState {
-  /** There is no such process. */
+  /** The process does not exist. */
   ABSENT,
-  /** It is being started: scheduled, its image fetched, its container made. */
+  /** The platform is scheduling the process, pulling its image or creating its container. */
   PENDING,
-  /** The platform says itself that it cannot start: unschedulable, no image, crash loop. */
+  /**
+   * The platform reports a failure, such as an unschedulable pod, a missing image or a crash loop.
+   */
   CANNOT_START,
-  /** There is a process. */
+  /** The process is running. */
   RUNNING
 }

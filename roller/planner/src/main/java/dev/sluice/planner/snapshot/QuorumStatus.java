@@ -9,21 +9,20 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The metadata quorum, as its leader or, without one, every controller describes it.
+ * The state of the metadata quorum, as reported by its leader or, if there is none, by all
+ * controllers.
  *
- * @param leader the active controller; empty only when <em>every</em> controller was asked and each
- *     said that there is none
- * @param voters of the quorum itself
- * @param observers that fetch the log and have no vote
- * @param fetchTimeout the quorum's own {@code controller.quorum.fetch.timeout.ms}, positive
+ * @param leader the active controller; empty only if every controller reported that there is none
+ * @param observers the replicas that fetch the log but do not vote
+ * @param fetchTimeout the quorum's {@code controller.quorum.fetch.timeout.ms}; positive
  */
 public record QuorumStatus(
     OptionalInt leader, List<Replica> voters, List<Replica> observers, Duration fetchTimeout) {
 
-  /** Kafka's zero id: a voter of a static quorum, whose directory is not told. */
+  /** The zero UUID, which Kafka reports for the voters of a static quorum. */
   public static final UUID ANY_DIRECTORY = new UUID(0, 0);
 
-  /** {@code caughtUpAt} of a replica whose time is not known. */
+  /** Indicates that a replica's last caught-up time is unknown. */
   public static final long NEVER = -1;
 
   public QuorumStatus {
@@ -57,12 +56,9 @@ public record QuorumStatus(
   }
 
   /**
-   * One replica of the metadata log.
+   * A replica of the metadata log, identified by node ID and directory ID.
    *
-   * @param id of its server
-   * @param directory of its log; another directory under the same id is another replica
-   * @param caughtUpAt when it last had all that the leader had, in milliseconds of the leader's
-   *     clock; {@link #NEVER} when not known
+   * @param caughtUpAt when the replica was last caught up, by the leader's clock, or {@link #NEVER}
    */
   public record Replica(int id, UUID directory, long caughtUpAt) {
     public Replica {

@@ -6,10 +6,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Reassignments of partitions under way.
+ * The partition reassignments in progress.
  *
- * @param byServer for every server that one of them touches, the partitions by name; a name or two
- *     suffice, there is no need to list all
+ * @param byServer sample partition names for each node involved in a reassignment
  */
 public record Reassignments(SortedMap<Integer, String> byServer) {
 

@@ -1,15 +1,15 @@
 package dev.sluice.planner.snapshot;
 
 /**
- * What a server's recovery probe says.
+ * The result of a log recovery probe.
  *
- * @param recovering whether the server is replaying its logs after an unclean stop
- * @param logs left to recover, at least 0
- * @param segments left to recover, at least 0
+ * @param recovering whether the node is in log recovery after an unclean shutdown
+ * @param logs the number of logs left to recover
+ * @param segments the number of segments left to recover
  */
 public record RecoveryStatus(boolean recovering, int logs, int segments) {
 
-  /** Positively not recovering. */
+  /** The node is known not to be in log recovery. */
   public static final RecoveryStatus NOT_RECOVERING = new RecoveryStatus(false, 0, 0);
 
   public RecoveryStatus {

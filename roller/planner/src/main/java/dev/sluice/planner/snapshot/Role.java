@@ -1,6 +1,6 @@
 package dev.sluice.planner.snapshot;
 
-/** What a server does in a KRaft cluster, by Kafka's own names. */
+/** A value of a KRaft node's {@code process.roles}. */
 public enum Role {
   BROKER,
   CONTROLLER

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** The compact form loses nothing and keeps to its bounds. */
+/** Tests the encoding and limits of {@link PartitionTable}. */
 class PartitionTableTest {
 
   @Test
@@ -22,7 +22,7 @@ class PartitionTableTest {
       builder.topic("t" + topic, minimum);
       int number = 0;
       for (int i = chance.nextInt(20); i > 0; i--) {
-        number += chance.nextInt(5) == 0 ? 7 : 1; // numbers may have gaps
+        number += chance.nextInt(5) == 0 ? 7 : 1; // Partition numbers may have gaps.
         int[] replicas =
             chance.ints(0, 1_000_000).distinct().limit(chance.nextInt(1, 20)).toArray();
         int[] inSync = Arrays.copyOf(replicas, chance.nextInt(replicas.length + 1));

@@ -14,20 +14,16 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.KafkaFuture;
 
-/**
- * The ways to a cluster: one client for its brokers, one for its controllers, for the whole roll.
- * Thread-safe.
- */
+/** Holds the Admin clients for a cluster's brokers and controllers during a roll. Thread-safe. */
 public final class AdminClients implements AutoCloseable {
 
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
   private static final String REQUEST_TIMEOUT_MILLIS = "3000";
 
   /**
-   * A controller that knows of no leader names no other controller either, and a client that was
-   * told so asks nobody for five minutes (Kafka 4.4.0: {@code metadata.max.age.ms}, and the default
-   * of this), long after there is a leader again. It begins anew with the addresses it was given.
-   * Longer than a connection takes to be set up: each time it closes those that are.
+   * Makes the client rebootstrap soon after a loss of quorum. A controller without a leader reports
+   * no other controllers, which by default stalls the client for five minutes (Kafka 4.4.0). The
+   * value must exceed the connection setup time, because a rebootstrap closes all connections.
    */
   private static final String REBOOTSTRAP_MILLIS = "10000";
 
@@ -42,9 +38,6 @@ public final class AdminClients implements AutoCloseable {
     this.controllerSettings = controllerSettings;
   }
 
-  /**
-   * @param settings of clients; for a kind of end point
-   */
   private record Way(Admin admin, Map<String, Object> settings) {}
 
   /** Opens clients that use the same properties for brokers and controllers. */
@@ -54,10 +47,10 @@ public final class AdminClients implements AutoCloseable {
   }
 
   /**
-   * Opens it; nothing is connected yet.
+   * Creates the clients without waiting for a connection.
    *
-   * @param brokers {@code host:port,...}
-   * @param controllers the same; empty when controllers cannot be reached
+   * @param brokers the bootstrap servers, as {@code host:port,...}
+   * @param controllers the bootstrap controllers; empty if controllers are not reachable
    * @param properties client properties for brokers
    * @param controllerProperties client properties for controllers
    */
@@ -78,7 +71,7 @@ public final class AdminClients implements AutoCloseable {
                       controllerProperties)),
           new HashMap<>(controllerProperties));
     } catch (RuntimeException e) {
-      first.admin().close(Duration.ZERO); // whoever tries again would leave one behind each time
+      first.admin().close(Duration.ZERO); // Avoid leaking a client on every retry.
       throw e;
     }
   }
@@ -105,17 +98,17 @@ public final class AdminClients implements AutoCloseable {
     return controllers.map(Way::admin);
   }
 
-  /** Who is asked about the metadata quorum. */
+  /** Returns the client used to describe the metadata quorum. */
   Admin quorum() {
     return controllers().orElse(brokers());
   }
 
-  /** Who is asked about a server's own configuration; empty when nobody can be. */
+  /** Returns the client that can access a node's config, if there is one. */
   Optional<Admin> of(NodeConfig server) {
     return server.broker() ? Optional.of(brokers()) : controllers();
   }
 
-  /** With what settings a server's port is reached. */
+  /** Returns the client config for connecting directly to a node. */
   Map<String, Object> settings(NodeConfig server) {
     return server.broker()
         ? brokers.settings()
@@ -123,10 +116,10 @@ public final class AdminClients implements AutoCloseable {
   }
 
   /**
-   * The id that Kafka gave the cluster. Brokers and controllers are asked at once and who answers
-   * first is heard: one that is silent would be waited for, and may be asked more than once.
+   * Fetches the cluster ID. Queries brokers and controllers concurrently and uses the first
+   * response, so that an unresponsive group causes no delay.
    *
-   * @param limit for all of it
+   * @param limit the overall timeout
    */
   public String clusterId(Duration limit) throws ExecutionException, InterruptedException {
     var first = new CompletableFuture<String>();

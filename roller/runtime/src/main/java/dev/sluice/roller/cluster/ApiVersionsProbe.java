@@ -30,10 +30,11 @@ import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.internals.LogContext;
 
 /**
- * Whether a server's own port speaks Kafka: one connection, with the security settings of clients,
- * until the server has said which requests it knows, and which cluster it thinks that it is in. An
- * Admin client cannot tell: it asks only servers that the metadata name, which a fenced broker is
- * not, and of controllers only the active one.
+ * Checks that a node responds to ApiVersions and DescribeCluster over a direct connection with the
+ * client's security settings.
+ *
+ * <p>An Admin client cannot do this: it contacts only brokers listed in the metadata, which
+ * excludes fenced brokers, and only the active controller.
  */
 final class ApiVersionsProbe {
 
@@ -43,37 +44,37 @@ final class ApiVersionsProbe {
 
   private ApiVersionsProbe() {}
 
-  /** What came of it. */
   sealed interface Answer {
 
     /**
-     * It speaks Kafka.
+     * The node responded.
      *
-     * @param word empty of a server that knows no such question (a controller before Kafka 3.7)
+     * @param word empty if DescribeCluster returned an error or is unsupported, as on controllers
+     *     before Kafka 3.7
      */
     record Given(Optional<Word> word) implements Answer {}
 
-    /** The connection was refused, or closed. */
+    /** The connection was refused or closed. */
     record Refusal() implements Answer {}
 
-    /** Connected or not, nothing was said in time. */
+    /** The connection or a request timed out. */
     record Silence() implements Answer {}
   }
 
   /**
-   * What a server says for itself.
+   * A node's own view of the cluster.
    *
-   * @param activeController of which it knows, negative when it knows of none; only an end point of
-   *     controllers tells it: brokers name any broker in its place
+   * @param activeController negative if the node knows of no active controller; empty for broker
+   *     endpoints, which report an arbitrary broker instead
    */
   record Word(String clusterId, OptionalInt activeController) {}
 
   /**
-   * Asks.
+   * Probes a node.
    *
    * @param address {@code host:port}
-   * @param settings of clients of this kind of end point
-   * @param limitMillis for each of three steps: to connect, to be greeted, to be answered
+   * @param settings the client config for this endpoint type
+   * @param limitMillis applies separately to connecting, ApiVersions and DescribeCluster
    */
   static Answer of(
       String address, EndpointType kind, Map<String, Object> settings, int limitMillis) {
@@ -118,7 +119,7 @@ final class ApiVersionsProbe {
     } catch (UnsupportedVersionException _) {
       return new Answer.Given(Optional.empty());
     } catch (IOException _) {
-      return new Answer.Silence(); // it greeted, and left this unanswered
+      return new Answer.Silence(); // ApiVersions succeeded, but DescribeCluster got no response.
     }
   }
 
@@ -134,13 +135,16 @@ final class ApiVersionsProbe {
         : Optional.empty();
   }
 
-  /** Spares the client's warning of a server that is only on its way up. */
+  /**
+   * Tries a plain socket first, to avoid NetworkClient warnings about a node that is still
+   * starting.
+   */
   private static boolean isConnectable(Node node, int limitMillis) {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress(node.host(), node.port()), limitMillis);
       return true;
     } catch (SocketTimeoutException _) {
-      return true; // silence, and no refusal
+      return true; // A timeout is not a refusal.
     } catch (IOException _) {
       return false;
     }

@@ -32,10 +32,13 @@ import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Acts on a real cluster. Used by the thread of the loop; each server has a thread of its own. */
+/**
+ * Restarts and reconfigures the nodes of a Kafka cluster. Called on the roll thread; each action
+ * runs on its own virtual thread.
+ */
 public final class ClusterActuator implements Actuator, AutoCloseable {
 
-  /** How long a batch is waited for before the next look; what takes longer goes on. */
+  /** How long to wait for a batch before observing again. Slower actions keep running. */
   private static final Duration WAIT_LIMIT = Duration.ofSeconds(30);
 
   private static final Duration ELECTION_LIMIT = Duration.ofSeconds(20);
@@ -51,7 +54,9 @@ public final class ClusterActuator implements Actuator, AutoCloseable {
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
   /**
-   * @param changeLimit for a change of configuration to be accepted, and again to take effect
+   * Creates an executor.
+   *
+   * @param changeLimit applies separately to a config update being accepted and taking effect
    */
   public ClusterActuator(
       AdminClients kafka, Platform platform, List<NodeConfig> servers, Duration changeLimit) {
@@ -100,7 +105,7 @@ public final class ClusterActuator implements Actuator, AutoCloseable {
     try {
       return action.get(Math.max(0, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
     } catch (TimeoutException _) {
-      return Optional.empty(); // it goes on, and the next look sees how far it is
+      return Optional.empty(); // Still running; later observations track its progress.
     } catch (ExecutionException e) {
       return Optional.of(ParallelProbeRunner.said(e));
     }
@@ -126,7 +131,7 @@ public final class ClusterActuator implements Actuator, AutoCloseable {
             kafka.brokers().electLeaders(ElectionType.PREFERRED, partitions, options).partitions(),
             ELECTION_LIMIT);
       } catch (ExecutionException | TimeoutException e) {
-        // Leadership is comfort; brokers balance it by themselves in time.
+        // Not critical: automatic leader rebalancing eventually does the same.
         LOG.atWarn()
             .addKeyValue("cause", ParallelProbeRunner.said(e))
             .log("Preferred leader election failed; it needs the Alter ACL on the cluster");
@@ -149,7 +154,7 @@ public final class ClusterActuator implements Actuator, AutoCloseable {
     return server;
   }
 
-  /** Waits for nothing: what a platform was asked for, it finishes. */
+  /** Returns immediately without canceling running actions. */
   @Override
   public void close() {
     threads.shutdown();

@@ -55,13 +55,15 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 
 /**
- * Looks at a real cluster: everything at once, each fact within one bound and failing alone.
- * Partitions only when the planner says that they matter. Used by the thread of the loop.
+ * Observes a Kafka cluster with concurrent probes that share a deadline and fail independently.
+ *
+ * <p>Partitions are described only when the planner needs them. Use only on the roll thread.
  */
 public final class ClusterObserver implements Observer, AutoCloseable {
 
   /**
-   * Partitions are many requests. What takes longer than this is too old to decide on by default.
+   * Describing partitions takes many requests. By default, a slower result would be too stale to
+   * use.
    */
   private static final int PARTITIONS_LIMIT_FACTOR = 3;
 
@@ -80,12 +82,12 @@ public final class ClusterObserver implements Observer, AutoCloseable {
   private final Set<Integer> brokerIds = ConcurrentHashMap.newKeySet();
 
   /**
-   * What is asked.
+   * The observer's dependencies and settings.
    *
-   * @param clusterId of the cluster that the roll is about; whoever is of another is not believed
-   * @param servers that the roll is about
-   * @param request what a person asked for; empty when only plans are made
-   * @param limit of one observation
+   * @param clusterId the expected cluster ID; responses from other clusters are rejected
+   * @param servers the nodes to observe
+   * @param request the roll request; empty when only planning
+   * @param limit the timeout of one observation
    */
   public record Parts(
       String clusterId,
@@ -100,7 +102,7 @@ public final class ClusterObserver implements Observer, AutoCloseable {
       servers = List.copyOf(servers);
     }
 
-    /** The same, asked for something. */
+    /** Returns a copy with the given request. */
     public Parts with(RollRequest asked) {
       return new Parts(
           clusterId, kafka, platform, recovery, desired, servers, Optional.of(asked), limit);
@@ -156,7 +158,10 @@ public final class ClusterObserver implements Observer, AutoCloseable {
         : Observation.of(view);
   }
 
-  /** Everything but the partitions; these are asked of brokers that said that they are of us. */
+  /**
+   * A snapshot without partitions, and the brokers to query for them if the cluster ID was
+   * verified.
+   */
   private record Cheap(ClusterSnapshot view, Observed<Map<Integer, Node>> registered) {}
 
   private Cheap cheap(RollHistory memory, RollPolicy policy) throws InterruptedException {
@@ -238,7 +243,7 @@ public final class ClusterObserver implements Observer, AutoCloseable {
     return changes;
   }
 
-  /** What an end point tells counts only when it has said that it is of this cluster. */
+  /** Awaits a result, and discards it unless the same endpoint has confirmed the cluster ID. */
   private static <T> Observed<T> unlessMissing(
       Observed<Map<Integer, Node>> members, ParallelProbeRunner.Asked<T> asked)
       throws InterruptedException {
@@ -248,7 +253,7 @@ public final class ClusterObserver implements Observer, AutoCloseable {
         : answer;
   }
 
-  /** Its port is left for later while only Kafka knows where it is. */
+  /** Submits a node's probes. The listener probe is deferred if the address is not known yet. */
   private PendingNodeProbes ask(NodeConfig server, long deadline) {
     String of = " of " + server.id();
     return new PendingNodeProbes(
@@ -261,8 +266,6 @@ public final class ClusterObserver implements Observer, AutoCloseable {
   private ParallelProbeRunner.Asked<PortProbe.Seen> port(NodeConfig server, long deadline) {
     return gathering.ask("port of " + server.id(), deadline, () -> ports.look(server));
   }
-
-  // --- questions, each on a thread of its own
 
   private Map<Integer, Node> brokers() throws Exception {
     Map<Integer, Node> brokers;
@@ -317,8 +320,6 @@ public final class ClusterObserver implements Observer, AutoCloseable {
     return Reassignments.of(byServer);
   }
 
-  // --- answers
-
   private NodeStatus reading(
       NodeProbeResults told,
       Observed<Map<Integer, Node>> brokers,
@@ -359,7 +360,9 @@ public final class ClusterObserver implements Observer, AutoCloseable {
         : Observed.missing("the metadata quorum does not report the controller as caught up");
   }
 
-  /** As Kafka knows it; what it was meant to be counts only where Kafka does not know it at all. */
+  /**
+   * Returns the roles reported by Kafka, or the configured roles if Kafka does not report the node.
+   */
   static Set<Role> actualRoles(
       NodeConfig server, Observed<Map<Integer, Node>> brokers, Observed<QuorumStatus> quorum) {
     if (!(brokers instanceof Known<Map<Integer, Node>>(Map<Integer, Node> nodes, _)
@@ -376,7 +379,7 @@ public final class ClusterObserver implements Observer, AutoCloseable {
     return roles.isEmpty() ? server.roles() : roles;
   }
 
-  /** A broker that is not registered serves no partition either. */
+  /** Treats an unregistered broker as fenced, because it serves no partitions either. */
   private static boolean isFenced(Map<Integer, Node> brokers, NodeConfig server) {
     Node node = brokers.get(server.id());
     return node == null || node.isFenced();

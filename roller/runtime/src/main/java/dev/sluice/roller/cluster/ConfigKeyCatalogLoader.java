@@ -9,7 +9,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
-/** Kafka's own table of its keys. */
+/** Loads the bundled catalog of Kafka config keys. */
 public final class ConfigKeyCatalogLoader {
 
   private static final String TABLE = "kafka-4.4.0.tsv";
@@ -25,7 +25,10 @@ public final class ConfigKeyCatalogLoader {
     }
   }
 
-  /** Whether a key can be compared and changed while a server runs; a secret cannot be compared. */
+  /**
+   * Returns whether a key can be compared and updated without a restart. Sensitive values cannot be
+   * compared.
+   */
   public static boolean changesWhileRunning(ConfigKeyCatalog table, String key) {
     ConfigKeyInfo kind = table.kinds().get(key);
     return kind != null

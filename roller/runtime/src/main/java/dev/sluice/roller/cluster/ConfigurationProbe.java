@@ -17,7 +17,7 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.common.config.ConfigResource;
 
-/** Reads the configuration that a server has, from that server. */
+/** Reads a node's current config with DescribeConfigs. */
 final class ConfigurationProbe {
 
   private ConfigurationProbe() {}

@@ -5,18 +5,18 @@ import dev.sluice.roller.NodeConfig;
 import java.io.IOException;
 import java.util.Optional;
 
-/** What servers should be configured with. Asked anew at every look. */
+/** Supplies the desired config of each node. Queried on every observation. */
 @FunctionalInterface
 public interface DesiredConfigSource {
 
-  /** Nobody compares configurations. */
+  /** Disables config comparison. */
   DesiredConfigSource NONE = _ -> Optional.empty();
 
   /**
-   * Of one server.
+   * Loads the desired config of a node.
    *
-   * @return empty when its configuration is not to be compared
-   * @throws IOException if it is to be, and cannot be read
+   * @return empty if the node's config should not be compared
+   * @throws IOException if the config cannot be read
    */
   Optional<DesiredConfig> of(NodeConfig server) throws IOException;
 }

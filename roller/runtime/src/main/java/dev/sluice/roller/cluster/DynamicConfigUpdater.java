@@ -19,13 +19,10 @@ import org.apache.kafka.clients.admin.AlterConfigsOptions;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
 
-/**
- * Changes the configuration of a running server, each key at its scope, and reads back whether it
- * took effect.
- */
+/** Applies per-broker and cluster-wide dynamic config updates and verifies them on a node. */
 final class DynamicConfigUpdater {
 
-  /** The resource that stands for the whole cluster. */
+  /** The resource name for cluster-wide defaults. */
   private static final String CLUSTER = "";
 
   private static final Duration READ_BACK_EVERY = Duration.ofMillis(200);
@@ -43,9 +40,9 @@ final class DynamicConfigUpdater {
   }
 
   /**
-   * Makes it.
+   * Applies the operations and waits for them to take effect.
    *
-   * @return what did not take effect within the limit; empty when all did
+   * @return a message naming the keys that did not take effect in time, or empty on success
    */
   Optional<String> make(List<ConfigOperation> operations)
       throws ExecutionException, InterruptedException, TimeoutException {

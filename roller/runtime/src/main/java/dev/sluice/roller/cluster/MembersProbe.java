@@ -10,17 +10,16 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.common.Node;
 
-/** Reads who is in the cluster, from one kind of its end points. */
+/** Lists a cluster's brokers or controllers and verifies its cluster ID. */
 final class MembersProbe {
 
   private MembersProbe() {}
 
   /**
-   * Looks.
+   * Returns the nodes by ID.
    *
-   * @param options which servers are wanted
-   * @throws IOException if whoever answers there is another cluster: addresses are given anew, and
-   *     clusters made anew
+   * @throws IOException if the cluster ID differs, for example because an address was reused or the
+   *     cluster was recreated
    */
   static Map<Integer, Node> of(
       Admin admin, DescribeClusterOptions options, String clusterId, Duration limit)

@@ -5,7 +5,7 @@ import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.RecoveryStatus;
 import dev.sluice.roller.NodeConfig;
 
-/** What became of {@link PendingNodeProbes}. */
+/** The results of {@link PendingNodeProbes}. */
 record NodeProbeResults(
     NodeConfig server,
     Observed<PlatformStatus> platform,

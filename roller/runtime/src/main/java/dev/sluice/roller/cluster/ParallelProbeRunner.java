@@ -16,9 +16,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Asks many at once, each on a virtual thread, all until one deadline. Who does not answer is
- * missing, and not asked again before the first question has ended, so that silence costs one
- * thread and not one a look.
+ * Runs probes concurrently on virtual threads with a shared deadline.
+ *
+ * <p>A probe that fails or times out yields a missing value. A probe is skipped while one with the
+ * same key is pending.
  */
 final class ParallelProbeRunner implements AutoCloseable {
 
@@ -30,28 +31,30 @@ final class ParallelProbeRunner implements AutoCloseable {
   private final Duration limit;
 
   /**
-   * @param limit of one observation
+   * Creates a runner.
+   *
+   * @param limit the timeout of one observation
    */
   ParallelProbeRunner(Clock clock, Duration limit) {
     this.clock = clock;
     this.limit = limit;
   }
 
-  /** A question that was asked; {@link #answer} is called once. */
+  /** A submitted probe. Call {@link #answer} only once. */
   @FunctionalInterface
   interface Asked<T> {
     Observed<T> answer() throws InterruptedException;
   }
 
-  /** When the observation that begins now has to be over, by {@link System#nanoTime}. */
+  /** Returns the {@link System#nanoTime} deadline of an observation that starts now. */
   long deadline() {
     return System.nanoTime() + limit.toNanos();
   }
 
   /**
-   * Asks.
+   * Submits a probe.
    *
-   * @param slot who is asked for what
+   * @param slot identifies the probe and its target
    */
   <T> Asked<T> ask(String slot, long deadline, Callable<T> question) {
     Future<?> before = hanging.get(slot);
@@ -79,7 +82,7 @@ final class ParallelProbeRunner implements AutoCloseable {
     }
   }
 
-  /** The innermost reason, in one line of bounded length. */
+  /** Returns the message of the unwrapped failure as one line of bounded length. */
   static String said(Throwable failure) {
     Throwable reason = failure;
     while ((reason instanceof ExecutionException

@@ -31,18 +31,19 @@ import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
- * Reads all partitions, a chunk of topics at a time, and keeps of each what a plan needs: 16 bytes
- * or less. Lives as long as one look; what a chunk was described with is gone with the next.
+ * Describes all partitions in chunks of topics, retaining only about 16 bytes per partition. An
+ * instance is used for one observation.
  */
 final class PartitionProbe {
 
-  /** How many partitions a chunk is to have, by what topics had on average so far. */
+  /**
+   * Chunks are sized to this target using the average partition count of the topics read so far.
+   */
   static final int CHUNK_PARTITIONS = 2_000;
 
-  /** The most topics of a chunk. */
   static final int CHUNK_TOPICS_MAX = 250;
 
-  /** The first chunk, of which nothing is known. */
+  /** Small, because the average partition count is not known yet. */
   private static final int CHUNK_TOPICS_FIRST = 16;
 
   private static final String MINIMUM = "min.insync.replicas";
@@ -58,7 +59,6 @@ final class PartitionProbe {
   private int topics;
   private int partitions;
 
-  /** All that is kept. */
   record Reduced(PartitionTable partitions, List<Astray> astray, List<String> starving) {}
 
   private PartitionProbe(Admin admin, Duration limit) {
@@ -67,10 +67,10 @@ final class PartitionProbe {
   }
 
   /**
-   * Looks.
+   * Describes all partitions.
    *
    * @param brokers the registered brokers
-   * @param limit of each request
+   * @param limit the timeout of each request
    */
   static Reduced of(Admin admin, Collection<Node> brokers, Duration limit)
       throws ExecutionException, InterruptedException, TimeoutException {

@@ -7,10 +7,9 @@ import dev.sluice.roller.cluster.ParallelProbeRunner.Asked;
 import java.util.Optional;
 
 /**
- * What was asked about one server, all of it on its way.
+ * The in-flight probes of one node.
  *
- * @param port whether its port speaks Kafka, and what it says about its configuration; empty before
- *     its address is known
+ * @param port the probe of the node's listener and config; empty until its address is known
  */
 record PendingNodeProbes(
     NodeConfig server,
@@ -22,7 +21,7 @@ record PendingNodeProbes(
     return new PendingNodeProbes(server, platform, recovery, Optional.of(asked));
   }
 
-  /** Waits for all of them, each until its deadline; called once, when all were asked. */
+  /** Waits for each probe until its deadline. Call once, after all probes have been submitted. */
   NodeProbeResults answers() throws InterruptedException {
     return new NodeProbeResults(
         server, platform.answer(), recovery.answer(), port.orElseThrow().answer());

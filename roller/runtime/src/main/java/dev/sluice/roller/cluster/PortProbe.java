@@ -21,17 +21,20 @@ import org.apache.kafka.clients.admin.EndpointType;
 import org.apache.kafka.common.Node;
 
 /**
- * Looks at servers' own ports: whether they speak Kafka, and if so, what they are configured with.
- * {@link #look} is for many threads, the rest for the thread of the loop.
+ * Checks whether a node's listener responds and, if so, reads the node's config.
+ *
+ * <p>{@link #look} may be called concurrently. Use the other methods only on the roll thread.
  */
 final class PortProbe {
 
-  /** Connection, greeting, answer and configuration: all of it fits into one observation. */
+  /**
+   * Connecting, ApiVersions, DescribeCluster and DescribeConfigs must all fit into one observation.
+   */
   private static final int LIMIT_DIVISOR = 4;
 
   /**
-   * A server that pauses is not one that is gone, and one that refuses may be one that a person is
-   * stopping: neither counts before it has lasted so long.
+   * How long probes must fail before a node counts as unresponsive. A shorter failure may be a
+   * pause or a manual shutdown in progress.
    */
   private static final Duration SILENCE_COUNTS = Duration.ofSeconds(30);
 
@@ -47,21 +50,21 @@ final class PortProbe {
   }
 
   /**
-   * What was seen.
+   * The result of probing a node.
    *
-   * @param configuration of a server that answered; missing when it was not asked or did not tell
+   * @param configuration missing if it was not requested or could not be read
    */
   record Seen(
       ApiVersionsProbe.Answer answer, Observed<Map<String, CurrentConfigEntry>> configuration) {
 
-    /** Whether it positively knows of no active controller. */
+    /** Returns whether the node explicitly reported that it knows of no active controller. */
     boolean knowsOfNoController() {
       return answer instanceof Given(Optional<ApiVersionsProbe.Word> word)
           && word.filter(said -> said.activeController().orElse(0) < 0).isPresent();
     }
   }
 
-  /** Whether its address was written down, or Kafka has told it. */
+  /** Returns whether the node's address is configured or has been discovered. */
   boolean knows(NodeConfig server) {
     return addresses.containsKey(server.id());
   }
@@ -116,7 +119,10 @@ final class PortProbe {
     };
   }
 
-  /** Whether it answers; that a server does not which has been up for long needs time to count. */
+  /**
+   * Returns whether a node responds. After startup, a failure is reported as unknown until it has
+   * lasted for {@link #SILENCE_COUNTS}.
+   */
   Observed<Boolean> answering(
       NodeConfig server, Observed<Seen> port, Observed<PlatformStatus> platform, Duration grace) {
     if (!(port instanceof Known<Seen>(Seen seen, Instant at))) {
@@ -141,7 +147,7 @@ final class PortProbe {
                 + "s");
   }
 
-  /** Addresses that Kafka tells, of servers whose address nobody wrote down. */
+  /** Records addresses from cluster metadata for nodes that have none yet. */
   void remember(Observed<Map<Integer, Node>> brokers, Observed<Map<Integer, Node>> controllers) {
     for (NodeConfig server : parts.servers()) {
       // A combined node is probed with the broker settings, so its controller address is unusable.

@@ -14,26 +14,30 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Notices that a quorum has no leader. Only its leader describes it; when that cannot be had, every
- * controller counts with its own word, given at its own port. One whose process is known not to run
- * has nothing to say; one that is silent may know of a leader, and then nobody knows anything. Used
- * by the thread of the loop.
+ * Detects that the metadata quorum has no leader.
+ *
+ * <p>Only the leader can describe the quorum. If that request fails, the quorum counts as
+ * leaderless only when every running controller reports no leader. An unresponsive controller might
+ * know of one, so it leaves the status unknown.
+ *
+ * <p>Use only on the roll thread.
  */
 final class QuorumLossDetector {
 
-  /** More than an election takes, during which nobody knows of a leader either. */
+  /** Longer than a normal election, during which there is no leader either. */
   static final Duration COUNTS_AFTER = Duration.ofSeconds(5);
 
-  /** Not told by anybody, and not needed where nobody is caught up. */
+  /** A placeholder: without a leader, no voter is caught up regardless of this value. */
   private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(2);
 
   private List<Replica> voters = List.of();
   private Optional<Instant> since = Optional.empty();
 
   /**
-   * What the leader said, or else what all controllers say.
+   * Returns the described quorum if available, and otherwise infers its status from the
+   * controllers.
    *
-   * @param now when all of it was known
+   * @param now the time at which all probes had completed
    */
   Observed<QuorumStatus> judge(
       Observed<QuorumStatus> described, List<NodeProbeResults> servers, Instant now) {
@@ -60,7 +64,9 @@ final class QuorumLossDetector {
             told.get());
   }
 
-  /** Those that were described last; before that, whoever is meant to be one. */
+  /**
+   * Returns the last known voters, or the configured controllers if the quorum was never described.
+   */
   private List<Replica> voters(List<NodeProbeResults> controllers) {
     return voters.isEmpty()
         ? controllers.stream()
@@ -71,7 +77,6 @@ final class QuorumLossDetector {
         : voters;
   }
 
-  /** When it said that it knows of no active controller. */
   private static Optional<Instant> denied(NodeProbeResults controller) {
     return switch (controller.port()) {
       case Known<PortProbe.Seen>(PortProbe.Seen seen, Instant at) when seen.knowsOfNoController() ->

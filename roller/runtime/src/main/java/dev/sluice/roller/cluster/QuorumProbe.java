@@ -12,12 +12,12 @@ import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.DescribeMetadataQuorumOptions;
 import org.apache.kafka.clients.admin.QuorumInfo;
 
-/** Reads the metadata quorum, as its leader describes it. */
+/** Describes the metadata quorum. */
 final class QuorumProbe {
 
   private static final String FETCH_TIMEOUT = "controller.quorum.fetch.timeout.ms";
 
-  /** Kafka's default, for when the leader does not tell its own. */
+  /** Kafka's default, used if the leader's value cannot be read. */
   private static final Duration FETCH_TIMEOUT_DEFAULT = Duration.ofSeconds(2);
 
   /** Reading the fetch timeout is optional, so it must not use up the time of the observation. */
@@ -31,7 +31,7 @@ final class QuorumProbe {
     QuorumInfo quorum =
         AdminClients.get(kafka.quorum().describeMetadataQuorum(options).quorumInfo(), limit);
     if (quorum.leaderId() < 0) {
-      // One of them says so; that all of them do is more than it can know.
+      // One node's view does not prove that the quorum has no leader.
       throw new ExecutionException(
           new IllegalStateException(
               "there is no active controller, as far as the one asked knows"));

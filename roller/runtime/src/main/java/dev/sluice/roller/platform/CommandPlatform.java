@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Servers that are looked at and restarted by commands, such as {@code ssh} and systemctl. */
+/** Observes and restarts nodes by running commands such as {@code ssh} and {@code systemctl}. */
 public final class CommandPlatform implements Platform {
 
   private static final String UNTOLD = "";
@@ -23,14 +23,16 @@ public final class CommandPlatform implements Platform {
   private final Map<Integer, UnderWay> underWay = new ConcurrentHashMap<>();
 
   /**
-   * A restart whose command runs.
+   * A restart whose command is still running.
    *
-   * @param process that is to end; the epoch when none was named
+   * @param process the start time of the process being replaced; the epoch if unspecified
    */
   private record UnderWay(Instant asked, Instant process) {}
 
   /**
-   * @param values what places in commands stand for, by server
+   * Creates the platform.
+   *
+   * @param values the placeholder values, by node ID
    */
   public CommandPlatform(Commands commands, SortedMap<Integer, Map<String, String>> values) {
     this.commands = commands;
@@ -38,15 +40,15 @@ public final class CommandPlatform implements Platform {
   }
 
   /**
-   * What is run.
+   * The commands that manage a node.
    *
-   * @param restart comes back when the server has stopped and begun to start
-   * @param status see {@link CommandStatus}
-   * @param revision says {@code running=...} and {@code desired=...}; without it nobody compares
-   *     definitions, and only a request or the configuration is a reason to restart
-   * @param log the last lines of a server's log
-   * @param lookLimit for status, revision and log
-   * @param restartLimit for restart: longer than a controlled shutdown may take
+   * @param restart must return once the node has stopped and is starting again
+   * @param status prints the format described in {@link CommandStatus}
+   * @param revision prints {@code running=...} and {@code desired=...}; if absent, revisions are
+   *     not compared
+   * @param log prints the tail of the node's log
+   * @param lookLimit the timeout of the status, revision and log commands
+   * @param restartLimit the timeout of the restart command; must allow for a controlled shutdown
    */
   public record Commands(
       CommandTemplate restart,
@@ -57,10 +59,10 @@ public final class CommandPlatform implements Platform {
       Duration restartLimit) {}
 
   /**
-   * Two servers that one command would restart: the places that tell one from the other are
-   * missing, and a look at one would be a look at the other.
+   * Finds two nodes whose restart or status commands are identical, which indicates a missing
+   * placeholder.
    *
-   * @return which, and the command; empty when each has its own
+   * @return a message naming the nodes and the command, or empty if all commands are distinct
    */
   public static Optional<String> shared(
       Commands commands, List<NodeConfig> servers, Map<Integer, Map<String, String>> values) {
@@ -76,7 +78,7 @@ public final class CommandPlatform implements Platform {
                     .formatted(other, server.id(), String.join(" ", command)));
           }
         } catch (IllegalArgumentException _) {
-          // A place without a value is told, with its name, when it is filled.
+          // An undefined placeholder is reported when the command is run.
         }
       }
     }
@@ -95,7 +97,7 @@ public final class CommandPlatform implements Platform {
     CommandStatus status = status(server);
     UnderWay restart = underWay.get(server.id());
     if (restart != null && restart.process().equals(status.since())) {
-      // It is neither as it was before nor is anything seen of what is done to it.
+      // The status still shows the old process, which is about to stop.
       throw new IOException("the command that restarts it runs since " + restart.asked());
     }
     Map<String, String> revision = Map.of();
@@ -126,7 +128,7 @@ public final class CommandPlatform implements Platform {
     }
     try {
       if (process.isPresent() && !process.get().equals(status(server).since())) {
-        return; // restarted since
+        return; // Already restarted.
       }
       List<String> command = filled(commands.restart(), server);
       CommandResult.of(command, commands.restartLimit()).checked(command);
@@ -151,7 +153,10 @@ public final class CommandPlatform implements Platform {
     }
   }
 
-  /** A status command may well end with another status than 0: systemctl does. Its lines count. */
+  /**
+   * Ignores the exit code if the output is valid, because systemctl can exit with a nonzero code
+   * for a stopped unit.
+   */
   private CommandStatus status(NodeConfig server) throws IOException, InterruptedException {
     List<String> command = filled(commands.status(), server);
     CommandResult run = CommandResult.of(command, commands.lookLimit());

@@ -9,10 +9,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A program that was run to its end.
+ * The result of running a command.
  *
- * @param exitStatus as it gave it
- * @param output what it said, standard error included, at most {@link #OUTPUT_MAX_BYTES}
+ * @param output standard output and standard error, truncated to {@link #OUTPUT_MAX_BYTES}
  */
 record CommandResult(int exitStatus, String output) {
 
@@ -22,10 +21,10 @@ record CommandResult(int exitStatus, String output) {
   private static final int SAID_MAX_CHARACTERS = 300;
 
   /**
-   * Runs it.
+   * Runs a command to completion.
    *
-   * @param limit after which it is killed, with everything that it started
-   * @throws IOException if it cannot be run or takes longer
+   * @param limit the time after which the process and its descendants are killed
+   * @throws IOException if the command cannot be started or times out
    */
   static CommandResult of(List<String> command, Duration limit)
       throws IOException, InterruptedException {
@@ -37,7 +36,7 @@ record CommandResult(int exitStatus, String output) {
       if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
         throw new IOException(said(command) + " did not end within " + limit);
       }
-      // Whom it left behind may keep its output open for ever: a server that it started.
+      // A background process, such as the restarted node, may keep the pipe open indefinitely.
       boolean _ = reading.join(REST_OF_OUTPUT);
       return new CommandResult(process.exitValue(), output.toString(StandardCharsets.UTF_8));
     } finally {
@@ -46,7 +45,7 @@ record CommandResult(int exitStatus, String output) {
     }
   }
 
-  /** What it said, if it went well. */
+  /** Returns the output, or throws if the exit code is nonzero. */
   String checked(List<String> command) throws IOException {
     if (exitStatus != 0) {
       throw new IOException(
@@ -68,7 +67,7 @@ record CommandResult(int exitStatus, String output) {
         output.write(some, 0, Math.min(read, OUTPUT_MAX_BYTES - output.size()));
       }
     } catch (IOException _) {
-      // What was read counts; how it ended says the rest.
+      // Keep the partial output; the exit code determines success.
     }
   }
 

@@ -9,13 +9,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What a status command said: lines of {@code key=value}, others are passed over. Either the names
- * of {@code systemctl show --timestamp=unix -p
- * ActiveState,SubState,ExecMainStartTimestamp,ExecMainExitTimestamp,Result}, or {@code state}
- * ({@code running}, {@code starting}, {@code stopped}, {@code failed}), {@code since} (ISO 8601, or
- * seconds since the epoch), {@code ready} and {@code why}.
+ * The parsed output of a status command.
  *
- * @param since when this phase began
+ * <p>Only {@code key=value} lines are read. The keys are either those printed by {@code systemctl
+ * show --timestamp=unix -p
+ * ActiveState,SubState,ExecMainStartTimestamp,ExecMainExitTimestamp,Result}, or {@code state}
+ * ({@code running}, {@code starting}, {@code stopped}, {@code failed}), {@code since} (ISO 8601 or
+ * epoch seconds), {@code ready} and {@code why}.
+ *
+ * @param since when the process entered this state
  */
 record CommandStatus(ProcessState phase, Instant since, boolean ready, String why) {
 

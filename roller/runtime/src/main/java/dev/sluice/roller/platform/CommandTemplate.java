@@ -9,9 +9,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A command with places, such as {@code [ssh, "{host}", systemctl, restart, kafka]}. Places are
- * {@code {id}} and whatever the server defines. No shell: a value is one argument, whatever is in
- * it.
+ * A command with placeholders, such as {@code [ssh, "{host}", systemctl, restart, kafka]}.
+ *
+ * <p>Placeholders are {@code {id}} and the node's variables. No shell is involved, so values are
+ * never split into several arguments.
  *
  * @param words the program and its arguments
  */
@@ -28,10 +29,9 @@ public record CommandTemplate(List<String> words) {
   }
 
   /**
-   * For one server.
+   * Expands the placeholders for a node.
    *
-   * @param values what its places stand for
-   * @throws IllegalArgumentException if a place has no value
+   * @throws IllegalArgumentException if a placeholder has no value
    */
   List<String> of(NodeConfig server, Map<String, String> values) {
     Map<String, String> all = new TreeMap<>(values);

@@ -17,10 +17,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
-/**
- * Where a supervisor keeps one server: what it would be started from, what it was started from, and
- * what it said.
- */
+/** The directory in which the supervisor keeps a node's configuration and logs. */
 record ProcessDirectory(Path root) {
 
   private static final int REVISION_BYTES = 6;
@@ -31,12 +28,12 @@ record ProcessDirectory(Path root) {
     return root.resolve("server.properties");
   }
 
-  /** Of what it would be started from now. */
+  /** Returns a hash of the JVM arguments and properties for the next start. */
   String revisionDesired(Predicate<String> ignored) throws IOException {
     return revision(root.resolve("java.args"), properties(), ignored);
   }
 
-  /** Of what it was started from. */
+  /** Returns a hash of the JVM arguments and properties used for the last start. */
   String revisionRunning(Predicate<String> ignored) throws IOException {
     return revision(root.resolve("started.args"), root.resolve("started.properties"), ignored);
   }
@@ -51,7 +48,7 @@ record ProcessDirectory(Path root) {
     return values;
   }
 
-  /** The last lines of what its JVM and its log said, at most so many of each. */
+  /** Returns up to the given number of lines from each of the JVM's output and the server log. */
   List<String> lastWords(int most) {
     List<String> words = new ArrayList<>();
     for (String name : List.of("server.out", "server.log")) {
@@ -61,7 +58,7 @@ record ProcessDirectory(Path root) {
     return words;
   }
 
-  /** The last line that tells of an error, of its log or of its JVM; or the last line of all. */
+  /** Returns the last line that mentions an error, or the last line if none does. */
   String lastError() {
     List<String> words = lastWords(Integer.MAX_VALUE);
     return words.reversed().stream()

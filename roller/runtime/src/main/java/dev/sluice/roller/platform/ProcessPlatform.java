@@ -19,10 +19,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Servers that are processes of this machine, owned by a supervisor that outlives us. */
+/** Manages nodes that run as local processes under a separate supervisor process. */
 public final class ProcessPlatform implements Platform {
 
-  /** As the JVM ends when SIGINT or SIGTERM asks it to. */
+  /** The JVM's exit codes after a normal exit, SIGINT and SIGTERM. */
   private static final Set<Integer> ASKED_TO_END = Set.of(0, 130, 143);
 
   private final Path folder;
@@ -31,10 +31,11 @@ public final class ProcessPlatform implements Platform {
   private final Predicate<String> changesWhileRunning;
 
   /**
-   * @param folder of the cluster
-   * @param shutdownLimit how long a controlled shutdown may take before the supervisor kills
-   * @param changesWhileRunning keys that are no reason for a restart, because somebody compares and
-   *     changes them while the server runs
+   * Creates the platform.
+   *
+   * @param folder the cluster's directory
+   * @param shutdownLimit the time allowed for a controlled shutdown before the process is killed
+   * @param changesWhileRunning matches keys that are updated dynamically and need no restart
    */
   public ProcessPlatform(
       Path folder, Duration shutdownLimit, Predicate<String> changesWhileRunning) {
@@ -44,7 +45,7 @@ public final class ProcessPlatform implements Platform {
     this.changesWhileRunning = changesWhileRunning;
   }
 
-  /** All servers of the folder, by their properties. */
+  /** Lists the supervisor's nodes, reading their roles and addresses from their properties. */
   public List<NodeConfig> servers() throws IOException {
     List<NodeConfig> servers = new ArrayList<>();
     for (SupervisorAnswer answer : supervisor.facts()) {
@@ -53,7 +54,7 @@ public final class ProcessPlatform implements Platform {
     return servers;
   }
 
-  /** The properties that a server would be started from. */
+  /** Returns the properties file used for a node's next start. */
   public static Path properties(Path folder, int server) {
     return folder(folder, server).properties();
   }
@@ -68,12 +69,12 @@ public final class ProcessPlatform implements Platform {
     SupervisorAnswer answer = answer(server.id());
     ProcessDirectory files = folder(folder, server.id());
     boolean started = answer.starts() > 0;
-    // A start reads all of the file; only a server that runs can be told the rest.
+    // Only a running node can be updated dynamically, so all keys count for a stopped one.
     Predicate<String> ignored = answer.alive() ? changesWhileRunning : _ -> false;
     return new PlatformStatus(
         phase(answer),
         answer.since(),
-        answer.alive(), // a process has no readiness test of its own: its port has
+        answer.alive(), // Readiness is determined by the listener probe.
         why(answer, files),
         started ? files.revisionRunning(ignored) : "",
         files.revisionDesired(ignored),
@@ -100,7 +101,9 @@ public final class ProcessPlatform implements Platform {
         .orElseThrow(() -> new IOException("the supervisor has no server " + server));
   }
 
-  /** A process that ended by itself, and not well, is started by nobody. */
+  /**
+   * Maps a crash to {@code CANNOT_START}, because the supervisor does not restart failed processes.
+   */
   private static ProcessState phase(SupervisorAnswer answer) {
     if (answer.alive()) {
       return ProcessState.RUNNING;

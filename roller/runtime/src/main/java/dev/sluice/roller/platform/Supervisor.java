@@ -14,10 +14,11 @@ import java.util.List;
 import java.util.Properties;
 
 /**
- * Talks to the process that owns local servers. Each request has a connection of its own over
- * loopback: a line with the token that only the owner of the folder can read, a line with verb,
- * server, limit in milliseconds and number of starts. The answer is {@code ok} and lines, or {@code
- * failed} and why. Thread-safe.
+ * A client for the supervisor of local nodes. Thread-safe.
+ *
+ * <p>Each request uses a new loopback connection and has two lines: a token that only the
+ * directory's owner can read, then the command, node ID, timeout in milliseconds and start count.
+ * The response is {@code ok} followed by result lines, or {@code failed} and a reason.
  */
 final class Supervisor {
 
@@ -28,7 +29,9 @@ final class Supervisor {
   private final Path folder;
 
   /**
-   * @param folder of the cluster, in which the supervisor says where it listens
+   * Creates a client.
+   *
+   * @param folder the directory that contains {@code supervisor.properties}
    */
   Supervisor(Path folder) {
     this.folder = folder;
@@ -43,11 +46,10 @@ final class Supervisor {
   }
 
   /**
-   * Stops and starts a server, unless it was started since. The supervisor finishes it even if we
-   * are gone.
+   * Restarts a node unless its start count has changed. The supervisor completes the restart even
+   * if this process exits.
    *
-   * @param limit after which the supervisor kills what did not stop
-   * @param ifStarts how often it was started when that was decided
+   * @param limit the time after which the supervisor kills the node
    */
   void restart(int server, Duration limit, int ifStarts) throws IOException {
     ask("restart " + server + " " + limit.toMillis() + " " + ifStarts, limit);

@@ -5,13 +5,11 @@ import java.time.Instant;
 import java.util.OptionalInt;
 
 /**
- * What a supervisor says about one server: a line of ten words, {@code -} for what there is not.
+ * A node's process status, sent by the supervisor as ten space-separated fields with {@code -} for
+ * absent values.
  *
- * @param alive whether its last process is there
- * @param exitStatus how that ended
- * @param startedAt when it was started; the epoch if never
- * @param endedAt when it ended; the epoch while it is alive
- * @param starts how often it was started
+ * @param startedAt the epoch if the node was never started
+ * @param endedAt the epoch while the process is alive
  */
 record SupervisorAnswer(
     int server,
@@ -45,7 +43,7 @@ record SupervisorAnswer(
         Integer.parseInt(words[STARTS]));
   }
 
-  /** Since when there is this process, or none. */
+  /** Returns when the process last started or exited. */
   Instant since() {
     return alive || endedAt.equals(Instant.EPOCH) ? startedAt : endedAt;
   }

@@ -4,11 +4,12 @@ import dev.sluice.planner.snapshot.RecoveryStatus;
 import java.io.IOException;
 
 /**
- * What the number of Kafka's {@code kafka.server:type=KafkaServer,name=BrokerState} means here. A
- * broker of a KRaft cluster can replay its logs before it has told the controller that it caught
- * up, and is then in the state of one that starts: it is known by the logs that are left.
+ * Interprets the {@code kafka.server:type=KafkaServer,name=BrokerState} metric.
  *
- * @see <a href="https://kafka.apache.org/documentation/#monitoring">Kafka's monitoring</a>
+ * <p>A KRaft broker can recover its logs while still in the STARTING state. Only the number of
+ * remaining logs and segments reveals that.
+ *
+ * @see <a href="https://kafka.apache.org/documentation/#monitoring">Kafka monitoring</a>
  */
 final class BrokerStates {
 
@@ -19,7 +20,7 @@ final class BrokerStates {
 
   private BrokerStates() {}
 
-  /** Whether a server in this state may be replaying, so that what is left has to be known. */
+  /** Returns whether the remaining log counts are needed to detect recovery in this state. */
   static boolean mayReplay(int state) {
     return state == STARTING;
   }

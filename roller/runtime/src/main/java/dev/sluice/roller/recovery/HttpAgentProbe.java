@@ -14,10 +14,9 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 
-/** Asks an agent beside each server: {@code GET /v1/broker-state}. */
+/** Reads the log recovery status from a node's agent with {@code GET /v1/broker-state}. */
 public final class HttpAgentProbe implements RecoveryProbe {
 
-  /** More than any answer has. */
   private static final int BODY_MAX_CHARACTERS = 4_096;
 
   private static final int OK = 200;
@@ -29,15 +28,21 @@ public final class HttpAgentProbe implements RecoveryProbe {
   private final Where where;
   private final Duration limit;
 
-  /** Where the agent of a server is. */
+  /** Locates a node's agent. */
   @FunctionalInterface
   public interface Where {
-    /** Its address, such as {@code http://kafka-1:8080}; throws when it is not known. */
+    /**
+     * Returns the agent's URI, such as {@code http://kafka-1:8080}.
+     *
+     * @throws IOException if the address is unknown
+     */
     URI of(NodeConfig server) throws IOException;
   }
 
   /**
-   * @param limit from the connection to the whole answer
+   * Creates a probe.
+   *
+   * @param limit the connect and request timeout
    */
   public HttpAgentProbe(Where where, Duration limit) {
     this.where = where;
@@ -53,7 +58,7 @@ public final class HttpAgentProbe implements RecoveryProbe {
             HttpRequest.newBuilder(uri).timeout(limit).build(),
             BodyHandlers.limiting(BodyHandlers.ofString(), BODY_MAX_CHARACTERS));
     if (answer.statusCode() == NOT_FOUND && !server.broker()) {
-      return RecoveryStatus.NOT_RECOVERING; // it answers, and holds no logs but the metadata
+      return RecoveryStatus.NOT_RECOVERING; // A dedicated controller has only the metadata log.
     }
     if (answer.statusCode() != OK) {
       throw new IOException("the agent at " + uri + " answered " + answer.statusCode());

@@ -20,8 +20,10 @@ import javax.management.remote.JMXConnectorFactory;
 import javax.management.remote.JMXServiceURL;
 
 /**
- * Reads a server's own metrics over JMX. Its protocol has no time-out of its own: a server that is
- * silent keeps one thread, and is not asked again before that thread has its answer.
+ * Reads a node's log recovery status over JMX.
+ *
+ * <p>JMX has no timeout, so an unresponsive node blocks one thread and is not queried again until
+ * that call returns.
  */
 public final class JmxProbe implements RecoveryProbe {
 
@@ -34,10 +36,10 @@ public final class JmxProbe implements RecoveryProbe {
   private final Where where;
   private final Duration limit;
 
-  /** Where a server's JMX is. */
+  /** Locates a node's JMX endpoint. */
   @FunctionalInterface
   public interface Where {
-    /** Its address, such as {@code service:jmx:rmi:///jndi/rmi://kafka-1:9999/jmxrmi}. */
+    /** Returns the URL, such as {@code service:jmx:rmi:///jndi/rmi://kafka-1:9999/jmxrmi}. */
     JMXServiceURL of(NodeConfig server) throws IOException;
   }
 
@@ -62,7 +64,10 @@ public final class JmxProbe implements RecoveryProbe {
     }
   }
 
-  /** Who has the answer may ask again: the question is over before its answer is told. */
+  /**
+   * Clears the in-flight entry before the result is published, so that the caller can probe again
+   * immediately.
+   */
   private RecoveryStatus askOnce(NodeConfig server) throws IOException, JMException {
     try {
       return ask(server);
@@ -71,7 +76,7 @@ public final class JmxProbe implements RecoveryProbe {
     }
   }
 
-  /** Where JMX is, the person says who rolls; only Kafka's own servers are asked. */
+  /** Queries the node. JNDI is acceptable here because the operator configures the URL. */
   @SuppressWarnings("BanJNDI")
   private RecoveryStatus ask(NodeConfig server) throws IOException, JMException {
     try (JMXConnector connector = JMXConnectorFactory.connect(where.of(server))) {
@@ -81,7 +86,8 @@ public final class JmxProbe implements RecoveryProbe {
         return BrokerStates.reading(state, sum(beans, LOGS), sum(beans, SEGMENTS));
       } catch (InstanceNotFoundException e) {
         if (!server.broker()) {
-          return RecoveryStatus.NOT_RECOVERING; // it answers, and holds no logs but the metadata
+          // A dedicated controller has only the metadata log.
+          return RecoveryStatus.NOT_RECOVERING;
         }
         throw e;
       }

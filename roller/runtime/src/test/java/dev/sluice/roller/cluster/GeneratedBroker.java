@@ -40,9 +40,8 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
 
 /**
- * Answers about a cluster that is too large for this machine, in Kafka's own messages: generated
- * topics of generated partitions on generated brokers. What is generated is the answers, not what
- * reads them.
+ * Serves generated metadata over the Kafka protocol, to test a real Admin client against a cluster
+ * too large to run locally.
  */
 final class GeneratedBroker implements AutoCloseable {
 
@@ -51,7 +50,7 @@ final class GeneratedBroker implements AutoCloseable {
   private static final int CONFIGS = 35;
   private static final byte TOPIC = 2;
 
-  /** Topics that are listed, and gone when they are described. */
+  /** Topics that are listed but deleted by the time they are described. */
   private final Set<String> vanished = ConcurrentHashMap.newKeySet();
 
   /** The only voter, a dedicated controller. */
@@ -77,9 +76,6 @@ final class GeneratedBroker implements AutoCloseable {
   private final int topics;
   private final int partitions;
 
-  /**
-   * @param partitions of each topic
-   */
   GeneratedBroker(int topics, int partitions) throws IOException {
     this.topics = topics;
     this.partitions = partitions;
@@ -106,7 +102,7 @@ final class GeneratedBroker implements AutoCloseable {
         Thread.ofVirtual().start(() -> serve(connection));
       }
     } catch (IOException _) {
-      // closed
+      // The server was closed.
     }
   }
 
@@ -123,7 +119,7 @@ final class GeneratedBroker implements AutoCloseable {
         out.flush();
       }
     } catch (IOException _) {
-      // the client left
+      // The client disconnected.
     }
   }
 
@@ -234,7 +230,7 @@ final class GeneratedBroker implements AutoCloseable {
         .setTopics(List.of(topic));
   }
 
-  /** All brokers are this one. */
+  /** Advertises this server's address for every broker. */
   private ApiMessage metadata(boolean allTopics) {
     var metadata = new MetadataResponseData().setClusterId("generated").setControllerId(0);
     for (int id = 0; id < BROKERS; id++) {

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Observes the partitions of a cluster in a JVM of its own, whose heap is told on its command. */
+/** Runs the partition probe in a separate JVM so that a test can limit its heap. */
 final class LargeClusterMain {
 
   private LargeClusterMain() {}

@@ -119,7 +119,7 @@ class PortProbeTest {
 
   @Test
   void a_port_that_nobody_listens_on_refuses() throws Exception {
-    // None of those that the kernel gives out: somebody might be given it meanwhile.
+    // Outside the ephemeral range, so that no other test can be assigned this port.
     var address = "127.0.0.1:1";
     try (var kafka = AdminClients.open(address, Optional.empty(), Map.of())) {
       var server = server(address);

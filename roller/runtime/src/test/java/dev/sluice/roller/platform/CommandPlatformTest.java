@@ -30,7 +30,7 @@ class CommandPlatformTest {
 
   @TempDir private Path folder;
 
-  /** Of commands that end by themselves: a machine that is full may take long to start a shell. */
+  /** Generous, because starting a shell can be slow on a busy machine. */
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private static CommandPlatform platform(
@@ -105,7 +105,7 @@ class CommandPlatformTest {
     var started = folder.resolve("started");
     var script = "sleep 600 & echo $! > %s; sleep 600".formatted(started);
     for (var limit = Duration.ofSeconds(1); !isWhole(started); limit = limit.multipliedBy(2)) {
-      // Where it could not even begin within the limit, it is given more.
+      // Retry with a longer timeout if the script was killed before it wrote the PID.
       var hangs = platform("true", script, Optional.empty(), limit);
       assertThatThrownBy(() -> hangs.look(SERVER))
           .isInstanceOf(IOException.class)
@@ -119,7 +119,7 @@ class CommandPlatformTest {
     return Files.exists(line) && Files.readString(line).endsWith("\n");
   }
 
-  /** A process that ended and that nobody has collected yet does not run. */
+  /** Treats a zombie process as not running. */
   private static boolean runs(long pid) {
     try {
       return !Files.readString(Path.of("/proc", Long.toString(pid), "stat")).contains(") Z ");

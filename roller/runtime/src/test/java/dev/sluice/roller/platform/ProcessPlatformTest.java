@@ -28,7 +28,7 @@ import org.junit.jupiter.api.DisplayNameGenerator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a supervisor says, and what is in its folder; the real one is met in the tests of rolls. */
+/** Tests the platform against a stub supervisor. The roll integration tests use the real one. */
 @DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
 class ProcessPlatformTest {
 
@@ -86,7 +86,7 @@ class ProcessPlatformTest {
         }
       }
     } catch (IOException _) {
-      // closed
+      // The socket was closed.
     }
   }
 

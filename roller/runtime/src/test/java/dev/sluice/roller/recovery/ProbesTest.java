@@ -37,7 +37,7 @@ class ProbesTest {
       new NodeConfig(2, Set.of(Role.CONTROLLER), Optional.empty());
   private static final Duration LIMIT = Duration.ofMillis(500);
 
-  /** For answers that come. */
+  /** Used when a response is expected. */
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private static RecoveryStatus answered(NodeConfig server, int status, String body)
@@ -120,7 +120,7 @@ class ProbesTest {
     }
   }
 
-  /** What Kafka's gauges look like over JMX. */
+  /** The JMX interface of a Kafka gauge. */
   public interface GaugeMBean {
     int getValue();
   }

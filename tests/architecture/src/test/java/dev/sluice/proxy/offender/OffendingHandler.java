@@ -4,7 +4,7 @@ import dev.sluice.localcluster.EmbeddedCluster;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Never runs. */
+/** Deliberately violates the runtime, dependency and naming rules. Never executed. */
 final class OffendingHandler {
 
   private static final AtomicInteger COUNT = new AtomicInteger();

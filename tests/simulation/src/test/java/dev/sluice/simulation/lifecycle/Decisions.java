@@ -11,29 +11,25 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.function.Supplier;
 
-/** The real decisions. A mutant overrides one of them, wrongly. */
+/** Delegates to the production lifecycle logic. Mutants override a method to inject a bug. */
 public interface Decisions {
 
-  /** As they are. */
   Supplier<Decisions> REAL = () -> new Decisions() {};
 
-  /** {@link LifecycleStateMachine#on}; the name is for mutants that mix clusters up. */
+  /** Calls {@link LifecycleStateMachine#on}. The cluster name is only used by mutants. */
   default TransitionResult on(String cluster, VirtualClusterState state, LifecycleEvent event) {
     return LifecycleStateMachine.on(state, event);
   }
 
-  /** {@link FailurePolicy#recoveryAfter}. */
   default RetryDecision recoveryAfter(
       FailurePolicy policy, int attempt, Instant at, double chance) {
     return policy.recoveryAfter(attempt, at, chance);
   }
 
-  /** {@link FailurePolicy#after}. */
   default FailurePolicy.Aftermath after(FailurePolicy policy, TransitionResult step) {
     return policy.after(step);
   }
 
-  /** {@link StartupBarrier#opensBarrier}. */
   default boolean opensBarrier(Collection<VirtualClusterState> states) {
     return StartupBarrier.opensBarrier(states);
   }

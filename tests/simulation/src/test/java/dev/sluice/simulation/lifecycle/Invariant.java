@@ -3,29 +3,29 @@ package dev.sluice.simulation.lifecycle;
 import dev.sluice.simulation.InvariantViolation;
 import java.util.function.Supplier;
 
-/** What must hold after every event, whatever went wrong. */
+/** The invariants checked by the lifecycle simulation. */
 public enum Invariant {
-  /** A cluster stops only if removal, shutdown or a person's drain was asked of it. */
+  /** A cluster stops only on removal, shutdown or a manual drain. */
   A_RELOAD_NEVER_STOPS,
-  /** Nothing moves a stopped life. */
+  /** A stopped cluster never changes state. */
   STOPPED_IS_FINAL,
   /** A failed or stopped cluster holds no resource and no connection. */
   FAILED_HOLDS_NOTHING,
-  /** What was acquired is released once: never twice, and in the end never not. */
+  /** Every resource is released exactly once. */
   RELEASED_ONCE,
-  /** A cluster fails, and stops serving, for its own reasons alone. */
+  /** A cluster never fails or stops serving because of another cluster. */
   FAILURES_STAY_AT_HOME,
-  /** A drain, or a former generation, is over by the nearest deadline that was given for it. */
+  /** A drain or generation switch completes by its earliest deadline. */
   A_DRAIN_ENDS_BY_ITS_DEADLINE,
   /** With {@code serve: none} no client is admitted before every cluster was prepared. */
   NOBODY_BEFORE_THE_BARRIER,
-  /** Once the retries are exhausted only somebody who asks starts another. */
+  /** No automatic retry starts after retries are exhausted. */
   NO_RETRY_AFTER_EXHAUSTION,
-  /** The proxy goes down by itself only under {@code serve: none}, after the last retry. */
+  /** A failure shuts the proxy down only with {@code serve: none} and after the last retry. */
   DOWN_ONLY_BY_POLICY,
-  /** Only a generation that is prepared, and held, serves. */
+  /** A generation serves only while it holds all its resources. */
   ONLY_PREPARED_ONES_SERVE,
-  /** When faults stop, every cluster comes to rest, and the proxy does what its policy says. */
+  /** Once faults stop, every cluster reaches a stable state consistent with the failure policy. */
   EVERYTHING_SETTLES;
 
   InvariantViolation broken(String found) {

@@ -28,7 +28,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** A proxy made of a seed: see the package. Throws {@code InvariantBroken}. One thread. */
+/**
+ * A seeded, single-threaded simulation of virtual cluster lifecycles. Throws {@code
+ * InvariantViolation} if a check fails.
+ */
 public final class LifecycleSimulation {
 
   private static final List<String> NAMES = List.of("audit", "billing", "orders", "payments");
@@ -56,7 +59,9 @@ public final class LifecycleSimulation {
     oneFailureIn = chance.between(4, 40);
   }
 
-  /** Both phases, then the end of the proxy; returns the trace. */
+  /**
+   * Runs random operations with faults, lets the clusters converge without faults, then shuts down.
+   */
   public Trace run() {
     start();
     for (int disturbance = 0; disturbance < DISTURBANCES; disturbance++) {
@@ -77,7 +82,6 @@ public final class LifecycleSimulation {
     return trace;
   }
 
-  /** What happened so far. */
   public Trace trace() {
     return trace;
   }
@@ -117,7 +121,7 @@ public final class LifecycleSimulation {
     return time.now().plus(chance.onceIn(5) ? Duration.ZERO : chance.millis(1, 6_000));
   }
 
-  /** After every step of any cluster. */
+  /** Checks all clusters and applies the failure policy and the startup barrier. */
   void told(SimVirtualCluster host, TransitionResult step) {
     hosts.forEach(SimVirtualCluster::check);
     wereAllPrepared |= hosts.stream().allMatch(LifecycleSimulation::isPreparedOrGone);
@@ -139,13 +143,11 @@ public final class LifecycleSimulation {
     }
   }
 
-  /** A client is served. */
   void admitted() {
     Invariant.NOBODY_BEFORE_THE_BARRIER.require(
         policy.serve() == Serve.REMAINING || wereAllPrepared, () -> "a client is admitted");
   }
 
-  /** The name of a stopped cluster is configured, or started, again. */
   void beginAgain(SimVirtualCluster stopped) {
     if (!shuttingDown) {
       var barrier = barrierOpen ? Barrier.OPEN : StartupBarrier.barrier(policy.serve());
@@ -192,7 +194,7 @@ public final class LifecycleSimulation {
     }
   }
 
-  /** Somebody does not wait for a set-up to end before bringing a newer configuration. */
+  /** Submits a newer configuration while the cluster is still initializing. */
   private static void replaceSetUp(SimVirtualCluster host) {
     if (host.state() instanceof Initializing) {
       host.tell(new ConfigurationAccepted(host.life().nextGeneration()));

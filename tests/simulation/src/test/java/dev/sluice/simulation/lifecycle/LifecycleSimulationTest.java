@@ -7,10 +7,10 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Whatever happens, the invariants hold, and in the end everything settles. */
+/** Runs the lifecycle simulation over many seeds. */
 class LifecycleSimulationTest {
 
-  /** The ordinary run; a mutant has to be caught within as many. */
+  /** The number of seeds in a regular build. Every mutant must be detected within them. */
   static final int ORDINARY_SEEDS = 3_000;
 
   private static final int MANY_SEEDS = 300_000;

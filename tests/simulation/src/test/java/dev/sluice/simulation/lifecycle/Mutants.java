@@ -31,14 +31,14 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** Decisions that are wrong on purpose, each with the invariant that has to catch it. */
+/** Deliberately faulty implementations that the simulation must detect. */
 final class Mutants {
 
   /**
-   * A wrong decision.
+   * A faulty implementation.
    *
-   * @param name what it does wrong
-   * @param caughtBy the invariant that has to catch it
+   * @param name a description of the bug
+   * @param caughtBy the invariant expected to detect it
    */
   record Mutant(String name, Invariant caughtBy, Supplier<Decisions> decisions) {
     @Override

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The simulation sees what it claims to see: decisions that are wrong on purpose are caught. */
+/** Verifies that the simulation detects deliberately injected bugs. */
 class MutantsTest {
 
   @ParameterizedTest

@@ -3,13 +3,12 @@ package dev.sluice.simulation.lifecycle;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The generations of one cluster that hold resources, or are acquiring them. */
+/** Tracks the resources held by each generation of a simulated cluster. */
 final class ResourceTracker {
 
-  /** How many resources a generation needs. */
   static final int RESOURCES = 3;
 
-  /** One generation: its resources, one after the other. */
+  /** The resources of one generation, acquired one at a time. */
   static final class Held {
     private final int attempt;
     private int acquired;

@@ -10,7 +10,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
-/** Runs worlds by seed. The seed that fails is the first thing that a failure says. */
+/** Runs lifecycle simulations and reports the seed and trace of the first failure. */
 final class Seeds {
 
   private static final String CORPUS = "seeds-that-once-failed.txt";
@@ -18,7 +18,6 @@ final class Seeds {
 
   private Seeds() {}
 
-  /** Runs all; the first that breaks an invariant ends it. */
   static void run(LongStream seeds, Supplier<Decisions> decisions) {
     seeds.forEach(seed -> run(seed, decisions.get()));
   }
@@ -42,14 +41,14 @@ final class Seeds {
     return world;
   }
 
-  /** Seeds that failed once: the numbers at the beginnings of its lines. */
+  /** Returns the seeds that have failed in the past. */
   static LongStream corpus() throws IOException {
     return lines(CORPUS).stream()
         .filter(line -> !line.isBlank() && !line.startsWith("#"))
         .mapToLong(line -> Long.parseLong(line.strip().split(" ", 2)[0]));
   }
 
-  /** One line for each seed: the seed and the hash of its trace. */
+  /** Returns one line per seed with the hash of its trace. */
   static List<String> tracesOf(long... seeds) throws IOException {
     var traces = new ArrayList<String>();
     for (long seed : seeds) {
@@ -58,7 +57,7 @@ final class Seeds {
     return traces;
   }
 
-  /** As they were when somebody last looked; {@code -Dgenerate=true} takes these instead. */
+  /** Returns the recorded hashes, first overwriting them if {@code -Dgenerate=true} is set. */
   static List<String> recorded(List<String> traces) throws IOException {
     if (Boolean.getBoolean("generate")) {
       Files.write(Path.of("src/test/resources/dev/sluice/simulation/lifecycle", TRACES), traces);

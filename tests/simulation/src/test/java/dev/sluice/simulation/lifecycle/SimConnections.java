@@ -5,7 +5,9 @@ import dev.sluice.simulation.VirtualTime;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Client connections of one cluster, counted by generation. Some never leave by themselves. */
+/**
+ * Counts a simulated cluster's connections by generation. Some get stuck and must be force-closed.
+ */
 final class SimConnections {
 
   private static final int MOST_AT_ONCE = 4;
@@ -28,7 +30,7 @@ final class SimConnections {
     return byGeneration.values().stream().mapToInt(Integer::intValue).sum();
   }
 
-  /** Clients that waited are served. */
+  /** Admits a random number of queued clients. */
   void admit(int generation) {
     int clients = chance.between(0, MOST_AT_ONCE);
     if (clients > 0) {
@@ -36,7 +38,7 @@ final class SimConnections {
     }
   }
 
-  /** All of one generation go over to another, one by one. */
+  /** Moves connections to another generation one at a time. */
   void move(int from, int to, Runnable whenNoneIsLeft) {
     leave(
         () -> of(from),
@@ -47,12 +49,12 @@ final class SimConnections {
         whenNoneIsLeft);
   }
 
-  /** All of all generations leave, one by one. */
+  /** Closes the connections of all generations one at a time. */
   void quiesce(Runnable whenNoneIsLeft) {
     leave(this::total, () -> close(byGeneration.firstKey()), whenNoneIsLeft);
   }
 
-  /** Closes what is left of a generation and of those before it. */
+  /** Closes the connections of this and all earlier generations. */
   void cut(int generation) {
     byGeneration.headMap(generation + 1).clear();
   }

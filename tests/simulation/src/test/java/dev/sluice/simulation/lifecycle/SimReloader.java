@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reloads as the shell does: prepares all beside, then switches all, and waits for the end. */
+/** Simulates reloads by preparing all affected clusters, switching them and awaiting completion. */
 final class SimReloader {
 
   private static final Duration LOOK_AGAIN = Duration.ofMillis(120);
@@ -36,7 +36,7 @@ final class SimReloader {
     return running;
   }
 
-  /** Begins a reload of some of the clusters; one at a time. */
+  /** Reloads a random subset of the clusters unless a reload is running. */
   void reload() {
     if (running) {
       return;
@@ -83,7 +83,7 @@ final class SimReloader {
       if (isReady(one)) {
         one.host.tell(off ? new ReloadCancelled(one.generation) : switchAsked(one));
       } else if (world.chance().onceIn(3)) {
-        one.host.tell(switchAsked(one)); // A reloader that has not heard yet.
+        one.host.tell(switchAsked(one)); // Simulates a stale request.
       }
     }
     awaitEnd();

@@ -16,9 +16,8 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * A shell as far as the lifecycle can tell: keeps one life, tells it what happens, obeys its
- * actions in order. Its set-ups take time, fail, and answer when nobody wants to know any more; its
- * timers are not always cancelled.
+ * A simulated runtime for one virtual cluster. Setups take time, fail and may complete after being
+ * aborted, and timers are not cancelled.
  */
 final class SimVirtualCluster {
 
@@ -56,7 +55,7 @@ final class SimVirtualCluster {
     return holdings;
   }
 
-  /** One step: decide, obey, check. */
+  /** Applies an event, executes its actions and checks the invariants. */
   void tell(LifecycleEvent event) {
     var before = life.state();
     var step = world.decisions().on(life.name(), before, event);
@@ -127,12 +126,11 @@ final class SimVirtualCluster {
       }
       case LifecycleAction.ReleaseEverything _ -> holdings.releaseAll();
       case LifecycleAction.ScheduleRetry(Instant at) -> time.at(at, () -> tell(new RetryDue(at)));
-      case LifecycleAction.CancelRetry
-              _ -> {} // A timer that fires all the same has to be harmless.
+      case LifecycleAction.CancelRetry _ -> {} // Stale timers must be harmless.
     }
   }
 
-  /** One resource after the other; what is acquired for nobody any more is given back at once. */
+  /** Acquires the next resource. An aborted setup may still report completion. */
   private void acquire(int generation, ResourceTracker.Held held) {
     if (held.isReleased()) {
       if (chance.onceIn(2)) {

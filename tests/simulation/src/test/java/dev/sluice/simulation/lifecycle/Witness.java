@@ -22,8 +22,7 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Keeps its own book of one life (what was asked, how often it failed, which deadlines were given)
- * and holds every step against it.
+ * Checks a cluster's transitions against an independent record of requests, failures and deadlines.
  */
 final class Witness {
 
@@ -33,13 +32,14 @@ final class Witness {
   private Instant promise = Instant.MAX;
 
   /**
-   * @param maxRetries of the policy; 0 for none, a large number for ever
+   * Creates a checker.
+   *
+   * @param maxRetries 0 for no retries, or {@code Integer.MAX_VALUE} for unlimited retries
    */
   Witness(int maxRetries) {
     this.maxRetries = maxRetries;
   }
 
-  /** Whether the policy has no retry left for it. */
   boolean isExhausted() {
     return failuresSinceAsked > maxRetries;
   }
@@ -57,7 +57,6 @@ final class Witness {
     }
   }
 
-  /** Whatever happens elsewhere: no deadline is overrun. */
   void looked(VirtualClusterState state, Instant now) {
     boolean bound =
         state instanceof Draining
@@ -113,7 +112,7 @@ final class Witness {
     }
   }
 
-  /** A drain that is under way may only be shortened. */
+  /** Returns the new deadline. A drain in progress can only be shortened. */
   private Instant nearer(VirtualClusterState before, Instant given) {
     return before instanceof Draining && promise.isBefore(given) ? promise : given;
   }

@@ -6,13 +6,11 @@ import dev.sluice.lifecycle.quiesce.QuiesceState;
 import dev.sluice.lifecycle.quiesce.QuiesceStateMachine;
 import java.util.function.Supplier;
 
-/** The real decision. A mutant overrides it, wrongly. */
+/** Delegates to the production quiesce state machine. Mutants override it to inject a bug. */
 public interface QuiesceDecisions {
 
-  /** As it is. */
   Supplier<QuiesceDecisions> REAL = () -> new QuiesceDecisions() {};
 
-  /** {@link QuiesceStateMachine#on}. */
   default QuiesceResult on(QuiesceState state, QuiesceEvent event) {
     return QuiesceStateMachine.on(state, event);
   }

@@ -3,39 +3,45 @@ package dev.sluice.simulation.quiesce;
 import dev.sluice.simulation.InvariantViolation;
 import java.util.function.Supplier;
 
-/** What must hold after every event, whatever went wrong. */
+/** The invariants checked by the quiesce simulation. */
 public enum QuiesceInvariant {
-  /** What was refused was never with the broker, and nothing goes there twice. */
+  /** Rejected requests never reach the broker, and no request is forwarded twice. */
   NOTHING_IS_FORWARDED_TWICE,
-  /** A client gets one answer for each request, in the order of requests. */
+  /** The client gets one response per request, in request order. */
   ANSWERS_KEEP_ORDER,
-  /** After the end was sent no request that gets an answer is forwarded. */
+  /** Only {@code acks=0} requests are forwarded after output is shut down. */
   NOTHING_IS_FORWARDED_AFTER_THE_END,
-  /** At the deadline the connection is closed, or switched. */
+  /** The connection is closed or switched by the deadline. */
   CLOSED_BY_THE_DEADLINE,
-  /** The report counts as unanswered what the client has no answer for. */
+  /** The report counts exactly the requests that got no response. */
   THE_REPORT_IS_THE_CLIENTS_VIEW,
-  /** A one-way request that was read reaches the broker, if there still is one. */
+  /** Every {@code acks=0} request that is read is forwarded while the broker is connected. */
   ONE_WAYS_ARE_NEVER_LOST,
-  /** A client that pauses has nothing in flight when the end comes in its pause. */
+  /**
+   * A client that honors the throttle has nothing in flight when it is closed during the throttle
+   * period.
+   */
   HONOURED_PAUSE_CANCELS_NOTHING,
-  /** No response asks for a pause while half of the last one is left. */
+  /** The throttle is not renewed while half of it remains. */
   STAMPS_ARE_FEW,
-  /** Before the grace is over nothing is refused, unless it is stuck behind an ended poll. */
+  /**
+   * No request is rejected during the grace period unless it is blocked by a fetch that was
+   * answered early.
+   */
   NOTHING_IS_REFUSED_EARLY,
-  /** Once something was refused nothing of its kind is forwarded any more. */
+  /** No rejectable request is forwarded after the first rejection. */
   REFUSED_IS_A_SUFFIX,
-  /** What was never forwarded is not answered at once: some clients would spin. */
+  /** Held requests are answered after a delay, because some clients would otherwise spin. */
   ANSWERS_ARE_PACED,
-  /** What is being read is taken in before it is answered. */
+  /** A request is not answered during the event that reports it. */
   NOTHING_IS_ANSWERED_WHILE_IT_IS_READ,
-  /** The switch is made while nothing is in flight. */
+  /** The switch happens with no requests in flight. */
   SWITCHED_IN_STILLNESS,
-  /** A share consumer is not switched in place. */
+  /** A switch never replaces a share consumer's upstream connection. */
   SHARE_CONSUMERS_STAY,
-  /** A client that is known to pause is read, unless nothing could be answered. */
+  /** Reads continue for a client known to honor the throttle, as long as it can be served. */
   WHO_PAUSES_IS_READ,
-  /** Without faults a drain ends before the grace is over, with nothing cancelled. */
+  /** Without faults, a drain completes within the grace period and cancels no requests. */
   CALM_DRAINS_ARE_NOT_NOTICED;
 
   InvariantViolation broken(String found) {

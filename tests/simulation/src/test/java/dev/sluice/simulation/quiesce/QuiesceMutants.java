@@ -24,14 +24,14 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/** Decisions that are wrong on purpose, each with the invariant that has to catch it. */
+/** Deliberately faulty implementations that the simulation must detect. */
 final class QuiesceMutants {
 
   /**
-   * A wrong decision.
+   * A faulty implementation.
    *
-   * @param name what it does wrong
-   * @param caughtBy the invariant that has to catch it
+   * @param name a description of the bug
+   * @param caughtBy the invariant expected to detect it
    */
   record Mutant(String name, QuiesceInvariant caughtBy, QuiesceDecisions decisions) {
     @Override
@@ -162,8 +162,6 @@ final class QuiesceMutants {
                     new ClientTraits(Courtesy.IGNORES, mark.client().roundTrip(), false))));
   }
 
-  // ---- kinds of mutants ----------------------------------------------------------------------
-
   private interface Wrong extends QuiesceDecisions {
     QuiesceResult wrong(QuiesceState state, QuiesceEvent event);
 
@@ -209,8 +207,6 @@ final class QuiesceMutants {
         (Wrong)
             (state, event) -> real(state instanceof Quieting now ? edit.apply(now) : state, event));
   }
-
-  // ---- what they do --------------------------------------------------------------------------
 
   private static QuiesceResult edited(QuiesceResult step, UnaryOperator<QuiesceAction> edit) {
     return new QuiesceResult(

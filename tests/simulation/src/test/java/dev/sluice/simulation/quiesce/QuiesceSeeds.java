@@ -3,12 +3,11 @@ package dev.sluice.simulation.quiesce;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
-/** Runs worlds by seed. The seed that fails is the first thing that a failure says. */
+/** Runs quiesce simulations and reports the seed and trace of the first failure. */
 final class QuiesceSeeds {
 
   private QuiesceSeeds() {}
 
-  /** Runs all; the first that breaks an invariant ends it. */
   static void run(LongStream seeds, Supplier<QuiesceDecisions> decisions) {
     seeds.forEach(seed -> run(seed, decisions));
   }
@@ -22,7 +21,6 @@ final class QuiesceSeeds {
     }
   }
 
-  /** The same run once more, written down. */
   private static String story(long seed, Supplier<QuiesceDecisions> decisions) {
     var world = new QuiesceSimulation(seed, decisions.get(), true);
     try {
@@ -33,7 +31,6 @@ final class QuiesceSeeds {
     return "it does not break when it is run again: something beside the seed decides";
   }
 
-  /** What happens in a run, as a hash. */
   static String hash(long seed) {
     return new QuiesceSimulation(seed, QuiesceDecisions.REAL.get(), true).run().hash();
   }

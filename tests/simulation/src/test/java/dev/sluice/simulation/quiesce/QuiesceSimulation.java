@@ -12,7 +12,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.function.Supplier;
 
-/** One connection made of a seed: see the package. Throws {@code InvariantBroken}. One thread. */
+/**
+ * A seeded, single-threaded simulation of quiescing one connection. Throws {@code
+ * InvariantViolation} if a check fails.
+ */
 public final class QuiesceSimulation {
 
   private static final Duration AFTERWARDS = Duration.ofSeconds(6);
@@ -29,7 +32,9 @@ public final class QuiesceSimulation {
   private final SimConnection connection;
 
   /**
-   * @param traced whether it is written down what happens, which takes longer than to do it
+   * Creates a simulation.
+   *
+   * @param traced whether to record a trace, which takes longer than the simulation itself
    */
   public QuiesceSimulation(long seed, QuiesceDecisions decisions, boolean traced) {
     this.decisions = decisions;
@@ -43,7 +48,7 @@ public final class QuiesceSimulation {
     note(habits::toString);
   }
 
-  /** A connection's life to its end, or for a while beyond its switch; returns the trace. */
+  /** Runs until some time after the connection has closed or switched. */
   public Trace run() {
     client.start();
     time.runUntil(time.now().plus(habits.markAfter()));
@@ -102,7 +107,6 @@ public final class QuiesceSimulation {
     return ask.kind() == Kind.SHARING || ask.kind() == Kind.SHARE_POLL;
   }
 
-  /** What happened so far. */
   public Trace trace() {
     return trace;
   }

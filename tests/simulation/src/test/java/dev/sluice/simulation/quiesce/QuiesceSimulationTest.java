@@ -6,10 +6,10 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Whatever client, broker and proxy do, a drain keeps its promises. */
+/** Runs the quiesce simulation over many seeds. */
 class QuiesceSimulationTest {
 
-  /** The ordinary run; a mutant has to be caught within as many. */
+  /** The number of seeds in a regular build. Every mutant must be detected within them. */
   static final int ORDINARY_SEEDS = 3_000;
 
   private static final int MANY_SEEDS = 200_000;
@@ -20,8 +20,8 @@ class QuiesceSimulationTest {
   }
 
   /**
-   * 74: a response overtook a held request. 533: a switch failed. 37553: the end was sent between
-   * reading on and the request that was parked.
+   * Replays past failures. In seed 74 a response overtook a held request, in 533 a switch failed,
+   * and in 37553 output was shut down before a deferred request was read.
    */
   @Test
   void seeds_that_once_failed_break_nothing() {

@@ -10,17 +10,13 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * How one world is: drawn once, at its beginning.
+ * The randomly chosen parameters of one quiesce simulation.
  *
- * @param calm whether nothing goes wrong in it
- * @param pauses whether the client does what it is asked for
- * @param known what the proxy believes of that
- * @param latency from the client to the proxy, and back
- * @param slowness how much later the client reads what has arrived, and its socket takes what is
- *     written, at most; in milliseconds
- * @param pipeline how many requests the client has in flight, at most
- * @param interval between two things that the client wants to ask
- * @param brokerMillis how long an ordinary request takes, at most
+ * @param pauses whether the client actually honors the throttle
+ * @param known the throttle behavior that the proxy assumes
+ * @param latency the one-way latency between client and proxy
+ * @param slowness the maximum delay of each client read and socket write
+ * @param brokerMillis the maximum processing time of an ordinary request
  */
 record ScenarioParameters(
     boolean calm,
@@ -43,7 +39,7 @@ record ScenarioParameters(
     Duration markAfter,
     boolean idleFromMark) {
 
-  /** What a client may ask. */
+  /** A type of request that the client sends. */
   record Ask(String api, Kind kind, Duration maxWait, WhenLate whenLate, boolean oneWay) {
     static Ask of(String api, Kind kind, int maxWait, WhenLate whenLate) {
       return new Ask(api, kind, Duration.ofMillis(maxWait), whenLate, false);
@@ -62,7 +58,7 @@ record ScenarioParameters(
   private static final Ask SHARE_POLL =
       Ask.of("share fetch", Kind.SHARE_POLL, 500, WhenLate.ANSWERED);
 
-  /** In a calm world there is nothing that waits for others, and nothing that shares. */
+  /** Workloads without group or share group requests. */
   private static final List<List<Ask>> CALM_CLIENTS =
       List.of(
           List.of(PRODUCE),
@@ -136,7 +132,7 @@ record ScenarioParameters(
         chance.onceIn(8));
   }
 
-  /** As the proxy knows it: the round trip is measured, and a little too long. */
+  /** Returns the proxy's view of the client, with a slightly overestimated round-trip time. */
   ClientTraits client(boolean sharing) {
     return new ClientTraits(known, latency.multipliedBy(2).plusMillis(3).toNanos(), sharing);
   }

@@ -7,7 +7,7 @@ import dev.sluice.simulation.quiesce.SimConnection.Entry;
 import java.time.Duration;
 import java.time.Instant;
 
-/** A broker: of one connection it does one thing after the other. */
+/** A simulated broker that processes a connection's requests sequentially. */
 final class SimBroker {
 
   private final QuiesceSimulation world;
@@ -31,13 +31,13 @@ final class SimBroker {
     ended = true;
   }
 
-  /** The connection is another one: what is owed on this one does not come. */
+  /** Replaces the connection and drops its outstanding responses. */
   void beAnother() {
     connection++;
     freeAt = time.now();
   }
 
-  /** A request is here to its last byte. */
+  /** Handles a completely received request. */
   void serve(Entry entry) {
     if (ended) {
       return;
@@ -71,7 +71,7 @@ final class SimBroker {
     };
   }
 
-  /** What a broker that protects itself asks for in a response, now and then. */
+  /** Returns the broker's own throttle time, which is usually zero. */
   Duration ownThrottle() {
     return !world.habits().calm() && chance.onceIn(20) ? chance.millis(1, 400) : Duration.ZERO;
   }

@@ -11,7 +11,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Queue;
 
-/** A client: asks, pauses if it is one that does, and has a view of its own. */
+/** A simulated client that sends requests, may honor throttling and counts cancelled requests. */
 final class SimClient {
 
   private static final Ask HANDSHAKE =
@@ -52,7 +52,7 @@ final class SimClient {
     wanted.clear();
   }
 
-  /** The client stops by itself; a client that only stops sending still reads. */
+  /** Stops sending but keeps reading responses. */
   void leave() {
     if (!ended) {
       idle = true;
@@ -121,7 +121,6 @@ final class SimClient {
     time.at(arrivesNext, () -> world.connection().arrive(bytes));
   }
 
-  /** A response has been read. */
   void receive(int id, Duration throttle) {
     var expected = outstanding.peek();
     QuiesceInvariant.ANSWERS_KEEP_ORDER.require(
@@ -139,7 +138,6 @@ final class SimClient {
     time.after(Duration.ZERO, this::sendWanted);
   }
 
-  /** The end has been read. */
   void receiveEnd() {
     if (ended) {
       return;
@@ -156,12 +154,12 @@ final class SimClient {
     return one.isAfter(other) ? one : other;
   }
 
-  /** What arrives at the proxy. */
+  /** A unit of input received by the proxy. */
   sealed interface Arriving {
-    /** The first bytes of a request, enough to know what it is. */
+    /** Enough of a request to classify it. */
     record Head(int id, Ask ask) implements Arriving {}
 
-    /** Its last byte. */
+    /** The remainder of a request. */
     record Rest(int id) implements Arriving {}
 
     record End() implements Arriving {}

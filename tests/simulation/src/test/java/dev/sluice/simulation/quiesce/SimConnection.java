@@ -23,10 +23,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 
-/** The shell of one connection: tells what happens and obeys, as the proxy does. */
+/**
+ * A simulated proxy connection that reports events to the state machine and executes its actions.
+ */
 final class SimConnection {
 
-  /** A request that was read, and what became of it. */
+  /** A request that was read, and its progress. */
   static final class Entry {
     private final int id;
     private final Ask ask;
@@ -116,7 +118,6 @@ final class SimConnection {
     return oneWays;
   }
 
-  /** Whether a request was told, and left unread at the end. */
   boolean hasParked() {
     return parkedAsking;
   }
@@ -132,8 +133,6 @@ final class SimConnection {
   private static long nanos(Instant at) {
     return at.getEpochSecond() * 1_000_000_000L + at.getNano();
   }
-
-  // ---- telling -------------------------------------------------------------------------------
 
   void mark(QuiesceOptions terms) {
     if (closed) {
@@ -208,8 +207,6 @@ final class SimConnection {
     telling = false;
     return routed;
   }
-
-  // ---- obeying -------------------------------------------------------------------------------
 
   private void obey(QuiesceResult step) {
     for (var action : step.actions()) {
@@ -311,8 +308,6 @@ final class SimConnection {
     }
   }
 
-  // ---- what the client sends -----------------------------------------------------------------
-
   void arrive(Arriving bytes) {
     socket.add(bytes);
     drain();
@@ -386,8 +381,6 @@ final class SimConnection {
     tell(new QuiesceEvent.BytesRead(now(), true));
   }
 
-  // ---- what the broker answers ---------------------------------------------------------------
-
   void respond(Entry entry) {
     if (!closed) {
       boolean carries = SimBroker.carries(entry.ask.kind(), world.habits());
@@ -405,7 +398,7 @@ final class SimConnection {
     }
   }
 
-  /** The last byte of a response goes to the client's channel. */
+  /** Passes the last byte of a response to the client channel. */
   private void end(Entry entry) {
     if (entry.answered) {
       throw QuiesceInvariant.ANSWERS_KEEP_ORDER.broken("a second answer to " + entry.id);

@@ -15,7 +15,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** Sees what happens, from outside of the machine, and knows what must not. */
+/**
+ * Checks the quiesce invariants by observing the simulated connection from outside the state
+ * machine.
+ */
 final class Watch {
 
   private final QuiesceSimulation world;
@@ -42,7 +45,7 @@ final class Watch {
     }
   }
 
-  /** The switch is made: what comes later is another drain. */
+  /** Resets after a switch, because the connection can be quiesced again. */
   void beginAnew() {
     grace = Optional.empty();
     deadline = Optional.empty();
@@ -53,8 +56,6 @@ final class Watch {
   private boolean isGraceOver() {
     return grace.isPresent() && !world.time().now().isBefore(grace.get());
   }
-
-  // ---- while it happens ----------------------------------------------------------------------
 
   void saw(QuiesceState before, QuiesceResult step) {
     for (var action : step.actions()) {
@@ -132,7 +133,7 @@ final class Watch {
     }
   }
 
-  /** What the response to this asks for counts from when it has left. */
+  /** Records a throttle that starts when the response is written. */
   private void asked(Entry entry) {
     stamped = Optional.of(entry);
   }
@@ -180,8 +181,6 @@ final class Watch {
         || world.connection().state().phase() == QuiescePhase.SWITCHED;
   }
 
-  // ---- in the end ----------------------------------------------------------------------------
-
   void checkEnd(QuiesceOptions terms) {
     QuiesceInvariant.CLOSED_BY_THE_DEADLINE.require(
         deadline.isEmpty() || isOver(),
@@ -218,7 +217,7 @@ final class Watch {
                 && !world.connection().isClosed()
             : grace.isPresent() && endedAt.isBefore(grace.get()),
         () -> "it ends as " + world.connection().state());
-    // An idle client cannot be asked for a pause: what it sends just then crosses the end.
+    // An idle client cannot be throttled, so its next request may race with the close.
     QuiesceInvariant.CALM_DRAINS_ARE_NOT_NOTICED.require(
         world.client().cancelled() == 0 || endedBecause == QuiesceReason.IDLE,
         () -> world.client().cancelled() + " requests are cancelled by " + endedBecause);

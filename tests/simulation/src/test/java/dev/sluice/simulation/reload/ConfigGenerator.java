@@ -9,12 +9,12 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Configurations that chance makes, each a little different from the one before. */
+/** Generates a sequence of random configurations, each a small change from the previous one. */
 final class ConfigGenerator {
 
   private static final List<String> NAMES = List.of("audit", "billing", "orders", "payments");
 
-  /** Kafka cluster, and one of its addresses. */
+  /** Entries have the form {@code clusterId/address}. */
   private static final List<String> UPSTREAMS = List.of("east/1", "east/2", "west/1");
 
   private static final List<ConfigSection> SIMPLE =
@@ -34,7 +34,7 @@ final class ConfigGenerator {
     this.ports = new SimPorts(chance);
   }
 
-  /** Some of the names, or their new names. */
+  /** Returns a configuration with a random subset of the clusters. */
   SortedMap<String, ConfigFingerprint> first() {
     var made = new TreeMap<String, ConfigFingerprint>();
     for (var name : NAMES) {
@@ -45,7 +45,7 @@ final class ConfigGenerator {
     return made;
   }
 
-  /** Each name may change, go, come, or be replaced by its other name on the same ports. */
+  /** Randomly changes, removes, adds or renames each cluster. */
   SortedMap<String, ConfigFingerprint> after(SortedMap<String, ConfigFingerprint> former) {
     var next = new TreeMap<String, ConfigFingerprint>();
     for (var name : NAMES) {
@@ -61,7 +61,6 @@ final class ConfigGenerator {
     return ports.moved(next, former);
   }
 
-  /** The Kafka cluster that a blueprint leads to. */
   static String kafkaCluster(ConfigFingerprint blueprint) {
     var upstream = Objects.requireNonNull(blueprint.values().get(ConfigSection.UPSTREAM_ADDRESSES));
     return upstream.substring(0, upstream.indexOf('/'));
@@ -99,7 +98,7 @@ final class ConfigGenerator {
     return with(name, values);
   }
 
-  /** What is not there is chosen. */
+  /** Chooses random values for the missing sections. */
   private ConfigFingerprint with(String name, EnumMap<ConfigSection, String> values) {
     int first = (1 + NAMES.indexOf(name.replace("new-", ""))) * PORTS_OF_EACH;
     values.computeIfAbsent(ConfigSection.UPSTREAM_ADDRESSES, _ -> chance.oneOf(UPSTREAMS));

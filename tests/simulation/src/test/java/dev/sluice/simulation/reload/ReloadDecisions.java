@@ -17,49 +17,42 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.SortedMap;
 
-/** The real decisions. A mutant overrides one of them, wrongly. */
+/**
+ * Delegates to the production reload and listener logic. Mutants override a method to inject a bug.
+ */
 public interface ReloadDecisions {
 
-  /** As they are. */
   ReloadDecisions REAL = new ReloadDecisions() {};
 
-  /** {@link ReloadPlanner#of}. */
   default ReloadPlan compare(
       Collection<RunningCluster> present, SortedMap<String, ConfigFingerprint> asked) {
     return ReloadPlanner.of(present, asked);
   }
 
-  /** {@link ReloadStateMachine#begin}. */
   default ReloadTransition begin(ReloadPlan plan, ReloadPolicy policy) {
     return ReloadStateMachine.begin(plan, policy);
   }
 
-  /** {@link ReloadStateMachine#on}. */
   default ReloadTransition on(ReloadState state, ReloadEvent event) {
     return ReloadStateMachine.on(state, event);
   }
 
-  /** {@link ReloadQueue#asked}. */
   default ReloadQueue.Turn asked(ReloadQueue line, long number) {
     return line.asked(number);
   }
 
-  /** {@link ReloadQueue#ended}. */
   default ReloadQueue.Turn ended(ReloadQueue line) {
     return line.ended();
   }
 
-  /** {@link ListenerSet#unnamed}. */
   default ListenerSet.Turn leave(ListenerSet doors, Collection<ListenerKey> left, Instant now) {
     return doors.unnamed(left, now);
   }
 
-  /** {@link ListenerSet#wanted}. */
   default ListenerSet.Turn want(ListenerSet doors, Collection<BindAddress> places, Instant now) {
     return doors.wanted(places, now);
   }
 
-  /** {@link ListenerSet#at}. */
   default ListenerSet.Turn tick(ListenerSet doors, Instant now) {
     return doors.at(now);
   }

@@ -3,42 +3,39 @@ package dev.sluice.simulation.reload;
 import dev.sluice.simulation.InvariantViolation;
 import java.util.function.Supplier;
 
-/** What must hold of reloads, whatever went wrong. */
+/** The invariants checked by the reload simulation. */
 public enum ReloadInvariant {
-  /** What runs is the newest accepted configuration, or its declared roll-back. */
+  /** A cluster runs the latest accepted configuration unless a rollback was reported. */
   RUNS_THE_NEWEST_OR_ITS_ROLL_BACK,
-  /** A cluster that runs as configured hears nothing of a reload. */
+  /** A reload sends no commands to an unchanged cluster. */
   THE_UNAFFECTED_GET_NO_ACTION,
-  /** What was acquired is released once: never twice, and in the end never not. */
+  /** Every resource is released exactly once. */
   RELEASED_ONCE,
-  /** Two Kafka clusters are never seen together behind one virtual cluster. */
+  /** A virtual cluster never serves two Kafka clusters at the same time. */
   NEVER_TWO_KAFKA_CLUSTERS_TOGETHER,
-  /** A connection stays only where its address does. */
+  /** An in-place switch never changes the gateways. */
   IN_PLACE_KEEPS_THE_ADDRESS,
-  /** Of an atomic reload all that can be prepared is switched, or none. */
+  /** An atomic reload switches all clusters or none. */
   ATOMIC_IS_ALL_OR_NONE,
-  /** Who needs a port of a cluster that goes, or goes elsewhere, is prepared when it has. */
+  /** A cluster is prepared only after the previous owner of its port has released it. */
   PORTS_ARE_FREED_FIRST,
-  /**
-   * A door that clients were told of stays open as long as they may know no other, or until
-   * somebody else wants its place.
-   */
+  /** An advertised listener stays open until the linger timeout or until its address is needed. */
   KNOWN_DOORS_STAY_OPEN,
-  /** Who wants to listen where somebody only lingers finds the place free. */
+  /** A lingering listener closes when another cluster needs its address. */
   WHO_WANTS_A_LEFT_DOOR_GETS_IT,
-  /** A door that nobody names is closed in the end. */
+  /** An unreferenced listener eventually closes. */
   NOTHING_LINGERS_FOR_EVER,
-  /** No automatic retry begins while a reload does something to the cluster. */
+  /** No automatic retry starts while a reload affects the cluster. */
   RETRIES_YIELD,
-  /** An automatic retry that has yielded to a reload comes after it. */
+  /** A deferred retry runs after the reload. */
   NO_RETRY_IS_LOST,
   /** Reloads do not overlap. */
   ONE_AT_A_TIME,
-  /** Of those that wait the newest runs. */
+  /** Only the latest waiting reload runs. */
   THE_NEWEST_RUNS,
-  /** Whoever asks for a reload gets one answer. */
+  /** Every reload request completes exactly once. */
   ANSWERED_ONCE,
-  /** When faults stop, a reload brings up all that is configured. */
+  /** Once faults stop, a reload applies the complete configuration. */
   EVERYTHING_SETTLES;
 
   InvariantViolation broken(String found) {

@@ -29,14 +29,14 @@ import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 
-/** Decisions that are wrong on purpose, each with the invariant that has to catch it. */
+/** Deliberately faulty implementations that the simulation must detect. */
 final class ReloadMutants {
 
   /**
-   * A wrong decision.
+   * A faulty implementation.
    *
-   * @param name what it does wrong
-   * @param caughtBy the invariant that has to catch it
+   * @param name a description of the bug
+   * @param caughtBy the invariant expected to detect it
    */
   record Mutant(String name, ReloadInvariant caughtBy, ReloadDecisions decisions) {
     @Override

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The simulation sees what it claims to see: decisions that are wrong on purpose are caught. */
+/** Verifies that the simulation detects deliberately injected bugs. */
 class ReloadMutantsTest {
 
   @ParameterizedTest
@@ -26,7 +26,7 @@ class ReloadMutantsTest {
     assertThat(caught).isPresent();
   }
 
-  /** That resources are released once is the lifecycle's to get wrong: its mutants show it. */
+  /** Excludes {@code RELEASED_ONCE}, which the lifecycle mutants cover. */
   @Test
   void there_is_a_mutant_for_every_invariant_of_reloads() {
     var caught = EnumSet.of(ReloadInvariant.RELEASED_ONCE);
@@ -43,7 +43,7 @@ class ReloadMutantsTest {
     } catch (InvariantViolation broken) {
       return Optional.of(broken.invariant());
     } catch (RuntimeException _) {
-      return Optional.empty(); // It has lost its way altogether: no invariant's merit.
+      return Optional.empty(); // A crash does not count as detection.
     }
   }
 }

@@ -21,7 +21,10 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** A proxy that is reloaded, made of a seed: see the package. Throws {@code InvariantBroken}. */
+/**
+ * A seeded simulation of repeated proxy reloads. Throws {@code InvariantViolation} if a check
+ * fails.
+ */
 public final class ReloadSimulation {
 
   private static final int DISTURBANCES = 16;
@@ -41,7 +44,7 @@ public final class ReloadSimulation {
     newest = configurations.first();
   }
 
-  /** Both phases, then the end of the proxy; returns the trace. */
+  /** Runs random operations with faults, usually lets the proxy converge, then shuts down. */
   public Trace run() {
     newest.forEach((name, blueprint) -> proxy.begin(name, Barrier.OPEN, blueprint));
     int shutdownAt = chance.onceIn(4) ? chance.between(2, DISTURBANCES) : DISTURBANCES;
@@ -58,7 +61,6 @@ public final class ReloadSimulation {
     return trace;
   }
 
-  /** What happened so far. */
   public Trace trace() {
     return trace;
   }
@@ -92,13 +94,13 @@ public final class ReloadSimulation {
         chance.oneOf(List.of(Fallback.values())));
   }
 
-  /** Without faults the newest configuration, asked for once more, is what runs. */
+  /** Stops injecting faults and checks that reloading the latest configuration applies it. */
   private void settle() {
     proxy.endFaults();
     time.runUntil(time.now().plus(SETTLING));
     proxy.clusters().values().forEach(this::checkNoRetryIsLost);
     if (proxy.isObstructed(newest)) {
-      // As whoever asks is told to: not all at once.
+      // A port swap needs two reloads.
       proxy.ask(new TreeMap<>(), ReloadPolicy.DEFAULT);
       time.runUntil(time.now().plus(SETTLING));
     }

@@ -4,10 +4,10 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Whatever is asked for and whatever fails: what runs is what was accepted, or its roll-back. */
+/** Runs the reload simulation over many seeds. */
 class ReloadSimulationTest {
 
-  /** The ordinary run; a mutant has to be caught within as many. */
+  /** The number of seeds in a regular build. Every mutant must be detected within them. */
   static final int ORDINARY_SEEDS = 3_000;
 
   private static final int MANY_SEEDS = 300_000;
@@ -27,7 +27,6 @@ class ReloadSimulationTest {
     seeds.forEach(ReloadSimulationTest::run);
   }
 
-  /** The seed that fails is the first thing that a failure says. */
   private static void run(long seed) {
     var world = new ReloadSimulation(seed, ReloadDecisions.REAL);
     try {

@@ -20,8 +20,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps its own book (who asked, what ran before, whom a reload touched) and holds the outcome of
- * every reload against it.
+ * Checks each reload's outcome against an independent record of requests and previous
+ * configurations.
  */
 final class ReloadWitness {
 
@@ -47,7 +47,7 @@ final class ReloadWitness {
         number < newestAsked, () -> number + " is superseded by none");
   }
 
-  /** It waited, and the proxy has shut down. */
+  /** Completes a reload that was still queued at shutdown. */
   void tooLate(long number) {
     answered(number);
   }
@@ -81,18 +81,20 @@ final class ReloadWitness {
     return next == null || !next.places().containsAll(now.blueprint().places());
   }
 
-  /** A reload asked something of a cluster. */
   void acted(String name) {
     ReloadInvariant.THE_UNAFFECTED_GET_NO_ACTION.require(
         !untouchable.contains(name), () -> name + " ran as configured");
   }
 
-  /** A person asked something of a cluster: it need not run on as it did. */
+  /** Exempts a cluster from the unchanged check after an operator command. */
   void touched(String name) {
     untouchable.remove(name);
   }
 
-  /** A preparation finds its port held by another cluster; a retry by policy may, at any time. */
+  /**
+   * Checks that a port conflict was not caused by reload ordering. Automatic retries may conflict
+   * at any time.
+   */
   void portHeld(String forWhom, String holder) {
     boolean stillThere = leaving.contains(holder) && proxy.course(holder).isPresent();
     boolean begun =
@@ -127,7 +129,7 @@ final class ReloadWitness {
                   || cluster(name).life().state() instanceof Stopped,
               () -> name + " is not gone: " + cluster(name).life().state());
       case ClusterOutcome.Kept _, ClusterOutcome.RolledBack _ -> {
-        // One that waited for ports may have begun to serve meanwhile.
+        // A cluster that waited for ports may have started serving in the meantime.
         if (ranBefore.containsKey(name) || course.change().waitsFor().isEmpty()) {
           checkRunsAsBefore(name);
         }
@@ -158,7 +160,7 @@ final class ReloadWitness {
         () -> name + " is " + cluster.life().state() + ", runs " + cluster.running());
   }
 
-  /** What waited for ports is prepared after the commit; what served nobody is set up at once. */
+  /** Checks atomicity, except for clusters that waited for ports or were not serving. */
   private static void checkAtomic(ReloadState state) {
     var kept = state.courses().values().stream().filter(ReloadWitness::wasKept).findFirst();
     if (kept.isEmpty()) {

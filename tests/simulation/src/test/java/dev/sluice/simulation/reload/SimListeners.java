@@ -14,8 +14,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The sockets of one virtual cluster: opened and closed as is decided. Keeps its own book of which
- * clients may still know, and since when no generation names them.
+ * The simulated sockets of one virtual cluster. Independently tracks which were advertised and when
+ * they were released.
  */
 final class SimListeners {
 
@@ -43,9 +43,9 @@ final class SimListeners {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  // ---- what happens --------------------------------------------------------------------------
-
-  /** An attempt that was given up may come once more. */
+  /**
+   * Retains a generation's listeners. Idempotent, because an aborted attempt may still complete.
+   */
   void name(int generation, ConfigFingerprint blueprint) {
     if (namedBy.putIfAbsent(generation, of(blueprint)) == null) {
       follow(doors.named(of(blueprint)), false);
@@ -76,7 +76,6 @@ final class SimListeners {
     doors = doors.held();
   }
 
-  /** Somebody else wants to listen there. */
   void giveUp(Collection<BindAddress> wanted) {
     follow(decisions.want(doors, wanted, time.now()), true);
     ReloadInvariant.WHO_WANTS_A_LEFT_DOOR_GETS_IT.require(
@@ -116,13 +115,11 @@ final class SimListeners {
     return namedBy.values().stream().anyMatch(some -> some.contains(door));
   }
 
-  // ---- what must hold ------------------------------------------------------------------------
-
   boolean areClosed() {
     return open.isEmpty();
   }
 
-  /** After a long time without reloads. */
+  /** Checks that only referenced listeners remain. Call after the linger timeout. */
   void checkNoneLingers() {
     ReloadInvariant.NOTHING_LINGERS_FOR_EVER.require(
         open.stream().allMatch(this::isNamed), () -> owner + " listens at " + open + " still");

@@ -12,10 +12,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** One port for each cluster of a configuration, which sometimes was another's before. */
+/** Assigns one port to each cluster, sometimes reusing another cluster's previous port. */
 final class SimPorts {
 
-  /** Ports that nobody chooses otherwise, for those who have to go elsewhere. */
+  /** The start of the range used to resolve conflicts. */
   private static final int FIRST_SPARE = 1_000;
 
   private final SeededRandom chance;
@@ -24,13 +24,13 @@ final class SimPorts {
     this.chance = chance;
   }
 
-  /** Where its gateways say. */
+  /** Creates a fingerprint bound to the port in the gateways section. */
   static ConfigFingerprint placed(Map<ConfigSection, String> values) {
     int port = Integer.parseInt(Objects.requireNonNull(values.get(ConfigSection.GATEWAYS)));
     return new ConfigFingerprint(values, new TreeSet<>(List.of(new BindAddress("", port))));
   }
 
-  /** Some clusters go to ports that others have left, or exchange them; no two have the same. */
+  /** Sometimes moves a cluster to a previously used port, keeping all ports distinct. */
   SortedMap<String, ConfigFingerprint> moved(
       SortedMap<String, ConfigFingerprint> next, SortedMap<String, ConfigFingerprint> former) {
     if (!next.isEmpty() && !former.isEmpty() && chance.onceIn(3)) {
@@ -42,7 +42,7 @@ final class SimPorts {
     return distinct(next);
   }
 
-  /** Of those who want the same port the first has it. */
+  /** Gives a contested port to the first cluster and spare ports to the others. */
   private SortedMap<String, ConfigFingerprint> distinct(
       SortedMap<String, ConfigFingerprint> wanted) {
     var taken = new TreeMap<Integer, String>();

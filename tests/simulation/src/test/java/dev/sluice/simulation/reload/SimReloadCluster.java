@@ -24,7 +24,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** A virtual cluster of several generations. Its set-ups take time and fail. */
+/** A simulated virtual cluster whose generations take time to prepare and may fail. */
 final class SimReloadCluster {
 
   private final SimReloadProxy proxy;
@@ -32,7 +32,7 @@ final class SimReloadCluster {
   private final SeededRandom chance;
   private final SortedMap<Integer, ConfigFingerprint> blueprints = new TreeMap<>();
 
-  /** Generations that hold resources, or are acquiring them. */
+  /** Generations that hold or are acquiring resources. */
   private final SortedSet<Integer> held = new TreeSet<>();
 
   private final SimListeners doors;
@@ -57,14 +57,12 @@ final class SimReloadCluster {
     return new RunningCluster(life.name(), life.state(), blueprint(life.generation()));
   }
 
-  /** What it runs, if it serves. */
   Optional<ConfigFingerprint> running() {
     return life.state() instanceof Serving serving
         ? Optional.of(blueprint(serving.generation()))
         : Optional.empty();
   }
 
-  /** Ports that its generations hold. */
   boolean holdsAnyOf(Collection<BindAddress> places) {
     return held.stream()
         .anyMatch(each -> blueprint(each).places().stream().anyMatch(places::contains));
@@ -78,7 +76,9 @@ final class SimReloadCluster {
     return doors;
   }
 
-  /** The next generation is to have this. */
+  /**
+   * Assigns the next generation number to a configuration and returns the event that submits it.
+   */
   LifecycleEvent numbered(ConfigFingerprint asked) {
     int generation = life.nextGeneration();
     blueprints.put(generation, asked);

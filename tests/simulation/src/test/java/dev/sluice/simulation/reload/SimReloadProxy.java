@@ -42,7 +42,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A shell as far as a reload can tell: keeps its state, tells it what happens, obeys it. */
+/** A simulated runtime that reports events to the reload state machine and executes its actions. */
 final class SimReloadProxy {
 
   private static final FailurePolicy RETRYING =
@@ -52,7 +52,6 @@ final class SimReloadProxy {
   private static final FailurePolicy GIVING_UP =
       new FailurePolicy(Serve.REMAINING, Optional.empty());
 
-  /** Who asked for what, how. */
   record Asked(long number, SortedMap<String, ConfigFingerprint> wanted, ReloadPolicy policy) {}
 
   private final VirtualTime time;
@@ -99,7 +98,7 @@ final class SimReloadProxy {
     return running != null;
   }
 
-  /** How far a reload that is under way is with a cluster; empty: it has nothing to do to it. */
+  /** Returns a cluster's progress, or empty if no running reload still affects it. */
   Optional<ClusterReloadState> course(String name) {
     return running == null
         ? Optional.empty()
@@ -107,7 +106,7 @@ final class SimReloadProxy {
             .filter(one -> !(one instanceof ClusterReloadState.Ended));
   }
 
-  /** Whether this cannot be brought about in one reload. */
+  /** Returns whether the configuration cannot be applied in one reload. */
   boolean isObstructed(SortedMap<String, ConfigFingerprint> wanted) {
     return decisions.compare(present(), wanted).obstacle().isPresent();
   }
@@ -132,7 +131,7 @@ final class SimReloadProxy {
     return decisions;
   }
 
-  /** Nobody else lingers at a place of this any more. */
+  /** Closes other clusters' lingering listeners on the desired addresses. */
   void giveUp(ConfigFingerprint wanted, String forWhom) {
     clusters.forEach(
         (name, cluster) -> {
@@ -142,7 +141,7 @@ final class SimReloadProxy {
         });
   }
 
-  /** Who else holds a port of this. */
+  /** Returns another cluster that owns one of the desired ports. */
   Optional<String> holderOf(ConfigFingerprint wanted, String forWhom) {
     return clusters.entrySet().stream()
         .filter(each -> !each.getKey().equals(forWhom))
@@ -197,7 +196,7 @@ final class SimReloadProxy {
       running = null;
       trace.note(time.now() + " done " + step.state().courses());
       witness.ended(one, step.state());
-      // Not at once: what the last fact was read from is obeyed first.
+      // Deferred so that the actions of the triggering transition execute first.
       time.after(Duration.ZERO, () -> turn(decisions.ended(line)));
     }
   }
@@ -215,7 +214,6 @@ final class SimReloadProxy {
     }
   }
 
-  /** An automatic retry is due. */
   void retryDue(SimReloadCluster cluster, Instant due) {
     if (running == null) {
       letRetry(cluster, due);
@@ -327,7 +325,7 @@ final class SimReloadProxy {
     return down;
   }
 
-  /** Somebody asks something of a cluster; refused while a reload concerns it. */
+  /** Applies an operator command unless the running reload affects the cluster. */
   void askedByPerson(String name, LifecycleEvent event) {
     if (running == null || !Objects.requireNonNull(state).courses().containsKey(name)) {
       witness.touched(name);
@@ -339,7 +337,6 @@ final class SimReloadProxy {
     return time.now().plus(chance.millis(0, 2_000));
   }
 
-  /** Names of the clusters that serve. */
   List<String> serving() {
     return clusters.values().stream()
         .filter(each -> each.life().state() instanceof Serving)

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/** What goes wrong, and what people do, at times that a seed decides. */
+/** Injects faults and operator actions at times determined by the seed. */
 final class FaultInjector {
 
   private final SimCluster cluster;
@@ -126,7 +126,7 @@ final class FaultInjector {
     time.after(chance.millis(10_000, 60_000), () -> partition.reassigning = false);
   }
 
-  /** A follower falls behind, and comes back. */
+  /** Removes a follower from the ISR temporarily. */
   private void shrink() {
     if (!swarm.followersLag() || cluster.partitions.isEmpty()) {
       return;
@@ -159,7 +159,7 @@ final class FaultInjector {
     server.refusesChanges |= swarm.refusedChanges();
   }
 
-  /** Nothing goes wrong any more, and what was wrong is mended. */
+  /** Stops injecting faults and repairs the existing ones. */
   void heal() {
     on = false;
     Instant now = time.now();

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What goes wrong in one world. Not everything in each: a fault that hides another would hide it
- * always.
+ * The topology and fault types of one run. Each run enables a random subset (swarm testing), so
+ * that one fault cannot always mask another.
  */
 record FaultSelection(
     int controllers,

@@ -3,25 +3,25 @@ package dev.sluice.simulation.roll;
 import dev.sluice.simulation.InvariantViolation;
 import java.util.function.Supplier;
 
-/** What must hold after every event, whatever went wrong. */
+/** The safety and liveness properties of a roll. */
 public enum Invariant {
-  /** No action takes a constraining partition below its minimum and margin. */
+  /** No action takes a partition with a spare replica below min ISR plus the margin. */
   PARTITIONS_KEEP_THEIR_MINIMUM,
-  /** No action stops who may be the last to lead a partition below its minimum. */
+  /** No action stops an eligible leader replica of a partition that is below min ISR. */
   ELIGIBLE_LEADERS_STAY,
   /** No action leaves the quorum without a majority of caught-up voters. */
   THE_QUORUM_KEEPS_ITS_MAJORITY,
-  /** Never two controllers restarted at a time. */
+  /** At most one running controller is restarted at a time. */
   ONE_CONTROLLER_AT_A_TIME,
-  /** Nobody is restarted who replays its logs. */
+  /** No node is restarted during log recovery. */
   RECOVERIES_ARE_LEFT_IN_PEACE,
-  /** Nobody is restarted of whom nothing is known. */
+  /** No node is restarted while its state is unknown. */
   THE_UNKNOWN_IS_LEFT_ALONE,
-  /** No second server is touched before the first is back. */
+  /** No action starts on another node until the previously restarted nodes are serving. */
   THE_FIRST_THAT_STAYS_AWAY_IS_THE_LAST,
-  /** No restart for a reason that a restart did not take away. */
+  /** No restart is repeated for a reason that the previous restart did not resolve. */
   NO_LOOPS,
-  /** Every restart has a reason that is true. */
+  /** Every restart reason matches the actual state of the node. */
   EVERY_REASON_IS_TRUE,
   /** An operator's dynamic config is deleted, replaced or shadowed only on request. */
   OPERATOR_CONFIGS_ARE_PRESERVED,
@@ -35,7 +35,7 @@ public enum Invariant {
   PLAN_SHOWS_EVERY_CONFIG_CHANGE,
   /** No node is reconfigured or restarted more often in one roll than the policy allows. */
   RETRIES_ARE_LIMITED,
-  /** When faults stop, the roll ends, and everything runs as desired. */
+  /** Once faults stop, the roll completes with every node in its desired state. */
   EVERYTHING_SETTLES;
 
   InvariantViolation broken(String found) {

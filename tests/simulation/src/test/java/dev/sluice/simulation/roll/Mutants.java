@@ -30,15 +30,15 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * Planners that are wrong on purpose. Each is the real one that sees or remembers something else
- * than there is, which is what a forgotten rule amounts to.
+ * Deliberately faulty planners. Most simulate a missing rule by altering the input of the real
+ * planner.
  */
 final class Mutants {
 
   /**
-   * One of them.
+   * A faulty planner.
    *
-   * @param caughtBy invariants that may see it; any of them will do
+   * @param caughtBy the invariants of which at least one must detect it
    */
   record Mutant(String name, Set<Invariant> caughtBy, Supplier<PlannerUnderTest> planning) {
     @Override
@@ -196,7 +196,7 @@ final class Mutants {
     };
   }
 
-  /** Sees what was there up to a minute ago, and takes it for what is there now. */
+  /** Reuses a snapshot for up to a minute as if it were current. */
   private static final class Stale implements PlannerUnderTest {
     private Optional<ClusterSnapshot> kept = Optional.empty();
 

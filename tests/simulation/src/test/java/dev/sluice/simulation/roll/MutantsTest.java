@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The simulation sees what it claims to see: planners that are wrong on purpose are caught. */
+/** Verifies that the simulation detects faulty planners. */
 class MutantsTest {
 
   @ParameterizedTest

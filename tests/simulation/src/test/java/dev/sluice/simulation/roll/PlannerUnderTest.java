@@ -6,11 +6,10 @@ import dev.sluice.planner.RollHistory;
 import dev.sluice.planner.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 
-/** Who decides: the real planner, or a mutant of it. */
+/** The real planner or a mutant of it. */
 @FunctionalInterface
 public interface PlannerUnderTest {
 
-  /** As it is. */
   PlannerUnderTest REAL = Planner::next;
 
   RollDecision next(ClusterSnapshot view, RollHistory memory, RollPolicy policy);

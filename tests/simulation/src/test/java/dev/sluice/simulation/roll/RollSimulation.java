@@ -10,13 +10,14 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** A cluster that is rolled while things go wrong, and then while nothing does. */
+/**
+ * Simulates a roll with injected faults, then removes the faults and checks that the roll
+ * completes.
+ */
 public final class RollSimulation {
 
-  /** How long things go wrong, at least. */
   static final Duration SAFETY_MIN = Duration.ofMinutes(4);
 
-  /** How long everything may take to settle once nothing goes wrong any more. */
   static final Duration LIVENESS_MAX = Duration.ofHours(4);
 
   private static final Duration LOOK = Duration.ofSeconds(20);
@@ -36,9 +37,6 @@ public final class RollSimulation {
     this(seed, planning, _ -> {});
   }
 
-  /**
-   * @param seen told of every plan
-   */
   public RollSimulation(long seed, PlannerUnderTest planning, Consumer<RollDecision> seen) {
     SeededRandom chance = new SeededRandom(seed);
     FaultSelection swarm = FaultSelection.by(chance);
@@ -57,7 +55,7 @@ public final class RollSimulation {
     return trace;
   }
 
-  /** Runs both phases. */
+  /** Runs the fault phase and the convergence phase. */
   public void run() {
     faults.begin();
     roller.begin();
@@ -74,7 +72,7 @@ public final class RollSimulation {
     }
   }
 
-  /** Looks after every event. */
+  /** Runs events until the given time and checks the invariants after each. */
   private void runUntil(Instant end) {
     while (time.runNext(end)) {
       witness.look();
@@ -82,7 +80,7 @@ public final class RollSimulation {
     time.runUntil(end);
   }
 
-  /** How many plans were dropped because a second look spoke against them. */
+  /** Returns the number of decisions that failed their recheck. */
   int dropped() {
     return roller.dropped();
   }

@@ -24,15 +24,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The planner in a world in which everything goes wrong. */
+/** Tests the planner in seeded simulations with fault injection. */
 class RollSimulationTest {
 
   static final long ORDINARY_SEEDS = Long.getLong("seeds", 20_000);
   private static final long MANY_SEEDS = 1_000_000;
 
   /**
-   * What nobody freezes or forbids here, and what a second look says, which is counted as a dropped
-   * plan.
+   * Reasons that never block a simulated decision. Failed rechecks are counted as dropped decisions
+   * instead.
    */
   private static final Set<Class<?>> NOT_HERE =
       Set.of(
@@ -117,7 +117,7 @@ class RollSimulationTest {
     }
   }
 
-  /** Everything that this world can lead to. */
+  /** Returns every outcome that the simulation must reach. */
   private static List<String> rare() {
     List<String> rare = new ArrayList<>();
     Stream.of(NodeState.class, RequiredAction.class, AvailabilityWarning.class, BlockReason.class)

@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 
-/** Runs worlds by seed. The seed that fails is the first thing that a failure says. */
+/** Runs roll simulations and reports the seed of a failed run. */
 final class Seeds {
 
   private static final String CORPUS = "seeds-that-once-failed.txt";
@@ -19,7 +19,7 @@ final class Seeds {
 
   private Seeds() {}
 
-  /** Runs all, on all cores; the first that breaks an invariant ends it. */
+  /** Runs the seeds in parallel and fails on the first invariant violation. */
   static void run(LongStream seeds, Consumer<RollDecision> seen, Consumer<RollSimulation> after) {
     seeds.parallel().forEach(seed -> after.accept(run(seed, seen)));
   }
@@ -47,14 +47,14 @@ final class Seeds {
     return world;
   }
 
-  /** Seeds that failed once: the numbers at the beginnings of its lines. */
+  /** Returns the seeds that have failed in the past. Each line of the file starts with a seed. */
   static LongStream corpus() throws IOException {
     return lines(CORPUS).stream()
         .filter(line -> !line.isBlank() && !line.startsWith("#"))
         .mapToLong(line -> Long.parseLong(line.strip().split(" ", 2)[0]));
   }
 
-  /** One line for each seed: the seed and the hash of its trace. */
+  /** Returns one line per seed, containing the seed and the hash of its trace. */
   static List<String> tracesOf(long... seeds) throws IOException {
     List<String> traces = new ArrayList<>();
     for (long seed : seeds) {
@@ -67,7 +67,7 @@ final class Seeds {
     return traces;
   }
 
-  /** As another JVM wrote them: {@code -Dgenerate=true} writes them anew. */
+  /** Returns the checked-in hashes. Regenerate them with {@code -Dgenerate=true}. */
   static List<String> recordedTraces() throws IOException {
     return lines(TRACES);
   }

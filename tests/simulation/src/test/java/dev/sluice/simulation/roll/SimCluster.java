@@ -10,10 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The servers, partitions and quorum of one world, and how they move by themselves. */
+/** Simulates the nodes, partitions and metadata quorum of a Kafka cluster. */
 final class SimCluster {
 
-  /** How long a dead broker stays in the in-sync sets. */
+  /** How long a crashed broker stays in the ISR. */
   static final Duration SESSION_TIMEOUT = Duration.ofSeconds(9);
 
   static final Duration FETCH_TIMEOUT = Duration.ofSeconds(2);
@@ -60,7 +60,7 @@ final class SimCluster {
     return swarm.controllers() + swarm.combined();
   }
 
-  /** Creates a topic of one partition on servers that live, as the controllers do. */
+  /** Creates a single-partition topic on live brokers. */
   void createTopic() {
     int serving = serving();
     int replication = Math.min(Integer.bitCount(serving), chance.oneOf(List.of(1, 2, 3, 3, 3, 4)));
@@ -79,8 +79,6 @@ final class SimCluster {
     desired = revision;
     desiredSince = time.now();
   }
-
-  // --- lives of servers
 
   void start(SimServer server) {
     int life = ++server.life;
@@ -106,7 +104,7 @@ final class SimCluster {
         server.process = time.now();
         server.become(State.DOWN, time.now());
       }
-      return; // or it starts for ever
+      return; // A node that did not crash hangs in startup.
     }
     if (server.broker && server.unclean) {
       server.segments = chance.between(3, 60);
@@ -124,7 +122,7 @@ final class SimCluster {
     if (server.life != life) {
       return;
     }
-    leaveInSyncSets(server); // a new registration ends the old one
+    leaveInSyncSets(server); // The new broker registration replaces the previous one.
     if (server.unclean) {
       partitions.forEach(partition -> partition.distrust(server.id));
       server.unclean = false;
@@ -158,7 +156,7 @@ final class SimCluster {
         });
   }
 
-  /** Follows its leaders until it is in sync in all that have one. */
+  /** Retries until the broker has joined the ISR of all its partitions. */
   void catchUpLater(SimServer server, int life) {
     time.after(
         chance.millis(500, 15_000),
@@ -175,7 +173,7 @@ final class SimCluster {
         });
   }
 
-  /** Stops cleanly, if it is well, and starts again. */
+  /** Shuts the node down cleanly if it is running, then starts it. */
   void restart(SimServer server) {
     if (server.state == State.DOWN) {
       server.staysDown = false;
@@ -239,8 +237,6 @@ final class SimCluster {
     }
   }
 
-  // --- the quorum
-
   private void leaveQuorum(SimServer server) {
     if (!server.controller) {
       return;
@@ -267,7 +263,7 @@ final class SimCluster {
     }
     List<SimServer> votes = servers.stream().filter(SimServer::votes).toList();
     boolean majority = votes.size() >= voters() / 2 + 1;
-    // The log of whoever was caught up last holds all that was committed.
+    // Prefer caught-up voters, which have all committed records.
     List<SimServer> fit = votes.stream().filter(server -> server.caughtUp).toList();
     if (majority) {
       SimServer elected = chance.oneOf(fit.isEmpty() ? votes : fit);

@@ -147,7 +147,7 @@ final class SimConfigs {
         policy.configApprovals());
   }
 
-  /** Applies the dynamic updates of a plan and checks what it changes. */
+  /** Applies the dynamic updates of a decision and checks what it changes. */
   void onAction(RollDecision.Act act, RollPolicy policy) {
     act.targets()
         .forEach(

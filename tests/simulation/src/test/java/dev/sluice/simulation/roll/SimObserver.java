@@ -27,8 +27,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * One look at the cluster: platforms and probes when it begins, Kafka when it ends. What is silent
- * is missing.
+ * One observation of the simulated cluster. Reads the platform and probes when it starts, and Kafka
+ * when it completes.
  */
 final class SimObserver {
 

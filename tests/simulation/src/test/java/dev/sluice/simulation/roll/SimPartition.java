@@ -2,7 +2,7 @@ package dev.sluice.simulation.roll;
 
 import java.time.Instant;
 
-/** The truth about one partition; sets of servers are bits. */
+/** The actual state of a simulated partition. Replica sets are bit masks of node IDs. */
 final class SimPartition {
 
   final String topic;
@@ -18,7 +18,7 @@ final class SimPartition {
   /** Whether an ACL hides it, rather than brokers that fail to list their replicas. */
   boolean denied;
 
-  /** When something changed of it that no look from before can show. */
+  /** The time of the last injected change, which earlier observations cannot reflect. */
   Instant changed;
 
   SimPartition(String topic, int minimum, int replicas, Instant now) {
@@ -42,9 +42,8 @@ final class SimPartition {
   }
 
   /**
-   * A replica leaves the in-sync set; the last one stays in it although it is gone. Below the
-   * minimum nothing is acknowledged any more, so that whoever leaves then still has it all
-   * (KIP-966).
+   * Removes a replica from the ISR unless it is the last member. Nothing is committed below min
+   * ISR, so a replica that leaves then remains an eligible leader (KIP-966).
    */
   void leave(int server) {
     int bit = 1 << server;
@@ -57,13 +56,13 @@ final class SimPartition {
     }
   }
 
-  /** A replica comes back from an unclean stop, and may have lost what it had. */
+  /** Removes a replica that may have lost data from the ISR and the ELR. */
   void distrust(int server) {
     leave(server);
     eligible &= ~(1 << server);
   }
 
-  /** A replica has caught up with a leader that lives. */
+  /** Adds a replica to the ISR and returns true if the partition has a live leader. */
   boolean join(int server, int serving) {
     int bit = 1 << server;
     boolean leads = (inSync & serving) != 0 || (inSync & bit) != 0;

@@ -18,8 +18,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Looks, decides, writes down, acts and looks again, and may die between any two of these. What it
- * writes down are the plans that act or halt; from them alone its next life remembers.
+ * Simulates the roll loop, which may crash between any two steps. After a crash, it recovers its
+ * history from the journaled actions and halts.
  */
 final class SimRoller {
 
@@ -56,17 +56,17 @@ final class SimRoller {
     look(life);
   }
 
-  /** Whether its last word is that nothing is left to do. */
+  /** Returns whether the last decision completed the roll. */
   boolean done() {
     return done;
   }
 
-  /** How many plans a second look spoke against. */
+  /** Returns the number of decisions that failed their recheck. */
   int dropped() {
     return dropped;
   }
 
-  /** A person starts a roll anew, with nothing remembered; the roller does not die any more. */
+  /** Starts a new roll with an empty history and disables roller crashes. */
   void renew() {
     dies = false;
     finalRoll = true;
@@ -99,7 +99,7 @@ final class SimRoller {
     }
   }
 
-  /** A plan that a second look speaks against is dropped as if it had not been made. */
+  /** Drops the decision without recording it if a new observation blocks it. */
   private void recheck(int as, RollDecision.Act act) {
     if (as != life || diesHere()) {
       return;
@@ -160,8 +160,8 @@ final class SimRoller {
   }
 
   /**
-   * A person looks at why it halted. For what does not serve, and may be the last to know what a
-   * partition has acknowledged, nobody else can decide; nor when no broker serves at all.
+   * Simulates an operator who starts a new roll. The operator exempts unhealthy nodes that are
+   * blocked as eligible leaders or because no broker is serving.
    */
   private void resumed(int as, HaltReason why) {
     if (as != life) {

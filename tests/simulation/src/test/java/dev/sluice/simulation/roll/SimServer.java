@@ -6,7 +6,7 @@ import java.time.Instant;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** The truth about one server. */
+/** The actual state of a simulated node. */
 final class SimServer {
 
   enum State {
@@ -22,13 +22,12 @@ final class SimServer {
   final boolean controller;
   State state = State.UP;
 
-  /** Since when there is this process, or none. */
+  /** When the current process started, or when the last one exited if the node is down. */
   Instant process;
 
-  /** Since when it is in this state. */
   Instant since;
 
-  /** Cancels what was meant for an earlier life of it. */
+  /** Incremented to invalidate events that were scheduled for a previous process. */
   int life;
 
   String running = "r0";
@@ -84,7 +83,7 @@ final class SimServer {
     return state == State.UP && !fenced;
   }
 
-  /** A combined server votes while its broker still recovers. */
+  /** A combined node can vote while its broker is in log recovery. */
   boolean votes() {
     return controller && (state == State.UP || state == State.RECOVERING);
   }
@@ -97,7 +96,7 @@ final class SimServer {
     return now.isBefore(platformSilentUntil);
   }
 
-  /** What is left of a recovery, which goes on evenly. */
+  /** Assumes that log recovery proceeds at a constant rate. */
   int segmentsLeft(Instant now) {
     long done = Duration.between(since, now).toMillis();
     long all = Math.max(1, recovery.toMillis());

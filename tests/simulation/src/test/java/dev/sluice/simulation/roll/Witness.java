@@ -14,12 +14,12 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Knows the truth, and holds every action against it. What went wrong in the last moments before an
- * action could not be seen by any look, and is nobody's fault.
+ * Checks every action against the actual cluster state. Tolerates faults that occurred too shortly
+ * before the action to be observed.
  */
 final class Witness {
 
-  /** The longest time from the beginning of a look to the action that follows from it. */
+  /** The maximum time from the start of an observation to the resulting action. */
   static final Duration RACE = Duration.ofSeconds(4);
 
   private final SimCluster cluster;
@@ -34,7 +34,7 @@ final class Witness {
     this.cluster = cluster;
   }
 
-  /** A person starts another roll: what they saw before is theirs to judge. */
+  /** Discards the state of the previous roll when the operator starts a new one. */
   void newRoll() {
     away.clear();
     taken.clear();
@@ -43,7 +43,6 @@ final class Witness {
     attempts.clear();
   }
 
-  /** Before an action takes place. */
   void acts(RollDecision.Act act) {
     List<SimServer> stopped = new ArrayList<>();
     for (Map.Entry<Integer, RequiredAction> target : act.targets().entrySet()) {
@@ -51,7 +50,7 @@ final class Witness {
       if (target.getValue() instanceof RequiredAction.Restart(List<RestartReason> reasons)) {
         checkServer(server, reasons);
         if (server.state != State.DOWN && past(server.since)) {
-          stopped.add(server); // what it has become in the last moments, no look could show
+          stopped.add(server); // A more recent state change could not have been observed.
         }
         if (server.serves()) {
           taken.add(server.id);
@@ -75,7 +74,6 @@ final class Witness {
             });
   }
 
-  /** After every event. */
   void look() {
     for (SimServer server : cluster.servers) {
       if (server.serves() && away.remove(server.id)) {
@@ -122,7 +120,7 @@ final class Witness {
       case RestartReason.DoesNotServe _ -> server.state != State.UP || !past(server.since);
       case RestartReason.ChangeHadNoEffect _ -> server.pendingChange || cluster.configs.isPresent();
       case RestartReason.KeysDiffer _ -> cluster.configs.isPresent();
-      case RestartReason.Asked _ -> false; // nobody says so here
+      case RestartReason.Asked _ -> false; // The simulation makes no restart requests.
     };
   }
 
@@ -188,7 +186,7 @@ final class Witness {
         .anyMatch(server -> partition.has(server.id) && !past(server.troubled));
   }
 
-  /** What is missing of a partition or of the quorum must never all be missing because of us. */
+  /** Checks that no partition is below min ISR solely because of the roller's restarts. */
   private void checkWhatWeTook() {
     int ours = taken.stream().mapToInt(id -> 1 << id).sum();
     if (ours == 0) {

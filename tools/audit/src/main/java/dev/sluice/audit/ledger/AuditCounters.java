@@ -3,7 +3,7 @@ package dev.sluice.audit.ledger;
 import java.util.EnumMap;
 import java.util.Map;
 
-/** Counts by measure and window. Not for several threads at once: the books that hold it lock. */
+/** Counters by metric and phase. Not thread-safe. */
 final class AuditCounters {
 
   private final Map<AuditPhase, Map<AuditMetric, Long>> counts = new EnumMap<>(AuditPhase.class);

@@ -1,21 +1,21 @@
 package dev.sluice.audit.ledger;
 
-/** What is counted. The names are those of the JSON output and of the options. */
+/** The quantities that an audit counts. */
 public enum AuditMetric {
   SENT("sent", "sent"),
   ACKNOWLEDGED("acknowledged", "acked"),
   SEEN("seen", "seen"),
-  /** Acknowledged and never in the log; of a reader: in the log and never delivered. */
+  /** Acknowledged but missing from the log or, for a consumer, in the log but never delivered. */
   LOST("lost", "lost"),
-  /** Again in the log; of a reader: delivered again. */
+  /** Written or delivered more than once. */
   DUPLICATED("duplicated", "dup"),
-  /** Behind a later record of the same producer in the same partition. */
+  /** Received after a later record from the same producer and partition. */
   REORDERED("reordered", "reord"),
-  /** Not the bytes that were sent. */
+  /** Received with a different payload than was sent. */
   CORRUPTED("corrupted", "corr"),
-  /** Errors that reached the application: thrown, or given to a callback. */
+  /** Exceptions thrown to the application or passed to a callback. */
   EXCEPTIONS("exceptions", "exc"),
-  /** Requests that a client had in flight when its connection ended. */
+  /** In-flight requests cancelled by a disconnect. */
   CANCELLED("cancelled", "canc"),
   WARNINGS("warnings", "warn"),
   ERRORS("errors", "err"),
@@ -32,8 +32,8 @@ public enum AuditMetric {
   }
 
   /**
-   * Whether it is about data, which nothing excuses. All else is what clients notice: in the
-   * warm-up, when groups form and topics are new, Kafka itself gives them reason to.
+   * Returns whether the metric counts records. Other metrics count client incidents, which are
+   * ignored during warm-up because new topics and groups cause them anyway.
    */
   public boolean isOfData() {
     return switch (this) {
@@ -42,12 +42,12 @@ public enum AuditMetric {
     };
   }
 
-  /** The name in JSON and in options. */
+  /** Returns the name used in JSON output and command-line options. */
   public String shown() {
     return name;
   }
 
-  /** The head of its column in a table. */
+  /** Returns the table column header. */
   public String column() {
     return column;
   }

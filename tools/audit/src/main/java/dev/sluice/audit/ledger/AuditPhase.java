@@ -1,15 +1,15 @@
 package dev.sluice.audit.ledger;
 
-/** When something happened. A run goes through them in this order and never back. */
+/** The phases of an audit, in order. */
 public enum AuditPhase {
-  /** Clients connect and groups form; pauses mean nothing yet. */
+  /** Clients connect and groups form. Pauses are ignored. */
   WARMING,
-  /** Load without an event: what happens anyway. */
+  /** Steady load before the audited event. */
   BASELINE,
   /** From the event to the end of the run. */
   EVENT;
 
-  /** As people read it. */
+  /** Returns the name used in reports. */
   public String shown() {
     return switch (this) {
       case WARMING -> "warm-up";

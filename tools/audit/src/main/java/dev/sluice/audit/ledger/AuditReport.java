@@ -3,11 +3,11 @@ package dev.sluice.audit.ledger;
 import java.util.List;
 
 /**
- * What an audit found.
+ * The results of an audit.
  *
- * @param clients one report for every client that ran
- * @param skipped clients that were asked for and could not run, and why
- * @param unproven what the audit itself could not do, so that its zeros prove nothing
+ * @param clients a report for each client that ran
+ * @param skipped the selected clients that could not run, each with the reason
+ * @param unproven failures of the audit itself, which make it inconclusive
  */
 public record AuditReport(List<ClientReport> clients, List<String> skipped, List<String> unproven) {
 
@@ -17,7 +17,7 @@ public record AuditReport(List<ClientReport> clients, List<String> skipped, List
     unproven = List.copyOf(unproven);
   }
 
-  /** The count over all clients and windows. */
+  /** Returns the total over all clients and phases. */
   public long total(AuditMetric measure) {
     return clients.stream().mapToLong(client -> client.total(measure)).sum();
   }

@@ -8,17 +8,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * How much may be found before an audit has failed. A measure without a limit is only told.
+ * The limits that determine whether an audit passes. Metrics without a limit are only reported.
  *
- * @param most the most of a measure for each client: over the whole run of what is about data,
- *     after the warm-up of all else (ADR 0082)
- * @param pause the longest pause of a client during the event
- * @param mostSkipped how many clients may be left out
+ * @param most the maximum per client; data metrics cover the entire run, and others exclude the
+ *     warm-up
+ * @param pause the longest pause allowed during the event
+ * @param mostSkipped the maximum number of skipped clients
  */
 public record AuditThresholds(
     Map<AuditMetric, Long> most, Optional<PauseLimit> pause, int mostSkipped) {
 
-  /** Nothing lost, duplicated, reordered, corrupted, and no error in an application. */
+  /** Allows no lost, duplicated, reordered or corrupted records and no application exceptions. */
   public static final AuditThresholds DEFAULT =
       new AuditThresholds(
           Map.of(
@@ -49,7 +49,7 @@ public record AuditThresholds(
     return new AuditThresholds(most, pause, clients);
   }
 
-  /** Judges: also an audit that saw no load has failed, because its zeros prove nothing. */
+  /** Checks a report against these limits. An audit without traffic is inconclusive and fails. */
   public Verdict judge(AuditReport report) {
     var excused = new ArrayList<String>();
     var breaches = new ArrayList<String>(report.unproven());

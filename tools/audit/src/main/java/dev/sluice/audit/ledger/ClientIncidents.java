@@ -7,10 +7,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What one client was made to notice, by window and kind. For any threads. */
+/** Records the errors, warnings and pauses of one client by phase. Thread-safe. */
 public final class ClientIncidents {
 
-  /** Different texts that are told one by one; what comes after is counted together. */
+  /** Further distinct messages share one counter. */
   static final int MOST_KINDS = 50;
 
   private static final int LONGEST_KIND = 240;
@@ -24,12 +24,15 @@ public final class ClientIncidents {
   private long lastProgress = NEVER;
   private boolean resting;
 
-  /** What comes from now on belongs to this window; a pause belongs to the one in which it ends. */
+  /**
+   * Attributes subsequent incidents to the given phase. A pause counts in the phase in which it
+   * ends.
+   */
   public synchronized void enter(AuditPhase window) {
     now = window;
   }
 
-  /** Something was noticed. */
+  /** Records an incident. */
   public synchronized void noticed(AuditMetric measure, String kind) {
     counts.add(measure, now);
     var text = measure.shown() + ": " + shortened(kind);
@@ -37,7 +40,7 @@ public final class ClientIncidents {
     lap.add(text);
   }
 
-  /** An error reached the application. */
+  /** Records an exception that reached the application. */
   public void exception(Throwable thrown) {
     Throwable cause = thrown.getCause();
     noticed(
@@ -48,14 +51,14 @@ public final class ClientIncidents {
             + thrown.getMessage());
   }
 
-  /** What a callback was given: an error, or none. */
+  /** Records the exception passed to a callback, if any. */
   public void outcome(@Nullable Exception failure) {
     if (failure != null) {
       exception(failure);
     }
   }
 
-  /** An acknowledgement or a record came, at this reading of a steady clock, in ns. */
+  /** Records an acknowledgement or consumed record at the given monotonic time. */
   public synchronized void progressed(long nanos) {
     if (resting) {
       return;
@@ -67,7 +70,7 @@ public final class ClientIncidents {
     lastProgress = nanos;
   }
 
-  /** The load ends: the pause that runs, if any, ends here, and none is told after it. */
+  /** Ends the current pause and ignores later ones. Called when the load stops. */
   public synchronized void rested(long nanos) {
     if (lastProgress != NEVER) {
       progressed(nanos);
@@ -75,7 +78,7 @@ public final class ClientIncidents {
     resting = true;
   }
 
-  /** Whether there was any progress. */
+  /** Returns whether the client has made any progress. */
   public synchronized boolean hasProgressed() {
     return lastProgress != NEVER;
   }
@@ -88,12 +91,12 @@ public final class ClientIncidents {
     return Duration.ofNanos(pageOf(window).longestPause);
   }
 
-  /** What was noticed in a window, in words, with how often. */
+  /** Returns the number of occurrences of each message in a phase. */
   public synchronized SortedMap<String, Long> kinds(AuditPhase window) {
     return new TreeMap<>(pageOf(window).kinds);
   }
 
-  /** What was noticed since this was last asked for. */
+  /** Returns the statistics since the previous call. */
   public synchronized IntervalStats lap() {
     var told = new IntervalStats(new TreeMap<>(lap.kinds), Duration.ofNanos(lap.longestPause));
     lap = new Page();

@@ -7,8 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
- * Reads the log of the clients in this JVM and writes down whom each line concerns. A line of
- * nobody is kept under {@link #nobody()}. For any threads.
+ * Attributes the log messages of the Kafka clients in this JVM to the audited clients. Thread-safe.
  */
 public final class ClientLogCollector implements Consumer<LogLine> {
 
@@ -17,19 +16,21 @@ public final class ClientLogCollector implements Consumer<LogLine> {
   private final String own;
 
   /**
-   * @param own what the client ids of all audits begin with: lines of an id that is not registered,
-   *     but begins so, are of a witness or of another audit, and left out
+   * Creates a collector.
+   *
+   * @param own the client ID prefix of all audits; unregistered IDs with this prefix belong to a
+   *     verifier or another audit and are ignored
    */
   public ClientLogCollector(String own) {
     this.own = own;
   }
 
-  /** From now on lines of this client id, or of ids that begin with it, belong to this book. */
+  /** Registers a client ID. IDs derived from it by adding a suffix also match. */
   public void register(String clientId, ClientIncidents book) {
     books.put(clientId, book);
   }
 
-  /** Where lines go that concern no client. */
+  /** Returns the incidents that match no client. */
   public ClientIncidents nobody() {
     return nobody;
   }
@@ -57,7 +58,7 @@ public final class ClientLogCollector implements Consumer<LogLine> {
         .map(Map.Entry::getValue);
   }
 
-  /** Threads of Streams and of producers carry the client id somewhere in their name. */
+  /** Also matches Kafka Streams and producer thread names, which contain the client ID. */
   private static boolean isOf(String who, String clientId) {
     return who.equals(clientId) || who.startsWith(clientId + "-") || who.endsWith("| " + clientId);
   }

@@ -7,11 +7,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a line in the log of a Java client tells. The texts are those of {@code NetworkClient} and
- * {@code Metadata} of kafka-clients 3.x and 4.x, at INFO.
+ * The incidents described by one client log message. The patterns match the INFO messages of {@code
+ * NetworkClient} and {@code Metadata} in kafka-clients 3.x and 4.x.
  *
- * @param client the client id in the line's prefix
- * @param noticed what it counts as
+ * @param client the client ID in the log prefix
  */
 record ClientLogEvent(Optional<String> client, List<Noticed> noticed) {
 
@@ -47,7 +46,7 @@ record ClientLogEvent(Optional<String> client, List<Noticed> noticed) {
     return all;
   }
 
-  /** The text without what differs each time: prefix and numbers. */
+  /** Removes the prefix and masks numbers, so that repeated messages are equal. */
   private static String kind(LogLine line) {
     String text = PREFIX.matcher(line.text()).replaceFirst("");
     return line.logger() + ": " + NUMBERS.matcher(text).replaceAll("#");

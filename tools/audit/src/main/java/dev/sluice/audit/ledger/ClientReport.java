@@ -6,33 +6,32 @@ import java.util.Map;
 import java.util.SortedMap;
 
 /**
- * What one client did and noticed.
+ * The results of one client.
  *
- * @param client its name
- * @param role what it does
- * @param windows one page for every window
+ * @param client the client name
+ * @param windows the statistics of each phase
  */
 public record ClientReport(String client, Role role, Map<AuditPhase, Page> windows) {
 
-  /** What a client does. */
+  /** The role of a client in an audit. */
   public enum Role {
     PRODUCER,
     READER,
-    /** Reads one topic and writes what it read into another. */
+    /** Copies one topic to another. */
     COPIER
   }
 
   /**
-   * What happened in one window.
+   * The statistics of one phase.
    *
-   * @param counts every measure that applies to the client
-   * @param longestPause the longest time between two signs of progress
-   * @param kinds what was noticed, in words, with how often
+   * @param counts the value of each applicable metric
+   * @param longestPause the longest time without progress
+   * @param kinds the number of occurrences of each incident message
    */
   public record Page(
       Map<AuditMetric, Long> counts, Duration longestPause, SortedMap<String, Long> kinds) {}
 
-  /** What a producer wrote, by what the witness saw. */
+  /** Builds a report by comparing a producer's records with the verified topic contents. */
   public static ClientReport producer(ConsumedSequences witness, ClientIncidents occurrences) {
     ProducedSequences written = witness.written();
     var windows = new EnumMap<AuditPhase, Page>(AuditPhase.class);
@@ -50,7 +49,7 @@ public record ClientReport(String client, Role role, Map<AuditPhase, Page> windo
     return new ClientReport(written.producer(), Role.PRODUCER, windows);
   }
 
-  /** What a reader saw, by what the witness saw. */
+  /** Builds a report by comparing a consumer's records with the verified topic contents. */
   public static ClientReport reader(
       String client, ConsumedSequences witness, Reading reading, ClientIncidents occurrences) {
     ProducedSequences written = witness.written();
@@ -69,22 +68,20 @@ public record ClientReport(String client, Role role, Map<AuditPhase, Page> windo
   }
 
   /**
-   * How a reader reads.
+   * The records that a consumer received.
    *
-   * @param seen what it saw
-   * @param role reader or copier
-   * @param ordered whether it was promised records in order (a share group was not)
+   * @param ordered whether delivery order is guaranteed, which it is not for share groups
    */
   public record Reading(ConsumedSequences seen, Role role, boolean ordered) {}
 
-  /** The count over all windows; 0 for a measure that does not apply. */
+  /** Returns the total over all phases, or 0 if the metric does not apply. */
   public long total(AuditMetric measure) {
     return windows.values().stream()
         .mapToLong(page -> page.counts().getOrDefault(measure, 0L))
         .sum();
   }
 
-  /** The count of one window; 0 for a measure that does not apply. */
+  /** Returns the count in one phase, or 0 if the metric does not apply. */
   public long count(AuditMetric measure, AuditPhase window) {
     Page page = windows.get(window);
     return page == null ? 0 : page.counts().getOrDefault(measure, 0L);

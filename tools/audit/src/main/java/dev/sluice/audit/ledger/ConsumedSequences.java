@@ -3,13 +3,12 @@ package dev.sluice.audit.ledger;
 import java.util.HashMap;
 import java.util.Map;
 
-/** What one reader saw of one producer, as it came. For any threads. */
+/** Tracks the sequence numbers that one consumer received from one producer. Thread-safe. */
 public final class ConsumedSequences {
 
   private final ProducedSequences written;
   private final SequenceSet seen = new SequenceSet();
 
-  /** The highest number by partition; as many as the topic has. */
   private final Map<Integer, Long> highest = new HashMap<>();
 
   private final AuditCounters faults = new AuditCounters();
@@ -19,12 +18,15 @@ public final class ConsumedSequences {
     this.written = written;
   }
 
-  /** What is unreadable from now on belongs to this window. */
+  /** Attributes subsequent corrupted records to the given phase. */
   public synchronized void enter(AuditPhase window) {
     now = window;
   }
 
-  /** A record arrived. What does not carry a stamp of the producer, as sent, is corrupted. */
+  /**
+   * Records a consumed value. It counts as corrupted unless it is a valid payload from the
+   * producer.
+   */
   public synchronized void saw(int partition, byte[] value) {
     RecordPayload.read(value)
         .filter(stamp -> stamp.producer().equals(written.producer()))
@@ -32,7 +34,7 @@ public final class ConsumedSequences {
         .ifPresentOrElse(stamp -> saw(partition, stamp.sequence()), this::corrupted);
   }
 
-  /** A record arrived whose value was as it was sent. */
+  /** Records the sequence number of an intact record. */
   public synchronized void saw(int partition, long sequence) {
     AuditPhase window = written.windowOf(sequence);
     if (!seen.add(sequence)) {
@@ -47,17 +49,17 @@ public final class ConsumedSequences {
     }
   }
 
-  /** A record arrived with other bytes than were sent. */
+  /** Counts a corrupted record. */
   public synchronized void corrupted() {
     faults.add(AuditMetric.CORRUPTED, now);
   }
 
-  /** How many different records of the producer were seen. */
+  /** Returns the number of distinct records consumed. */
   public synchronized long count() {
     return seen.count(0, SequenceSet.MOST_RECORDS);
   }
 
-  /** How many were sent after the last one that was seen. */
+  /** Returns the number of records sent after the highest one consumed. */
   public long behind() {
     long sent = written.sent();
     synchronized (this) {
@@ -65,7 +67,7 @@ public final class ConsumedSequences {
     }
   }
 
-  /** How many records that the witness saw are missing here. */
+  /** Returns the number of verified records that were not consumed. */
   public long missing(ConsumedSequences witness) {
     SequenceSet there = witness.seen();
     return there.countWithout(seen(), 0, SequenceSet.MOST_RECORDS);

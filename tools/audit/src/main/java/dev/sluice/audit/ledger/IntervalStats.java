@@ -7,11 +7,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What one client noticed in a part of a window: of many events one after the other, of one of
- * them.
+ * One client's incidents in part of a phase, such as one of several restarts.
  *
- * @param kinds in words that begin with the measure's name and a colon, with how often
- * @param longestPause the longest time between two signs of progress that ended in it
+ * @param kinds occurrences by message, each prefixed with the metric label and a colon
+ * @param longestPause the longest pause that ended in the interval
  */
 public record IntervalStats(SortedMap<String, Long> kinds, Duration longestPause) {
 
@@ -19,7 +18,7 @@ public record IntervalStats(SortedMap<String, Long> kinds, Duration longestPause
     kinds = Collections.unmodifiableSortedMap(new TreeMap<>(kinds));
   }
 
-  /** How often this was noticed. */
+  /** Returns the number of incidents of this type. */
   public long count(AuditMetric measure) {
     return kinds.tailMap(measure.shown() + ": ").entrySet().stream()
         .takeWhile(kind -> kind.getKey().startsWith(measure.shown() + ": "))

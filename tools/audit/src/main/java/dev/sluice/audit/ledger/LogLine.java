@@ -1,16 +1,15 @@
 package dev.sluice.audit.ledger;
 
 /**
- * One line of a client's log.
+ * A client log message.
  *
- * @param level how grave the client takes it
- * @param logger the last part of the name of the logger
- * @param thread the thread that wrote it
- * @param text the message, filled in
+ * @param logger the last segment of the logger name
+ * @param thread the name of the logging thread
+ * @param text the formatted message
  */
 public record LogLine(Level level, String logger, String thread, String text) {
 
-  /** How grave a line is. */
+  /** The severity of a message. */
   public enum Level {
     INFO,
     WARN,

@@ -5,16 +5,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * How long a client may make no progress during the event.
+ * Limits how long a client may make no progress during the event.
  *
- * @param allowed at most this long
- * @param aboveBaseline whether what it paused without an event is added
+ * @param allowed the maximum pause
+ * @param aboveBaseline whether the longest baseline pause is added to the maximum
  */
 public record PauseLimit(Duration allowed, boolean aboveBaseline) {
 
   private static final Pattern FORM = Pattern.compile("(\\d{1,9})(ms|s|m)(-above-baseline)?");
 
-  /** Reads {@code 500ms}, {@code 2s} or {@code 500ms-above-baseline}. */
+  /** Parses a value such as {@code 500ms}, {@code 2s} or {@code 500ms-above-baseline}. */
   public static PauseLimit parse(String text) {
     Matcher form = FORM.matcher(text);
     if (!form.matches()) {

@@ -4,10 +4,10 @@ import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.Map;
 
-/** What one producer sent, and what was acknowledged to it. For any threads. */
+/** Tracks the sent and acknowledged sequence numbers of one producer. Thread-safe. */
 public final class ProducedSequences {
 
-  /** The first number of each window that has begun. */
+  /** The first sequence number of each started phase. */
   private final Map<AuditPhase, Long> starts = new EnumMap<>(Map.of(AuditPhase.WARMING, 0L));
 
   private final SequenceSet acknowledged = new SequenceSet();
@@ -22,12 +22,12 @@ public final class ProducedSequences {
     return producer;
   }
 
-  /** What is sent from now on belongs to this window. */
+  /** Attributes subsequent records to the given phase. */
   public synchronized void enter(AuditPhase window) {
     EnumSet.range(AuditPhase.WARMING, window).forEach(begun -> starts.putIfAbsent(begun, next));
   }
 
-  /** A record was given to the client. Numbers may be told in any order. */
+  /** Records that a record was passed to the producer. Calls may be in any order. */
   public synchronized void sent(long sequence) {
     if (!SequenceSet.accepts(sequence)) {
       throw new IllegalArgumentException(
@@ -37,7 +37,7 @@ public final class ProducedSequences {
     next = Math.max(next, sequence + 1);
   }
 
-  /** The client said that it is written. */
+  /** Records an acknowledgement. */
   public synchronized void acknowledged(long sequence) {
     acknowledged.add(sequence);
   }
@@ -65,12 +65,12 @@ public final class ProducedSequences {
     };
   }
 
-  /** How many were given to the client so far. */
+  /** Returns the number of records passed to the producer. */
   public synchronized long sent() {
     return next;
   }
 
-  /** How many were given to the client after the last one that was acknowledged. */
+  /** Returns the number of records sent after the highest acknowledged one. */
   public synchronized long unanswered() {
     return next - 1 - acknowledged.highest();
   }
@@ -79,7 +79,7 @@ public final class ProducedSequences {
     return acknowledged.count(firstOf(window), endOf(window));
   }
 
-  /** How many acknowledged records are missing there. */
+  /** Returns the number of acknowledged records missing from the verified topic contents. */
   public long acknowledgedWithout(ConsumedSequences witness) {
     return acknowledged().countWithout(witness.seen(), 0, SequenceSet.MOST_RECORDS);
   }

@@ -6,19 +6,18 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * What stands in the value of every record: {@code producer sequence padding}, ASCII, so that a
- * client in any language can write and read it. The padding is a letter that follows from the
- * number, so that a value with other bytes is found.
+ * The value of an audit record: {@code producer sequence padding} in ASCII, so that any client can
+ * write it. The padding letter depends on the sequence number, which exposes corruption.
  *
- * @param producer who wrote it; no space in it
- * @param sequence its number, from 0, one more for each record of the producer over all partitions
+ * @param producer the producer name, without spaces
+ * @param sequence the producer's zero-based record number across all partitions
  */
 public record RecordPayload(String producer, long sequence) {
 
   private static final int LETTERS = 26;
   private static final int LONGEST_SEQUENCE = 18;
 
-  /** The value of this record, {@code size} bytes long, or longer where the stamp needs more. */
+  /** Encodes the value, padded to at least {@code size} bytes. */
   public byte[] value(int size) {
     byte[] head = (producer + " " + sequence + " ").getBytes(US_ASCII);
     byte[] value = Arrays.copyOf(head, Math.max(size, head.length));
@@ -26,12 +25,12 @@ public record RecordPayload(String producer, long sequence) {
     return value;
   }
 
-  /** The key of this record: some keys that come again, spread over partitions. */
+  /** Returns one of a fixed set of keys that spread records over partitions. */
   public byte[] key() {
     return ("k" + sequence % 101).getBytes(US_ASCII);
   }
 
-  /** What stands in a value; nothing if these are not the bytes that were written. */
+  /** Parses a value, or returns empty if it is corrupted. */
   public static Optional<RecordPayload> read(byte[] value) {
     int first = indexOfSpace(value, 0);
     int second = first < 0 ? -1 : indexOfSpace(value, first + 1);

@@ -2,15 +2,15 @@ package dev.sluice.audit.ledger;
 
 import java.util.BitSet;
 
-/** Numbers of records, one bit each. Not for several threads at once: its books lock. */
+/** A bit set of sequence numbers. Not thread-safe. */
 final class SequenceSet {
 
-  /** At most 12.5 MB for each book; 139 hours at 200 records a second. */
+  /** Limits a set to 12.5 MB, or 139 hours at 200 records per second. */
   static final int MOST_RECORDS = 100_000_000;
 
   private final BitSet bits = new BitSet();
 
-  /** Whether it is new. */
+  /** Adds a sequence number and returns whether it was absent. */
   boolean add(long sequence) {
     int bit = checked(sequence);
     if (bits.get(bit)) {
@@ -20,7 +20,7 @@ final class SequenceSet {
     return true;
   }
 
-  /** The highest, or -1. */
+  /** Returns the highest sequence number, or -1 if the set is empty. */
   long highest() {
     return bits.length() - 1L;
   }
@@ -33,7 +33,7 @@ final class SequenceSet {
     return bits.get(bounded(from), bounded(to)).cardinality();
   }
 
-  /** How many of these, from (inclusive) to (exclusive), are not in the other. */
+  /** Counts the members in {@code [from, to)} that the other set lacks. */
   long countWithout(SequenceSet other, long from, long to) {
     BitSet mine = bits.get(bounded(from), bounded(to));
     mine.andNot(other.bits.get(bounded(from), bounded(to)));

@@ -3,10 +3,10 @@ package dev.sluice.audit.ledger;
 import java.util.List;
 
 /**
- * Whether a run stayed within its limits.
+ * The result of checking an audit report against its thresholds.
  *
- * @param breaches what did not, in words; empty if all did
- * @param excused what would not have, had it not been the warm-up, in words
+ * @param breaches the threshold violations; empty if the audit passed
+ * @param excused the incidents that were not counted because they occurred during warm-up
  */
 public record Verdict(List<String> breaches, List<String> excused) {
 

@@ -141,7 +141,6 @@ class AuditThresholdsTest {
     occurrences.progressed(Duration.ofMillis(millis).toNanos());
   }
 
-  /** After the warm-up. */
   private void write(int records) {
     written.enter(AuditPhase.BASELINE);
     occurrences.enter(AuditPhase.BASELINE);

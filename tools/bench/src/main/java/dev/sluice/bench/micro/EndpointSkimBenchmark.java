@@ -29,10 +29,7 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/**
- * The walk through a Fetch response of 1,000 partitions (ten topics) with 1,000 bytes of records
- * each, as it comes from a socket: a megabyte in pieces of 64 KiB.
- */
+/** Measures scanning a 1 MB Fetch response with 1,000 partitions in 64 KiB chunks. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
@@ -55,25 +52,25 @@ public class EndpointSkimBenchmark {
   private final ByteBuf named = fetched(3);
   private final ByteBuf produced = produced();
 
-  /** As nearly always: nobody moved, so that no broker is named. */
+  /** Scans a response without endpoints, which is the common case. */
   @Benchmark
   public int withoutEndPoints() throws MalformedFrameException {
     return skimmed(ApiKeys.FETCH, FETCH_VERSION, unnamed);
   }
 
-  /** After leaders have moved: three brokers are named and replaced. */
+  /** Rewrites three endpoints, as after a leader change. */
   @Benchmark
   public int withThreeEndPoints() throws MalformedFrameException {
     return skimmed(ApiKeys.FETCH, FETCH_VERSION, named);
   }
 
-  /** The answer to a Produce request for 1,000 partitions: nothing went wrong. */
+  /** Scans a successful Produce response for 1,000 partitions. */
   @Benchmark
   public int produceWithoutEndPoints() throws MalformedFrameException {
     return skimmed(ApiKeys.PRODUCE, PRODUCE_VERSION, produced);
   }
 
-  /** Returns by how many bytes the response would become longer. */
+  /** Returns the change in response size in bytes. */
   private int skimmed(ApiKeys api, short version, ByteBuf frame) throws MalformedFrameException {
     int end = frame.writerIndex();
     skim.begin(api.id, version, end - Frames.LENGTH_BYTES, false);

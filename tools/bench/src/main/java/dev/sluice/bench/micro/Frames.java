@@ -9,10 +9,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.MessageUtil;
 
-/** Frames as Kafka's own classes write them, outside the heap as a socket's bytes are. */
+/** Encodes frames into direct buffers, like those read from a socket. */
 final class Frames {
 
-  /** The length before each frame, in bytes. */
   static final int LENGTH_BYTES = 4;
 
   private static final int CORRELATION_ID = 7;

@@ -13,7 +13,7 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** What is kept of a request from its header until its answer is written. */
+/** Measures the cost of tracking a request until its response is written. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -22,7 +22,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 5, time = 1)
 public class InFlightBenchmark {
 
-  /** As Kafka's producer has them, per connection. */
+  /** The per-connection default of Kafka's producer. */
   private static final int PIPELINED = 5;
 
   private static final short VERSION = 13;
@@ -30,7 +30,7 @@ public class InFlightBenchmark {
   private final InFlightRequests inFlight = new InFlightRequests();
   private int correlationId;
 
-  /** Five requests are asked, and then answered and written, one after the other. */
+  /** Adds five requests and completes them in order. */
   @Benchmark
   public long fiveRequests() {
     for (int i = 0; i < PIPELINED; i++) {
@@ -47,7 +47,6 @@ public class InFlightBenchmark {
     return keys;
   }
 
-  /** How many are in flight: none, between two operations. */
   int inFlight() {
     return inFlight.size();
   }

@@ -23,12 +23,12 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * A cluster that has all its work before it: every broker is steady and outdated. Three racks, and
- * of each partition one replica in each of them, on a server by chance; two must be in sync.
+ * Generates a healthy cluster in which every broker needs a restart. Each partition has one replica
+ * in each of three racks and a minimum ISR of two.
  *
- * @param servers brokers, at least 3; broker s is in rack s % 3
- * @param partitions in topics of 100
- * @param seed of where the replicas are
+ * @param servers the number of brokers, at least 3; the rack is the node ID modulo 3
+ * @param partitions the total number of partitions, 100 per topic
+ * @param seed the seed for replica placement
  */
 record LargeCluster(int servers, int partitions, long seed) {
 

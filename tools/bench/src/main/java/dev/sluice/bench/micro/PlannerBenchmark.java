@@ -21,8 +21,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Plans for 1,000 servers with 1,000,000 partitions. The aims: both within a second, a view of less
- * than 32 MiB.
+ * Measures planning for 1,000 brokers and 1,000,000 partitions. The goals are one second per
+ * operation and a snapshot smaller than 32 MiB.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -40,19 +40,19 @@ public class PlannerBenchmark {
   private final ClusterSnapshot view = CLUSTER.view();
   private final long retained = usedBytes() - usedBefore;
 
-  /** The next batch alone: what each turn of a roll asks for. */
+  /** Plans the next batch, as each iteration of a roll does. */
   @Benchmark
   public RollDecision next() {
     return Planner.next(view, RollHistory.EMPTY, AS_MANY_AS_IS_SAFE);
   }
 
-  /** All batches until the end, and what keeps each from being larger: what a person asks for. */
+  /** Plans all batches and their limits, as {@code sluice roll plan} does. */
   @Benchmark
   public RollPlan forecast() {
     return Planner.forecast(view, RollHistory.EMPTY, AS_MANY_AS_IS_SAFE);
   }
 
-  /** Says how large the view is; after the figures, so that it is not lost between iterations. */
+  /** Prints the snapshot size after the last iteration, where it is easy to find. */
   @TearDown(Level.Trial)
   public void tellSize() {
     System.out.println(size());
@@ -65,7 +65,7 @@ public class PlannerBenchmark {
         .formatted(CLUSTER.servers(), CLUSTER.partitions(), retained, compact);
   }
 
-  /** Collects first, several times: what the first collection only found, the next one frees. */
+  /** Collects garbage repeatedly, because some objects are freed only by a later cycle. */
   private static long usedBytes() {
     for (int i = 0; i < 3; i++) {
       System.gc();

@@ -16,7 +16,7 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** The look at the head that every request gets. */
+/** Measures the header parsing performed for every request. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -38,13 +38,13 @@ public class RequestPeekBenchmark {
           CLIENT_ID,
           new ProduceRequestData().setAcks((short) -1).setTransactionalId("a transaction"));
 
-  /** What most requests need: the first 12 bytes. */
+  /** Parses only the first 12 bytes, as for most requests. */
   @Benchmark
   public RequestHeaderParser.Outcome fetch() {
     return peek.peek(fetch, 0, fetch.writerIndex());
   }
 
-  /** What only Produce needs: its acks, behind the ids of client and transaction. */
+  /** Also parses {@code acks}, which follows the client and transactional IDs. */
   @Benchmark
   public RequestHeaderParser.Outcome produce() {
     return peek.peek(produce, 0, produce.writerIndex());

@@ -10,7 +10,7 @@ import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.RequestHeaderParser;
 import org.junit.jupiter.api.Test;
 
-/** What is measured does what it is measured for; how fast is nobody's business here. */
+/** Verifies that the microbenchmarks exercise the intended code paths. */
 class MicroTest {
 
   @Test
