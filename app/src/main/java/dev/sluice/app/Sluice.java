@@ -1,7 +1,7 @@
 package dev.sluice.app;
 
-import dev.sluice.app.command.CommandLines;
-import dev.sluice.app.command.Terminal;
+import dev.sluice.app.cli.CommandLineFactory;
+import dev.sluice.app.console.Terminal;
 
 /** Entry point of the {@code sluice} command. */
 public final class Sluice {
@@ -10,6 +10,6 @@ public final class Sluice {
 
   /** Runs one command and exits with its status. */
   public static void main(String[] arguments) {
-    System.exit(CommandLines.of(Terminal.ofThisProcess()).execute(arguments));
+    System.exit(CommandLineFactory.create(Terminal.system()).execute(arguments));
   }
 }

@@ -12,7 +12,7 @@ import java.nio.file.Path;
  */
 public record GeneratedPage(Path file) {
 
-  private static final String COMMAND =
+  private static final String REGENERATE_COMMAND =
       "mvn -Pquick -pl app -am test -Dtest='*PageTest' -Dgenerate=true"
           + " -Dsurefire.failIfNoSpecifiedTests=false";
 
@@ -20,12 +20,12 @@ public record GeneratedPage(Path file) {
     return new GeneratedPage(Path.of("..", "docs", "generated", name));
   }
 
-  public void agreesWith(String text) throws IOException {
+  public void assertUpToDate(String text) throws IOException {
     if (Boolean.getBoolean("generate")) {
       Files.writeString(file, text);
     }
     assertThat(Files.exists(file) ? Files.readString(file) : "")
-        .as("%s differs from the code; to write it anew:%n  %s%n", file, COMMAND)
+        .as("%s differs from the code; to write it anew:%n  %s%n", file, REGENERATE_COMMAND)
         .isEqualTo(text);
   }
 }

@@ -20,7 +20,7 @@ class LauncherTest {
 
   private static final Path REPOSITORY = Path.of("..");
 
-  private static final String MAVEN =
+  private static final String FAKE_MAVEN =
       """
       #!/bin/sh
       echo built >> "$ROOT/builds"
@@ -38,71 +38,71 @@ class LauncherTest {
   @TempDir private Path root;
 
   @BeforeEach
-  void copy() throws IOException {
+  void setUp() throws IOException {
     var scripts = Files.createDirectories(root.resolve("app/src/main/distribution/bin"));
     Files.copy(
         REPOSITORY.resolve("app/src/main/distribution/bin/find-java"),
         scripts.resolve("find-java"));
     Files.copy(REPOSITORY.resolve("sluice"), root.resolve("sluice"));
     Files.writeString(root.resolve("pom.xml"), "<project/>");
-    executable(Files.createDirectories(root.resolve("tools")).resolve("mvn"), MAVEN);
+    writeExecutable(Files.createDirectories(root.resolve("tools")).resolve("mvn"), FAKE_MAVEN);
   }
 
   @Test
-  void it_builds_once_and_passes_arguments_and_exit_status_through() throws Exception {
-    var first = end(start("one argument"));
-    var second = end(start("one argument"));
+  void shouldBuildOnceAndPassThroughArgumentsAndExitStatus() throws Exception {
+    var first = awaitExit(start("one argument"));
+    var second = awaitExit(start("one argument"));
 
     assertThat(first.status()).isEqualTo(7);
-    assertThat(first.said()).contains("sluice: building", "args:1:one argument");
-    assertThat(second.said()).isEqualTo("args:1:one argument\n");
-    assertThat(builds()).isEqualTo(1);
+    assertThat(first.output()).contains("sluice: building", "args:1:one argument");
+    assertThat(second.output()).isEqualTo("args:1:one argument\n");
+    assertThat(buildCount()).isEqualTo(1);
   }
 
   @Test
-  void it_builds_again_when_a_source_is_newer() throws Exception {
-    end(start("a"));
+  void shouldRebuildWhenSourceIsNewer() throws Exception {
+    awaitExit(start("a"));
     Files.setLastModifiedTime(
         root.resolve("pom.xml"), FileTime.from(Instant.now().plusSeconds(60)));
 
-    assertThat(end(start("a")).said()).contains("sluice: building");
-    assertThat(builds()).isEqualTo(2);
+    assertThat(awaitExit(start("a")).output()).contains("sluice: building");
+    assertThat(buildCount()).isEqualTo(2);
   }
 
   @Test
-  void several_at_once_build_once() throws Exception {
-    var started = new ArrayList<Process>();
+  void shouldBuildOnceWhenLaunchedConcurrently() throws Exception {
+    var processes = new ArrayList<Process>();
     for (int i = 0; i < 3; i++) {
-      started.add(start("a"));
+      processes.add(start("a"));
     }
 
-    for (var process : started) {
-      assertThat(end(process).said()).contains("args:1:a");
+    for (var process : processes) {
+      assertThat(awaitExit(process).output()).contains("args:1:a");
     }
-    assertThat(builds()).isEqualTo(1);
+    assertThat(buildCount()).isEqualTo(1);
   }
 
   @Test
-  void the_lock_of_a_process_that_is_no_more_is_taken_over() throws Exception {
-    var gone = new ProcessBuilder("true").start();
-    gone.waitFor();
+  void shouldTakeOverLockOfDeadProcess() throws Exception {
+    var deadProcess = new ProcessBuilder("true").start();
+    deadProcess.waitFor();
     var lock = Files.createDirectories(root.resolve("target/launcher/lock"));
-    Files.writeString(lock.resolve("pid"), gone.pid() + "\n");
+    Files.writeString(lock.resolve("pid"), deadProcess.pid() + "\n");
 
-    assertThat(end(start("a")).status()).isEqualTo(7);
+    assertThat(awaitExit(start("a")).status()).isEqualTo(7);
   }
 
   @Test
-  void a_build_that_fails_runs_nothing() throws Exception {
-    executable(root.resolve("tools/mvn"), "#!/bin/sh\necho broken; exit 1\n");
+  void shouldExitWithErrorWhenBuildFails() throws Exception {
+    writeExecutable(root.resolve("tools/mvn"), "#!/bin/sh\necho broken; exit 1\n");
 
-    var ended = end(start("a"));
+    var result = awaitExit(start("a"));
 
-    assertThat(ended.status()).isEqualTo(1);
-    assertThat(ended.said()).contains("broken", "expected the build to succeed");
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(result.output()).contains("broken", "expected the build to succeed");
   }
 
-  private record Run(int status, String said) {}
+  private record Result(int status, String output) {}
 
   private Process start(String argument) throws IOException {
     var builder = new ProcessBuilder(root.resolve("sluice").toString(), argument);
@@ -114,21 +114,21 @@ class LauncherTest {
     return builder.start();
   }
 
-  private static Run end(Process process) throws IOException, InterruptedException {
+  private static Result awaitExit(Process process) throws IOException, InterruptedException {
     try {
-      var said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
-      return new Run(process.exitValue(), said);
+      return new Result(process.exitValue(), output);
     } finally {
       process.destroyForcibly();
     }
   }
 
-  private int builds() throws IOException {
+  private int buildCount() throws IOException {
     return Files.readAllLines(root.resolve("builds")).size();
   }
 
-  private static void executable(Path file, String text) throws IOException {
+  private static void writeExecutable(Path file, String text) throws IOException {
     Files.writeString(file, text);
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
   }

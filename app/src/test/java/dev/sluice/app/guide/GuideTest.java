@@ -4,14 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.app.command.CommandLines;
-import dev.sluice.app.command.Terminal;
-import dev.sluice.app.configuration.ConfigIssue;
-import dev.sluice.app.configuration.ConfigIssue.Severity;
-import dev.sluice.app.configuration.ConfigurationSchema;
-import dev.sluice.app.configuration.ProxyConfigLoader;
-import dev.sluice.app.configuration.RollConfigLoader;
-import dev.sluice.app.run.ExposedMetrics;
+import dev.sluice.app.ExposedMetrics;
+import dev.sluice.app.ShellTokenizer;
+import dev.sluice.app.cli.CommandLineFactory;
+import dev.sluice.app.config.ConfigIssue;
+import dev.sluice.app.config.ConfigIssue.Severity;
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.proxy.config.ProxyConfigLoader;
+import dev.sluice.app.roller.config.RollConfigLoader;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -50,14 +51,14 @@ import picocli.CommandLine.MissingParameterException;
 class GuideTest {
 
   private static final Set<String> LANGUAGES = Set.of("yaml", "console", "sh", "java", "text");
-  private static final int MOST_ILLUSTRATIONS = 6;
+  private static final int MAX_ILLUSTRATIONS = 6;
 
   private static final Set<String> OTHER_PROGRAMS =
       Set.of(
           "kcat", "curl", "echo", "mvn", "kill", "ssh", "sed", "cp", "kubectl", "openssl",
           "keytool");
 
-  private static final String A_VIRTUAL_CLUSTER =
+  private static final String MINIMAL_CLUSTER =
       """
       virtualClusters:
         - name: any
@@ -66,104 +67,104 @@ class GuideTest {
       """;
 
   /** Served by the roller, so it is not in the proxy's OpenAPI document. */
-  private static final String OF_A_ROLL = "/api/v1/rolls/current";
+  private static final String ROLL_STATUS_PATH = "/api/v1/rolls/current";
 
   private static final Pattern CODE = Pattern.compile("`([^`\\n]+)`");
-  private static final Pattern CALL = Pattern.compile("`(GET|POST) ([^`]+)`");
+  private static final Pattern API_CALL = Pattern.compile("`(GET|POST) ([^`]+)`");
   private static final Pattern METRIC = Pattern.compile("\\bsluice_[a-z_]*[a-z]\\b");
   private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
 
   @TempDir private Path directory;
 
-  static List<Block> blocks() {
-    return Block.all();
+  static List<MarkdownCodeBlock> blocks() {
+    return MarkdownCodeBlock.all();
   }
 
-  static Stream<Block> yaml() {
+  static Stream<MarkdownCodeBlock> yamlBlocks() {
     return blocks().stream().filter(block -> block.language().equals("yaml"));
   }
 
-  static Stream<Block> sources() {
+  static Stream<MarkdownCodeBlock> javaBlocks() {
     return blocks().stream().filter(block -> block.language().equals("java"));
   }
 
-  static Stream<Block> typed() {
+  static Stream<MarkdownCodeBlock> commandBlocks() {
     return blocks().stream().filter(block -> !block.commands().isEmpty());
   }
 
   static Stream<Path> pages() {
-    return Block.pages().stream();
+    return MarkdownCodeBlock.pages().stream();
   }
 
   @Test
-  void every_block_says_what_it_is_and_few_are_only_illustrations() {
+  void shouldDeclareCheckedLanguageExceptForFewIllustrations() {
     var others = blocks().stream().filter(block -> !LANGUAGES.contains(block.language())).toList();
 
     assertThat(others).allMatch(block -> block.language().endsWith(" illustration"));
-    assertThat(others).hasSizeLessThanOrEqualTo(MOST_ILLUSTRATIONS);
+    assertThat(others).hasSizeLessThanOrEqualTo(MAX_ILLUSTRATIONS);
   }
 
   @ParameterizedTest
-  @MethodSource("yaml")
-  void every_configuration_is_accepted(Block block) throws IOException {
+  @MethodSource("yamlBlocks")
+  void shouldAcceptYamlExamples(MarkdownCodeBlock block) throws IOException {
     Files.writeString(directory.resolve("client.properties"), "");
     Files.writeString(directory.resolve("token"), "any");
-    assertThat(findings(block.text()))
-        .filteredOn(finding -> finding.severity() == Severity.ERROR)
-        .extracting(finding -> finding.inFile(block.toString()))
+    assertThat(issues(block.text()))
+        .filteredOn(issue -> issue.severity() == Severity.ERROR)
+        .extracting(issue -> issue.format(block.toString()))
         .isEmpty();
   }
 
-  private List<ConfigIssue> findings(String text) {
+  private List<ConfigIssue> issues(String text) {
     if (Pattern.compile("^platform:", Pattern.MULTILINE).matcher(text).find()) {
-      var file = new RollConfigLoader(ConfigurationSchema.loadRoll(), _ -> Optional.of("1"));
-      return file.read(text, directory).findings();
+      var loader = new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.of("1"));
+      return loader.load(text, directory).issues();
     }
-    var file = new ProxyConfigLoader(ConfigurationSchema.load(), _ -> Optional.of("1"));
-    var whole = text.contains("virtualClusters:") ? text : text + A_VIRTUAL_CLUSTER;
-    return file.read(whole, directory).findings();
+    var loader = new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.of("1"));
+    var completeConfig = text.contains("virtualClusters:") ? text : text + MINIMAL_CLUSTER;
+    return loader.load(completeConfig, directory).issues();
   }
 
   @ParameterizedTest
-  @MethodSource("typed")
-  void every_command_can_be_typed(Block block) {
+  @MethodSource("commandBlocks")
+  void shouldParseCommandsInCodeBlocks(MarkdownCodeBlock block) {
     for (var line : block.commands()) {
-      for (var words : ShellWords.of(line)) {
-        assertTypable(words, block + ": " + line);
+      for (var words : ShellTokenizer.tokenize(line)) {
+        assertValidCommand(words, block + ": " + line);
       }
     }
   }
 
-  private static void assertTypable(List<String> words, String where) {
+  private static void assertValidCommand(List<String> words, String location) {
     var program = words.getFirst();
     if (program.endsWith("sluice")) {
-      assertParses(words.subList(1, words.size()), where);
+      assertParses(words.subList(1, words.size()), location);
       return;
     }
     if (program.contains("/")) {
-      assertThat(Path.of("..", program)).as(where).isExecutable();
+      assertThat(Path.of("..", program)).as(location).isExecutable();
       return;
     }
-    assertThat(OTHER_PROGRAMS).as(where).contains(program);
+    assertThat(OTHER_PROGRAMS).as(location).contains(program);
     if (program.equals("curl")) {
       words.stream()
           .filter(word -> word.contains("localhost:9190"))
           .map(word -> URI.create(word.startsWith("http") ? word : "http://" + word).getPath())
-          .forEach(path -> assertThat(paths()).as(where).anyMatch(path::matches));
+          .forEach(path -> assertThat(apiPathPatterns()).as(location).anyMatch(path::matches));
     }
   }
 
-  private static void assertParses(List<String> arguments, String where) {
-    assertThatCode(() -> parse(arguments)).as(where).doesNotThrowAnyException();
+  private static void assertParses(List<String> arguments, String location) {
+    assertThatCode(() -> parse(arguments)).as(location).doesNotThrowAnyException();
   }
 
   private static void parse(List<String> arguments) {
     var silent = new PrintWriter(new StringWriter());
-    CommandLines.of(new Terminal(silent, silent, false))
+    CommandLineFactory.create(new Terminal(silent, silent, false))
         .parseArgs(arguments.toArray(String[]::new));
   }
 
-  private static void assertParsesSoFar(List<String> arguments, String where) {
+  private static void assertParsesPartially(List<String> arguments, String location) {
     assertThatCode(
             () -> {
               try {
@@ -172,18 +173,18 @@ class GuideTest {
                 // Inline commands may omit required parameters.
               }
             })
-        .as(where)
+        .as(location)
         .doesNotThrowAnyException();
   }
 
   @ParameterizedTest
   @MethodSource("pages")
-  void every_command_in_a_sentence_can_be_typed(Path page) {
-    for (var code : found(CODE, page)) {
+  void shouldParseInlineCommands(Path page) {
+    for (var code : findAll(CODE, page)) {
       if (code.group(1).matches("(\\./)?sluice [a-z].*")) {
-        var words = ShellWords.of(code.group(1).replace("PORT", "9191")).getFirst();
+        var words = ShellTokenizer.tokenize(code.group(1).replace("PORT", "9191")).getFirst();
         if (!words.contains("COMMAND")) {
-          assertParsesSoFar(words.subList(1, words.size()), page + ": " + code.group());
+          assertParsesPartially(words.subList(1, words.size()), page + ": " + code.group());
         }
       }
     }
@@ -191,12 +192,14 @@ class GuideTest {
 
   @ParameterizedTest
   @MethodSource("pages")
-  void every_call_in_a_sentence_is_there(Path page) {
-    for (var call : found(CALL, page)) {
-      for (var path : call.group(2).replace("`", "").split(",\\s*", -1)) {
-        var plain = path.strip().replaceAll("\\?.*", "");
-        if (plain.startsWith("/api") || plain.matches("/[a-z]+")) {
-          assertThat(paths()).as(page + ": " + call.group()).anyMatch(plain::matches);
+  void shouldReferenceOnlyExistingApiPaths(Path page) {
+    for (var apiCall : findAll(API_CALL, page)) {
+      for (var path : apiCall.group(2).replace("`", "").split(",\\s*", -1)) {
+        var pathOnly = path.strip().replaceAll("\\?.*", "");
+        if (pathOnly.startsWith("/api") || pathOnly.matches("/[a-z]+")) {
+          assertThat(apiPathPatterns())
+              .as(page + ": " + apiCall.group())
+              .anyMatch(pathOnly::matches);
         }
       }
     }
@@ -204,18 +207,21 @@ class GuideTest {
 
   @ParameterizedTest
   @MethodSource("pages")
-  void every_metric_in_a_sentence_is_there(Path page) {
+  void shouldReferenceOnlyExistingMetrics(Path page) {
     var defined =
         Stream.concat(ExposedMetrics.ofProxy().stream(), ExposedMetrics.ofRoll().stream())
-            .flatMap(metric -> Stream.concat(Stream.of(metric.exposed()), metric.series().stream()))
+            .flatMap(
+                metric ->
+                    Stream.concat(
+                        Stream.of(metric.prometheusName()), metric.seriesNames().stream()))
             .toList();
-    assertThat(found(METRIC, page)).extracting(MatchResult::group).isSubsetOf(defined);
+    assertThat(findAll(METRIC, page)).extracting(MatchResult::group).isSubsetOf(defined);
   }
 
   @ParameterizedTest
   @MethodSource("pages")
-  void every_link_leads_somewhere(Path page) {
-    for (var link : found(LINK, page)) {
+  void shouldResolveRelativeLinks(Path page) {
+    for (var link : findAll(LINK, page)) {
       if (!link.group(1).matches("https?://.*")) {
         var parts = link.group(1).split("#", 2);
         var target =
@@ -231,22 +237,22 @@ class GuideTest {
   }
 
   @Test
-  void every_page_of_the_guide_is_in_its_index() {
-    var index = Block.read(Path.of("../docs/guide/README.md"));
+  void shouldListEveryPageInIndex() {
+    var index = MarkdownCodeBlock.read(Path.of("../docs/guide/README.md"));
 
-    assertThat(Block.pages())
+    assertThat(MarkdownCodeBlock.pages())
         .filteredOn(page -> page.toString().contains("guide") && !page.endsWith("README.md"))
         .allMatch(page -> index.contains("(" + page.getFileName() + ")"));
   }
 
   @ParameterizedTest
-  @MethodSource("sources")
-  void every_source_compiles(Block block) throws IOException {
-    assertThat(JavaExample.errors(block.text(), directory)).as(block.toString()).isEmpty();
+  @MethodSource("javaBlocks")
+  void shouldCompileJavaExamples(MarkdownCodeBlock block) throws IOException {
+    assertThat(JavaExampleCompiler.compile(block.text(), directory)).as(block.toString()).isEmpty();
   }
 
   private static Set<String> anchors(Path page) {
-    return Block.read(page)
+    return MarkdownCodeBlock.read(page)
         .lines()
         .filter(line -> line.startsWith("#"))
         .map(line -> line.replaceFirst("^#+ ", "").toLowerCase(Locale.ROOT))
@@ -254,11 +260,11 @@ class GuideTest {
         .collect(Collectors.toSet());
   }
 
-  private static List<String> paths() {
+  private static List<String> apiPathPatterns() {
     try (var in =
-        CommandLines.class.getResourceAsStream("/dev/sluice/app/management/openapi.json")) {
-      var described = new ObjectMapper().readTree(in).get("paths").properties().stream();
-      return Stream.concat(described.map(Map.Entry::getKey), Stream.of(OF_A_ROLL))
+        CommandLineFactory.class.getResourceAsStream("/dev/sluice/app/proxy/api/openapi.json")) {
+      var documented = new ObjectMapper().readTree(in).get("paths").properties().stream();
+      return Stream.concat(documented.map(Map.Entry::getKey), Stream.of(ROLL_STATUS_PATH))
           .map(path -> path.replaceAll("\\{\\w+}", "[^/]+"))
           .toList();
     } catch (IOException e) {
@@ -266,7 +272,7 @@ class GuideTest {
     }
   }
 
-  private static List<MatchResult> found(Pattern pattern, Path page) {
-    return pattern.matcher(Block.read(page)).results().toList();
+  private static List<MatchResult> findAll(Pattern pattern, Path page) {
+    return pattern.matcher(MarkdownCodeBlock.read(page)).results().toList();
   }
 }

@@ -18,25 +18,26 @@ class SecurityPageTest {
 
   private static final Path ROOT = Path.of("..");
   private static final Path PAGE = ROOT.resolve(Path.of("docs", "security.md"));
-  private static final Pattern TEST = Pattern.compile("`([A-Z]\\w+(?:Test|IT))(?:\\.(\\w+))?`");
-  private static final String THREATS = "| threat | answer | tested by |";
+  private static final Pattern TEST_REFERENCE =
+      Pattern.compile("`([A-Z]\\w+(?:Test|IT))(?:\\.(\\w+))?`");
+  private static final String THREATS_HEADER = "| threat | answer | tested by |";
 
   @Test
-  void every_test_that_it_names_exists() throws IOException {
+  void shouldReferenceOnlyExistingTests() throws IOException {
     var tests = tests();
     var missing = new ArrayList<String>();
-    for (var named : TEST.matcher(Files.readString(PAGE)).results().toList()) {
-      var method = named.group(2) == null ? "class " : " void " + named.group(2) + "(";
-      var sources = tests.getOrDefault(named.group(1), List.of());
+    for (var reference : TEST_REFERENCE.matcher(Files.readString(PAGE)).results().toList()) {
+      var method = reference.group(2) == null ? "class " : " void " + reference.group(2) + "(";
+      var sources = tests.getOrDefault(reference.group(1), List.of());
       if (sources.stream().noneMatch(source -> source.contains(method))) {
-        missing.add(named.group());
+        missing.add(reference.group());
       }
     }
     assertThat(missing).isEmpty();
   }
 
   @Test
-  void every_threat_names_a_test_or_says_that_there_is_none() throws IOException {
+  void shouldStateTestCoverageForEveryThreat() throws IOException {
     var threats = threats(Files.readAllLines(PAGE));
 
     assertThat(threats).hasSizeGreaterThan(20);
@@ -45,12 +46,12 @@ class SecurityPageTest {
             row -> {
               var cells = row.split("\\|", -1);
               var testedBy = cells[cells.length - 2];
-              return TEST.matcher(testedBy).find() || testedBy.strip().startsWith("none");
+              return TEST_REFERENCE.matcher(testedBy).find() || testedBy.strip().startsWith("none");
             });
   }
 
   private static List<String> threats(List<String> lines) {
-    int first = lines.indexOf(THREATS) + 2;
+    int first = lines.indexOf(THREATS_HEADER) + 2;
     return lines.subList(first, lines.size()).stream()
         .takeWhile(line -> line.startsWith("|"))
         .toList();
@@ -58,20 +59,20 @@ class SecurityPageTest {
 
   /** Returns the test sources of all modules by simple class name. */
   private static Map<String, List<String>> tests() throws IOException {
-    var found = new TreeMap<String, List<String>>();
+    var sources = new TreeMap<String, List<String>>();
     try (var modules = Files.walk(ROOT, 2)) {
       modules
           .map(module -> module.resolve(Path.of("src", "test", "java")))
           .filter(Files::isDirectory)
-          .forEach(folder -> collect(folder, found));
+          .forEach(dir -> collect(dir, sources));
     }
-    return found;
+    return sources;
   }
 
-  private static void collect(Path folder, Map<String, List<String>> found) {
-    try (var files = Files.walk(folder)) {
-      for (var file : files.filter(one -> one.toString().endsWith(".java")).toList()) {
-        found
+  private static void collect(Path dir, Map<String, List<String>> sources) {
+    try (var files = Files.walk(dir)) {
+      for (var file : files.filter(path -> path.toString().endsWith(".java")).toList()) {
+        sources
             .computeIfAbsent(
                 file.getFileName().toString().replace(".java", ""), _ -> new ArrayList<>())
             .add(Files.readString(file));

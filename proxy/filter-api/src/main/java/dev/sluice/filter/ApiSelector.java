@@ -13,9 +13,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
 public final class ApiSelector {
 
   /** The empty selector, from which others are built. */
-  public static final ApiSelector NOTHING = new ApiSelector(new long[0], new long[0]);
+  public static final ApiSelector NONE = new ApiSelector(new long[0], new long[0]);
 
-  private static final int VERSIONS = Long.SIZE;
+  private static final int VERSION_BITS = Long.SIZE;
 
   private final long[] requests;
   private final long[] responses;
@@ -26,23 +26,23 @@ public final class ApiSelector {
   }
 
   /** Returns a copy that also selects an API's requests in all versions. */
-  public ApiSelector andRequests(ApiKeys key) {
-    return andRequests(key, key.oldestVersion(), key.latestVersion());
+  public ApiSelector withRequests(ApiKeys key) {
+    return withRequests(key, key.oldestVersion(), key.latestVersion());
   }
 
   /** Returns a copy that also selects an API's requests in an inclusive range of versions. */
-  public ApiSelector andRequests(ApiKeys key, int oldest, int newest) {
-    return new ApiSelector(with(requests, key.id, oldest, newest), responses);
+  public ApiSelector withRequests(ApiKeys key, int minVersion, int maxVersion) {
+    return new ApiSelector(withVersions(requests, key.id, minVersion, maxVersion), responses);
   }
 
   /** Returns a copy that also selects an API's responses in all versions. */
-  public ApiSelector andResponses(ApiKeys key) {
-    return andResponses(key, key.oldestVersion(), key.latestVersion());
+  public ApiSelector withResponses(ApiKeys key) {
+    return withResponses(key, key.oldestVersion(), key.latestVersion());
   }
 
   /** Returns a copy that also selects an API's responses in an inclusive range of versions. */
-  public ApiSelector andResponses(ApiKeys key, int oldest, int newest) {
-    return new ApiSelector(requests, with(responses, key.id, oldest, newest));
+  public ApiSelector withResponses(ApiKeys key, int minVersion, int maxVersion) {
+    return new ApiSelector(requests, withVersions(responses, key.id, minVersion, maxVersion));
   }
 
   /** Returns the union of both selectors. */
@@ -51,52 +51,52 @@ public final class ApiSelector {
   }
 
   /** Returns whether requests of this API and version are selected. */
-  public boolean request(short apiKey, short apiVersion) {
-    return has(requests, apiKey, apiVersion);
+  public boolean matchesRequest(short apiKey, short apiVersion) {
+    return contains(requests, apiKey, apiVersion);
   }
 
   /** Returns whether responses of this API and version are selected. */
-  public boolean response(short apiKey, short apiVersion) {
-    return has(responses, apiKey, apiVersion);
+  public boolean matchesResponse(short apiKey, short apiVersion) {
+    return contains(responses, apiKey, apiVersion);
   }
 
   /** Returns whether no message is selected. */
-  public boolean isNothing() {
+  public boolean isEmpty() {
     return requests.length == 0 && responses.length == 0;
   }
 
-  private static boolean has(long[] table, short apiKey, short apiVersion) {
-    return apiKey >= 0 && apiKey < table.length && has(table[apiKey], apiVersion);
+  private static boolean contains(long[] table, short apiKey, short apiVersion) {
+    return apiKey >= 0 && apiKey < table.length && contains(table[apiKey], apiVersion);
   }
 
-  private static boolean has(long versions, short apiVersion) {
-    return apiVersion >= 0 && apiVersion < VERSIONS && (versions >>> apiVersion & 1) != 0;
+  private static boolean contains(long mask, short apiVersion) {
+    return apiVersion >= 0 && apiVersion < VERSION_BITS && (mask >>> apiVersion & 1) != 0;
   }
 
-  private static long[] with(long[] table, int apiKey, int oldest, int newest) {
-    var more = Arrays.copyOf(table, Math.max(table.length, apiKey + 1));
-    more[apiKey] |= versions(oldest, newest);
-    return more;
+  private static long[] withVersions(long[] table, int apiKey, int minVersion, int maxVersion) {
+    var copy = Arrays.copyOf(table, Math.max(table.length, apiKey + 1));
+    copy[apiKey] |= versionMask(minVersion, maxVersion);
+    return copy;
   }
 
-  private static long versions(int oldest, int newest) {
-    if (oldest < 0 || newest < oldest || newest >= VERSIONS) {
+  private static long versionMask(int minVersion, int maxVersion) {
+    if (minVersion < 0 || maxVersion < minVersion || maxVersion >= VERSION_BITS) {
       throw new IllegalArgumentException(
           "expected versions from 0 to %d, oldest first, found %d to %d"
-              .formatted(VERSIONS - 1, oldest, newest));
+              .formatted(VERSION_BITS - 1, minVersion, maxVersion));
     }
-    long versions = 0;
-    for (int version = oldest; version <= newest; version++) {
-      versions |= 1L << version;
+    long mask = 0;
+    for (int version = minVersion; version <= maxVersion; version++) {
+      mask |= 1L << version;
     }
-    return versions;
+    return mask;
   }
 
   private static long[] union(long[] a, long[] b) {
-    var both = Arrays.copyOf(a, Math.max(a.length, b.length));
+    var result = Arrays.copyOf(a, Math.max(a.length, b.length));
     for (int key = 0; key < b.length; key++) {
-      both[key] |= b[key];
+      result[key] |= b[key];
     }
-    return both;
+    return result;
   }
 }

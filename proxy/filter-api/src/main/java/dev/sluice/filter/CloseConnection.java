@@ -3,6 +3,6 @@ package dev.sluice.filter;
 /**
  * A filter result that closes the client connection.
  *
- * @param why the reason to log
+ * @param reason the reason to log
  */
-public record CloseConnection(String why) implements RequestFilterResult, ResponseFilterResult {}
+public record CloseConnection(String reason) implements RequestFilterResult, ResponseFilterResult {}

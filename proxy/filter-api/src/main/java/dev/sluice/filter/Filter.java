@@ -13,7 +13,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 public interface Filter extends AutoCloseable {
 
   /** Returns the messages to intercept. Called once, after {@link #initialize()}. */
-  ApiSelector wanted();
+  ApiSelector selector();
 
   /**
    * Acquires the filter's resources. Runs on a separate thread with a timeout and may block. The
@@ -31,7 +31,7 @@ public interface Filter extends AutoCloseable {
    * without forwarding the request.
    */
   default CompletionStage<RequestFilterResult> onRequest(
-      FilterContext exchange, ApiMessage request) {
+      FilterContext context, ApiMessage request) {
     return RequestFilterResult.forward(request);
   }
 
@@ -43,11 +43,11 @@ public interface Filter extends AutoCloseable {
    *
    * <p>If this method throws, or the stage fails or times out, the proxy closes the connection.
    *
-   * @param exchange the context that was passed to {@link #onRequest}, if the request was also
+   * @param context the context that was passed to {@link #onRequest}, if the request was also
    *     selected
    */
   default CompletionStage<ResponseFilterResult> onResponse(
-      FilterContext exchange, ApiMessage response) {
+      FilterContext context, ApiMessage response) {
     return ResponseFilterResult.forward(response);
   }
 

@@ -11,21 +11,22 @@ import org.jspecify.annotations.Nullable;
 public final class FilterContext {
 
   private final RequestHeader header;
-  private final InetSocketAddress client;
+  private final InetSocketAddress clientAddress;
   private final FilterKafkaClient upstream;
 
-  private @Nullable Object kept;
+  private @Nullable Object attachment;
 
   /** Creates a context without a broker connection. */
-  public FilterContext(RequestHeader header, InetSocketAddress client) {
-    this(header, client, FilterKafkaClient.NOBODY);
+  public FilterContext(RequestHeader header, InetSocketAddress clientAddress) {
+    this(header, clientAddress, FilterKafkaClient.UNAVAILABLE);
   }
 
   /** Creates a context whose filter can send requests to the given broker. */
-  public FilterContext(RequestHeader header, InetSocketAddress client, FilterKafkaClient upstream) {
+  public FilterContext(
+      RequestHeader header, InetSocketAddress clientAddress, FilterKafkaClient upstream) {
     this.upstream = upstream;
     this.header = header;
-    this.client = client;
+    this.clientAddress = clientAddress;
   }
 
   /** Returns the request header. */
@@ -39,8 +40,8 @@ public final class FilterContext {
   }
 
   /** Returns the client's remote address. */
-  public InetSocketAddress client() {
-    return client;
+  public InetSocketAddress clientAddress() {
+    return clientAddress;
   }
 
   /**
@@ -57,12 +58,12 @@ public final class FilterContext {
   }
 
   /** Attaches a value for use when the response arrives, replacing any previous attachment. */
-  public void keep(Object what) {
-    kept = what;
+  public void attach(Object value) {
+    attachment = value;
   }
 
   /** Returns the attachment, or null if there is none of the given type. */
-  public <T> @Nullable T kept(Class<T> type) {
-    return type.isInstance(kept) ? type.cast(kept) : null;
+  public <T> @Nullable T attachment(Class<T> type) {
+    return type.isInstance(attachment) ? type.cast(attachment) : null;
   }
 }

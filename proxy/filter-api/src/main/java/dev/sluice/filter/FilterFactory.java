@@ -26,7 +26,7 @@ public interface FilterFactory {
    * adds, removes or changes such a filter drains the virtual cluster, because the names and
    * offsets that clients have cached would change their meaning.
    */
-  default boolean changesNames() {
+  default boolean rewritesNames() {
     return false;
   }
 
@@ -36,7 +36,7 @@ public interface FilterFactory {
    *
    * @return a description of the conflict, or empty if there is none
    */
-  default Optional<String> clash(Settings one, Settings other) {
+  default Optional<String> findConflict(Settings first, Settings second) {
     return Optional.empty();
   }
 
@@ -44,9 +44,9 @@ public interface FilterFactory {
    * Creates a filter. I/O and other slow work belong in {@link Filter#initialize()}.
    *
    * @param settings the validated settings, including defaults
-   * @param scope identifies the filter and its virtual cluster
+   * @param context identifies the filter and its virtual cluster
    * @throws RuntimeException if the settings are inconsistent, which fails the virtual cluster's
    *     initialization. The message is shown to the operator.
    */
-  Filter create(Settings settings, FilterFactoryContext scope);
+  Filter create(Settings settings, FilterFactoryContext context);
 }

@@ -8,23 +8,23 @@ import org.apache.kafka.common.protocol.ApiMessage;
 /**
  * Sends a filter's own requests to Kafka. Thread-safe. {@link FilterContext#upstream()} uses the
  * client's connection; the rest of this description applies to {@link
- * FilterFactoryContext#inquirer()}, which has a separate connection.
+ * FilterFactoryContext#kafkaClient()}, which has a separate connection.
  *
  * <p>Requests go to a bootstrap server, without authentication and without passing any filter.
  * Addresses and names in responses are not rewritten. Requests are not routed to partition leaders
  * or coordinators, so those that need one may return a Kafka error code.
  *
- * <p>A filter may have at most {@link #MAX_OPEN} requests in flight, each limited by the filter's
- * {@code timeout}. In-flight requests fail when the filter is closed.
+ * <p>A filter may have at most {@link #MAX_IN_FLIGHT_REQUESTS} requests in flight, each limited by
+ * the filter's {@code timeout}. In-flight requests fail when the filter is closed.
  */
 @FunctionalInterface
 public interface FilterKafkaClient {
 
   /** The maximum number of in-flight requests per filter. */
-  int MAX_OPEN = 64;
+  int MAX_IN_FLIGHT_REQUESTS = 64;
 
   /** A client that fails every request. */
-  FilterKafkaClient NOBODY =
+  FilterKafkaClient UNAVAILABLE =
       (_, _) ->
           CompletableFuture.failedStage(
               new IOException("expected a Kafka cluster that can be asked, found none"));
@@ -38,5 +38,5 @@ public interface FilterKafkaClient {
    *     IOException} if no broker is reachable, the connection closes or the request times out, and
    *     with {@link IllegalArgumentException} if the request is invalid.
    */
-  CompletionStage<ApiMessage> ask(ApiMessage request, short version);
+  CompletionStage<ApiMessage> send(ApiMessage request, short version);
 }

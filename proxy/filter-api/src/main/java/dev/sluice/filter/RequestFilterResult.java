@@ -16,16 +16,16 @@ public sealed interface RequestFilterResult permits Forward, ShortCircuit, Close
    * Responds without forwarding the request. The response must belong to the request's API and is
    * encoded in the request's version.
    */
-  static CompletionStage<RequestFilterResult> answer(ApiMessage response) {
+  static CompletionStage<RequestFilterResult> shortCircuit(ApiMessage response) {
     return CompletableFuture.completedFuture(new ShortCircuit(response));
   }
 
   /**
    * Closes the connection. Clients reconnect and retry as if the broker had closed it.
    *
-   * @param why the reason to log
+   * @param reason the reason to log
    */
-  static CompletionStage<RequestFilterResult> close(String why) {
-    return CompletableFuture.completedFuture(new CloseConnection(why));
+  static CompletionStage<RequestFilterResult> close(String reason) {
+    return CompletableFuture.completedFuture(new CloseConnection(reason));
   }
 }

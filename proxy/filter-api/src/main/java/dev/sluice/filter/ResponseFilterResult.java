@@ -15,9 +15,9 @@ public sealed interface ResponseFilterResult permits Forward, CloseConnection {
   /**
    * Closes the connection. Clients reconnect and retry as if the broker had closed it.
    *
-   * @param why the reason to log
+   * @param reason the reason to log
    */
-  static CompletionStage<ResponseFilterResult> close(String why) {
-    return CompletableFuture.completedFuture(new CloseConnection(why));
+  static CompletionStage<ResponseFilterResult> close(String reason) {
+    return CompletableFuture.completedFuture(new CloseConnection(reason));
   }
 }

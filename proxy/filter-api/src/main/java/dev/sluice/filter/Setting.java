@@ -24,9 +24,9 @@ public final class Setting<T> {
   /** The configuration syntax and Java type of a value. */
   public enum Kind {
     /** A {@code String}. */
-    TEXT(String.class, "a text"),
+    STRING(String.class, "a text"),
     /** A {@code List<String>}. */
-    TEXTS(List.class, "a list of texts"),
+    STRING_LIST(List.class, "a list of texts"),
     /** A {@code Long}. */
     NUMBER(Long.class, "a whole number"),
     /** A {@code Long} number of bytes, such as {@code 1048576}, {@code 64KiB} or {@code 1MiB}. */
@@ -34,81 +34,81 @@ public final class Setting<T> {
     /** A {@code Duration}, such as {@code 1m30s} or {@code 500ms}. */
     DURATION(Duration.class, "a duration such as 10s"),
     /** A {@code Boolean}. */
-    SWITCH(Boolean.class, "true or false");
+    BOOLEAN(Boolean.class, "true or false");
 
     private final Class<?> type;
-    private final String inWords;
+    private final String description;
 
-    Kind(Class<?> type, String inWords) {
+    Kind(Class<?> type, String description) {
       this.type = type;
-      this.inWords = inWords;
+      this.description = description;
     }
 
     /** Returns a phrase that describes valid values, for error messages. */
-    public String inWords() {
-      return inWords;
+    public String description() {
+      return description;
     }
   }
 
   private final String name;
   private final Kind kind;
   private final String description;
-  private final @Nullable T fallback;
-  private final Predicate<T> fits;
+  private final @Nullable T defaultValue;
+  private final Predicate<T> validator;
   private final String expected;
 
   private Setting(
       String name,
       Kind kind,
       String description,
-      @Nullable T fallback,
-      Predicate<T> fits,
+      @Nullable T defaultValue,
+      Predicate<T> validator,
       String expected) {
     this.name = name;
     this.kind = kind;
     this.description = description;
-    this.fallback = fallback;
-    this.fits = fits;
+    this.defaultValue = defaultValue;
+    this.validator = validator;
     this.expected = expected;
   }
 
   /** Defines a required string setting. */
-  public static Setting<String> text(String name, String description) {
-    return simple(name, Kind.TEXT, description);
+  public static Setting<String> string(String name, String description) {
+    return required(name, Kind.STRING, description);
   }
 
   /** Defines a required setting that is a list of strings. */
-  public static Setting<List<String>> texts(String name, String description) {
-    return simple(name, Kind.TEXTS, description);
+  public static Setting<List<String>> stringList(String name, String description) {
+    return required(name, Kind.STRING_LIST, description);
   }
 
   /** Defines a required integer setting. */
   public static Setting<Long> number(String name, String description) {
-    return simple(name, Kind.NUMBER, description);
+    return required(name, Kind.NUMBER, description);
   }
 
   /** Defines a required size setting, in bytes. */
   public static Setting<Long> size(String name, String description) {
-    return simple(name, Kind.SIZE, description);
+    return required(name, Kind.SIZE, description);
   }
 
   /** Defines a required duration setting. */
   public static Setting<Duration> duration(String name, String description) {
-    return simple(name, Kind.DURATION, description);
+    return required(name, Kind.DURATION, description);
   }
 
   /** Defines a required boolean setting. */
-  public static Setting<Boolean> onOff(String name, String description) {
-    return simple(name, Kind.SWITCH, description);
+  public static Setting<Boolean> bool(String name, String description) {
+    return required(name, Kind.BOOLEAN, description);
   }
 
-  private static <T> Setting<T> simple(String name, Kind kind, String description) {
-    return new Setting<>(name, kind, description, null, _ -> true, kind.inWords());
+  private static <T> Setting<T> required(String name, Kind kind, String description) {
+    return new Setting<>(name, kind, description, null, _ -> true, kind.description());
   }
 
   /** Returns a copy that is optional and has the given default. */
-  public Setting<T> orElse(T value) {
-    return new Setting<>(name, kind, description, value, fits, expected);
+  public Setting<T> withDefault(T value) {
+    return new Setting<>(name, kind, description, value, validator, expected);
   }
 
   /**
@@ -116,8 +116,8 @@ public final class Setting<T> {
    *
    * @param expected describes valid values in error messages, such as {@code a number from 1 to 10}
    */
-  public Setting<T> checked(Predicate<T> fits, String expected) {
-    return new Setting<>(name, kind, description, fallback, fits, expected);
+  public Setting<T> withValidator(Predicate<T> validator, String expected) {
+    return new Setting<>(name, kind, description, defaultValue, validator, expected);
   }
 
   /** Returns the configuration key, in lower camel case. */
@@ -137,24 +137,24 @@ public final class Setting<T> {
 
   /** Returns whether the setting has no default. */
   public boolean isRequired() {
-    return fallback == null;
+    return defaultValue == null;
   }
 
   /** Returns the default, or null if the setting is required. */
-  @Nullable T fallback() {
-    return fallback;
+  @Nullable T defaultValue() {
+    return defaultValue;
   }
 
   /** Returns a description of the valid values if the value is invalid, or empty otherwise. */
-  public Optional<String> objection(Object value) {
-    return kind.type.isInstance(value) && fits.test(typed(value))
+  public Optional<String> validate(Object value) {
+    return kind.type.isInstance(value) && validator.test(cast(value))
         ? Optional.empty()
         : Optional.of(expected);
   }
 
-  /** Casts a value that has passed {@link #objection}. */
+  /** Casts a value that has passed {@link #validate}. */
   @SuppressWarnings("unchecked")
-  T typed(Object value) {
+  T cast(Object value) {
     return (T) value;
   }
 }

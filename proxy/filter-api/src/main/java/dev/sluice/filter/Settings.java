@@ -22,20 +22,23 @@ public final class Settings {
   /**
    * Validates the configured values and applies defaults.
    *
-   * @param known the settings of the filter type
-   * @param set the values by name, each of the Java type of its setting
+   * @param definitions the settings of the filter type
+   * @param configured the values by name, each of the Java type of its setting
    * @throws IllegalArgumentException if a setting is unknown, missing or invalid
    */
-  public static Settings of(List<Setting<?>> known, Map<String, ?> set) {
+  public static Settings of(List<Setting<?>> definitions, Map<String, ?> configured) {
     var values = new HashMap<String, Object>();
-    for (var setting : known) {
-      var value = set.containsKey(setting.name()) ? set.get(setting.name()) : setting.fallback();
+    for (var setting : definitions) {
+      var value =
+          configured.containsKey(setting.name())
+              ? configured.get(setting.name())
+              : setting.defaultValue();
       if (value == null) {
         throw new IllegalArgumentException(
             "expected the key '" + setting.name() + "', which is missing");
       }
       setting
-          .objection(value)
+          .validate(value)
           .ifPresent(
               expected -> {
                 throw new IllegalArgumentException(
@@ -43,10 +46,13 @@ public final class Settings {
               });
       values.put(setting.name(), value);
     }
-    for (var name : set.keySet()) {
+    for (var name : configured.keySet()) {
       if (!values.containsKey(name)) {
         throw new IllegalArgumentException(
-            "expected one of " + known.stream().map(Setting::name).toList() + ", found " + name);
+            "expected one of "
+                + definitions.stream().map(Setting::name).toList()
+                + ", found "
+                + name);
       }
     }
     return new Settings(Map.copyOf(values));
@@ -54,7 +60,7 @@ public final class Settings {
 
   /** Returns the value of one of the filter type's settings. */
   public <T> T get(Setting<T> setting) {
-    return setting.typed(Objects.requireNonNull(values.get(setting.name()), setting.name()));
+    return setting.cast(Objects.requireNonNull(values.get(setting.name()), setting.name()));
   }
 
   /**

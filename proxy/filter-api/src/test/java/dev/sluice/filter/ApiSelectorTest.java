@@ -11,52 +11,52 @@ class ApiSelectorTest {
   private static final short METADATA = ApiKeys.METADATA.id;
 
   @Test
-  void nothing_wants_nothing() {
-    assertThat(ApiSelector.NOTHING.isNothing()).isTrue();
-    assertThat(ApiSelector.NOTHING.request(METADATA, (short) 0)).isFalse();
+  void shouldMatchNothingWhenEmpty() {
+    assertThat(ApiSelector.NONE.isEmpty()).isTrue();
+    assertThat(ApiSelector.NONE.matchesRequest(METADATA, (short) 0)).isFalse();
   }
 
   @Test
-  void directions_are_told_apart() {
-    var wanted = ApiSelector.NOTHING.andRequests(ApiKeys.METADATA);
-    assertThat(wanted.request(METADATA, (short) 12)).isTrue();
-    assertThat(wanted.response(METADATA, (short) 12)).isFalse();
-    assertThat(wanted.isNothing()).isFalse();
+  void shouldDistinguishRequestsFromResponses() {
+    var selector = ApiSelector.NONE.withRequests(ApiKeys.METADATA);
+    assertThat(selector.matchesRequest(METADATA, (short) 12)).isTrue();
+    assertThat(selector.matchesResponse(METADATA, (short) 12)).isFalse();
+    assertThat(selector.isEmpty()).isFalse();
   }
 
   @Test
-  void versions_are_told_apart() {
-    var wanted = ApiSelector.NOTHING.andResponses(ApiKeys.FETCH, 4, 12);
-    assertThat(wanted.response(ApiKeys.FETCH.id, (short) 3)).isFalse();
-    assertThat(wanted.response(ApiKeys.FETCH.id, (short) 4)).isTrue();
-    assertThat(wanted.response(ApiKeys.FETCH.id, (short) 12)).isTrue();
-    assertThat(wanted.response(ApiKeys.FETCH.id, (short) 13)).isFalse();
+  void shouldMatchOnlySelectedVersions() {
+    var selector = ApiSelector.NONE.withResponses(ApiKeys.FETCH, 4, 12);
+    assertThat(selector.matchesResponse(ApiKeys.FETCH.id, (short) 3)).isFalse();
+    assertThat(selector.matchesResponse(ApiKeys.FETCH.id, (short) 4)).isTrue();
+    assertThat(selector.matchesResponse(ApiKeys.FETCH.id, (short) 12)).isTrue();
+    assertThat(selector.matchesResponse(ApiKeys.FETCH.id, (short) 13)).isFalse();
   }
 
   @Test
-  void a_union_wants_what_either_wants_and_changes_neither() {
-    var one = ApiSelector.NOTHING.andRequests(ApiKeys.FETCH, 4, 12);
-    var other =
-        ApiSelector.NOTHING.andRequests(ApiKeys.STREAMS_GROUP_DESCRIBE).andResponses(ApiKeys.FETCH);
-    var both = one.or(other);
-    assertThat(both.request(ApiKeys.FETCH.id, (short) 4)).isTrue();
-    assertThat(both.request(ApiKeys.STREAMS_GROUP_DESCRIBE.id, (short) 0)).isTrue();
-    assertThat(both.response(ApiKeys.FETCH.id, (short) 4)).isTrue();
-    assertThat(one.request(ApiKeys.STREAMS_GROUP_DESCRIBE.id, (short) 0)).isFalse();
+  void shouldCombineSelectorsWithoutModifyingThem() {
+    var first = ApiSelector.NONE.withRequests(ApiKeys.FETCH, 4, 12);
+    var second =
+        ApiSelector.NONE.withRequests(ApiKeys.STREAMS_GROUP_DESCRIBE).withResponses(ApiKeys.FETCH);
+    var union = first.or(second);
+    assertThat(union.matchesRequest(ApiKeys.FETCH.id, (short) 4)).isTrue();
+    assertThat(union.matchesRequest(ApiKeys.STREAMS_GROUP_DESCRIBE.id, (short) 0)).isTrue();
+    assertThat(union.matchesResponse(ApiKeys.FETCH.id, (short) 4)).isTrue();
+    assertThat(first.matchesRequest(ApiKeys.STREAMS_GROUP_DESCRIBE.id, (short) 0)).isFalse();
   }
 
   @Test
-  void nonsense_is_not_wanted() {
-    var wanted = ApiSelector.NOTHING.andRequests(ApiKeys.METADATA);
-    assertThat(wanted.request((short) -1, (short) 0)).isFalse();
-    assertThat(wanted.request(Short.MAX_VALUE, (short) 0)).isFalse();
-    assertThat(wanted.request(METADATA, (short) -1)).isFalse();
-    assertThat(wanted.request(METADATA, (short) 64)).isFalse();
+  void shouldNotMatchOutOfRangeKeysOrVersions() {
+    var selector = ApiSelector.NONE.withRequests(ApiKeys.METADATA);
+    assertThat(selector.matchesRequest((short) -1, (short) 0)).isFalse();
+    assertThat(selector.matchesRequest(Short.MAX_VALUE, (short) 0)).isFalse();
+    assertThat(selector.matchesRequest(METADATA, (short) -1)).isFalse();
+    assertThat(selector.matchesRequest(METADATA, (short) 64)).isFalse();
   }
 
   @Test
-  void versions_that_cannot_be_are_refused() {
-    assertThatThrownBy(() -> ApiSelector.NOTHING.andRequests(ApiKeys.METADATA, 3, 2))
+  void shouldRejectInvertedVersionRange() {
+    assertThatThrownBy(() -> ApiSelector.NONE.withRequests(ApiKeys.METADATA, 3, 2))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("oldest first");
   }

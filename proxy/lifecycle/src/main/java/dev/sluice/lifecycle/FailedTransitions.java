@@ -1,31 +1,31 @@
 package dev.sluice.lifecycle;
 
-import static dev.sluice.lifecycle.Steps.because;
-import static dev.sluice.lifecycle.Steps.notNewer;
-import static dev.sluice.lifecycle.Steps.noted;
-import static dev.sluice.lifecycle.Steps.outdated;
-import static dev.sluice.lifecycle.Steps.refusedNow;
-import static dev.sluice.lifecycle.Steps.stayed;
+import static dev.sluice.lifecycle.TransitionResults.ignored;
+import static dev.sluice.lifecycle.TransitionResults.invalidState;
+import static dev.sluice.lifecycle.TransitionResults.reason;
+import static dev.sluice.lifecycle.TransitionResults.staleEvent;
+import static dev.sluice.lifecycle.TransitionResults.staleGeneration;
+import static dev.sluice.lifecycle.TransitionResults.updated;
 
 import dev.sluice.lifecycle.LifecycleEvent.BarrierOpened;
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
 import dev.sluice.lifecycle.LifecycleEvent.DeadlinePassed;
-import dev.sluice.lifecycle.LifecycleEvent.DrainAsked;
+import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.lifecycle.LifecycleEvent.Prepared;
 import dev.sluice.lifecycle.LifecycleEvent.Quiesced;
 import dev.sluice.lifecycle.LifecycleEvent.ReloadCancelled;
-import dev.sluice.lifecycle.LifecycleEvent.RemovalAsked;
-import dev.sluice.lifecycle.LifecycleEvent.RetryAsked;
+import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
-import dev.sluice.lifecycle.LifecycleEvent.ShutdownAsked;
-import dev.sluice.lifecycle.LifecycleEvent.SwitchAsked;
+import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
+import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
+import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.TransitionReason.Code;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
-import dev.sluice.lifecycle.VirtualClusterState.Ending;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
-import dev.sluice.lifecycle.VirtualClusterState.SetUp;
+import dev.sluice.lifecycle.VirtualClusterState.Setup;
+import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -37,75 +37,82 @@ final class FailedTransitions {
 
   private FailedTransitions() {}
 
-  static TransitionResult on(Failed now, LifecycleEvent event) {
+  static TransitionResult handle(Failed state, LifecycleEvent event) {
     return switch (event) {
-      case ConfigurationAccepted(int generation) -> reconfigured(now, generation);
-      case RetryAsked _ ->
-          setUp(
-              now,
-              new Initializing(now.generation(), 1, new SetUp.Fresh(), now.barrier()),
-              because(Code.RETRY_ASKED, "It is tried again, as asked."));
-      case RetryDue(Instant scheduledFor) -> retryDue(now, scheduledFor);
-      case RemovalAsked _ ->
-          stopped(
-              now, Ending.REMOVED, because(Code.REMOVED, "It was removed while it had failed."));
-      case ShutdownAsked _ ->
-          stopped(
-              now,
-              Ending.SHUT_DOWN,
-              because(Code.SHUTDOWN, "The proxy shuts down while it had failed."));
-      case BarrierOpened _ -> barrierOpened(now);
-      case DrainAsked _ -> refusedNow("It has failed: nobody is served who could be drained.");
-      case SwitchAsked _, ReloadCancelled _ ->
-          refusedNow("It has failed: there is nothing beside it to switch to or to give up.");
-      case Prepared _, PrepareFailed _, Quiesced _, DeadlinePassed _ -> outdated();
+      case ConfigurationAccepted(int generation) -> onConfigurationAccepted(state, generation);
+      case RetryRequested _ ->
+          initialize(
+              state,
+              new Initializing(state.generation(), 1, new Setup.Fresh(), state.barrier()),
+              reason(Code.RETRY_ASKED, "It is tried again, as asked."));
+      case RetryDue(Instant scheduledFor) -> onRetryDue(state, scheduledFor);
+      case RemovalRequested _ ->
+          stop(
+              state,
+              StopReason.REMOVED,
+              reason(Code.REMOVED, "It was removed while it had failed."));
+      case ShutdownRequested _ ->
+          stop(
+              state,
+              StopReason.SHUT_DOWN,
+              reason(Code.SHUTDOWN, "The proxy shuts down while it had failed."));
+      case BarrierOpened _ -> onBarrierOpened(state);
+      case DrainRequested _ ->
+          invalidState("It has failed: nobody is served who could be drained.");
+      case SwitchRequested _, ReloadCancelled _ ->
+          invalidState("It has failed: there is nothing beside it to switch to or to give up.");
+      case Prepared _, PrepareFailed _, Quiesced _, DeadlinePassed _ -> staleEvent();
     };
   }
 
-  private static TransitionResult reconfigured(Failed now, int generation) {
-    if (generation <= now.generation()) {
-      return notNewer(generation, now);
+  private static TransitionResult onConfigurationAccepted(Failed state, int generation) {
+    if (generation <= state.generation()) {
+      return staleGeneration(generation, state);
     }
-    return setUp(
-        now,
-        new Initializing(generation, 1, new SetUp.Fresh(), now.barrier()),
-        because(Code.CONFIGURATION_CHANGED, "It is tried with another configuration."));
+    return initialize(
+        state,
+        new Initializing(generation, 1, new Setup.Fresh(), state.barrier()),
+        reason(Code.CONFIGURATION_CHANGED, "It is tried with another configuration."));
   }
 
   /** Starts the currently scheduled retry and ignores stale timers. */
-  private static TransitionResult retryDue(Failed now, Instant scheduledFor) {
-    if (!now.recovery().equals(new RetryDecision.RetryAt(scheduledFor))) {
-      return outdated();
+  private static TransitionResult onRetryDue(Failed state, Instant scheduledFor) {
+    if (!state.retryDecision().equals(new RetryDecision.RetryAt(scheduledFor))) {
+      return staleEvent();
     }
-    int attempt = now.attempts() + 1;
-    return Steps.moved(
-        new Initializing(now.generation(), attempt, new SetUp.Fresh(), now.barrier()),
-        because(Code.RETRY_DUE, "It is tried again: attempt " + attempt + "."),
-        new LifecycleAction.PrepareGeneration(now.generation(), attempt));
+    int attempt = state.attempts() + 1;
+    return TransitionResults.transitioned(
+        new Initializing(state.generation(), attempt, new Setup.Fresh(), state.barrier()),
+        reason(Code.RETRY_DUE, "It is tried again: attempt " + attempt + "."),
+        new LifecycleAction.PrepareGeneration(state.generation(), attempt));
   }
 
-  private static TransitionResult setUp(Failed now, Initializing next, TransitionReason reason) {
-    var actions = cancelled(now);
+  private static TransitionResult initialize(
+      Failed state, Initializing next, TransitionReason reason) {
+    var actions = cancelRetryActions(state);
     actions.add(new LifecycleAction.PrepareGeneration(next.generation(), next.attempt()));
-    return new TransitionResult.Moved(next, actions, reason);
+    return new TransitionResult.Transitioned(next, actions, reason);
   }
 
-  private static TransitionResult stopped(Failed now, Ending ending, TransitionReason reason) {
-    return new TransitionResult.Moved(
-        new Stopped(now.generation(), ending, Optional.of(now.failure())), cancelled(now), reason);
+  private static TransitionResult stop(
+      Failed state, StopReason stopReason, TransitionReason reason) {
+    return new TransitionResult.Transitioned(
+        new Stopped(state.generation(), stopReason, Optional.of(state.failure())),
+        cancelRetryActions(state),
+        reason);
   }
 
-  private static TransitionResult barrierOpened(Failed now) {
-    return now.barrier() == Barrier.OPEN
-        ? stayed(Code.ALREADY_SO, "No barrier holds it back.")
-        : noted(
-            new Failed(now.failure(), now.recovery(), Barrier.OPEN),
-            because(Code.BARRIER_OPENED, "Once retried it serves as soon as it is prepared."));
+  private static TransitionResult onBarrierOpened(Failed state) {
+    return state.barrier() == Barrier.OPEN
+        ? ignored(Code.ALREADY_SO, "No barrier holds it back.")
+        : updated(
+            new Failed(state.failure(), state.retryDecision(), Barrier.OPEN),
+            reason(Code.BARRIER_OPENED, "Once retried it serves as soon as it is prepared."));
   }
 
-  private static List<LifecycleAction> cancelled(Failed now) {
+  private static List<LifecycleAction> cancelRetryActions(Failed state) {
     var actions = new ArrayList<LifecycleAction>();
-    if (now.recovery() instanceof RetryDecision.RetryAt) {
+    if (state.retryDecision() instanceof RetryDecision.RetryAt) {
       actions.add(new LifecycleAction.CancelRetry());
     }
     return actions;

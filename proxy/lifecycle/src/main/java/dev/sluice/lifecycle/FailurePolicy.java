@@ -26,34 +26,37 @@ public record FailurePolicy(Serve serve, Optional<Retry> retry) {
    * Decides whether and when to retry a failed initialization.
    *
    * @param attempt the failed attempt, starting at 1
-   * @param at the time of the failure
-   * @param chance a random value in [0, 1) that keeps clusters that failed together from retrying
+   * @param failedAt the time of the failure
+   * @param jitter a random value in [0, 1) that keeps clusters that failed together from retrying
    *     together
    */
-  public RetryDecision recoveryAfter(int attempt, Instant at, double chance) {
+  public RetryDecision decideRetry(int attempt, Instant failedAt, double jitter) {
     return retry
-        .filter(some -> some.maxRetries() == Retry.UNLIMITED || attempt <= some.maxRetries())
+        .filter(config -> config.maxRetries() == Retry.UNLIMITED || attempt <= config.maxRetries())
         .<RetryDecision>map(
-            some -> new RetryDecision.RetryAt(at.plus(some.delayAfter(attempt, chance))))
+            config -> new RetryDecision.RetryAt(failedAt.plus(config.delayAfter(attempt, jitter))))
         .orElseGet(RetryDecision.Exhausted::new);
   }
 
   /**
    * Returns the proxy-wide consequences of a transition. Only entering the failed state has any.
    */
-  public Aftermath after(TransitionResult step) {
-    if (!(step
+  public FailureOutcome evaluate(TransitionResult result) {
+    if (!(result
         instanceof
-        TransitionResult.Moved(VirtualClusterState.Failed failed, _, TransitionReason reason))) {
-      return Aftermath.NOTHING;
+        TransitionResult.Transitioned(
+            VirtualClusterState.Failed failed,
+            _,
+            TransitionReason reason))) {
+      return FailureOutcome.NO_ACTION;
     }
-    if (failed.recovery() instanceof RetryDecision.RetryAt) {
-      return new Aftermath(List.of(Escalation.FAILED), false, reason.sentence());
+    if (failed.retryDecision() instanceof RetryDecision.RetryAt) {
+      return new FailureOutcome(List.of(Escalation.FAILED), false, reason.message());
     }
-    return new Aftermath(
+    return new FailureOutcome(
         List.of(Escalation.FAILED, Escalation.RETRIES_EXHAUSTED),
         serve == Serve.NONE,
-        reason.sentence());
+        reason.message());
   }
 
   /** A failure notification. */
@@ -68,15 +71,16 @@ public record FailurePolicy(Serve serve, Optional<Retry> retry) {
    * The consequences of a cluster failure.
    *
    * @param escalations the notifications to send, in order
-   * @param shutsProxyDown whether the proxy shuts down gracefully with exit code 1
+   * @param shutdownRequired whether the proxy shuts down gracefully with exit code 1
    * @param cause the failure message, or an empty string if there was no failure
    */
-  public record Aftermath(List<Escalation> escalations, boolean shutsProxyDown, String cause) {
+  public record FailureOutcome(
+      List<Escalation> escalations, boolean shutdownRequired, String cause) {
 
     /** The outcome of any transition that does not enter the failed state. */
-    public static final Aftermath NOTHING = new Aftermath(List.of(), false, "");
+    public static final FailureOutcome NO_ACTION = new FailureOutcome(List.of(), false, "");
 
-    public Aftermath {
+    public FailureOutcome {
       escalations = List.copyOf(escalations);
     }
   }
@@ -118,14 +122,14 @@ public record FailurePolicy(Serve serve, Optional<Retry> retry) {
     }
 
     /** Returns between 50% and 100% of the exponential backoff. */
-    Duration delayAfter(int attempt, double chance) {
-      var full = backoff;
-      for (int doubled = 1; doubled < attempt && full.compareTo(maxBackoff) < 0; doubled++) {
-        full = full.multipliedBy(2);
+    Duration delayAfter(int attempt, double jitter) {
+      var delay = backoff;
+      for (int i = 1; i < attempt && delay.compareTo(maxBackoff) < 0; i++) {
+        delay = delay.multipliedBy(2);
       }
-      long nanos = (full.compareTo(maxBackoff) < 0 ? full : maxBackoff).toNanos();
+      long nanos = (delay.compareTo(maxBackoff) < 0 ? delay : maxBackoff).toNanos();
       long half = nanos / 2;
-      return Duration.ofNanos(half + (long) (half * chance));
+      return Duration.ofNanos(half + (long) (half * jitter));
     }
   }
 }

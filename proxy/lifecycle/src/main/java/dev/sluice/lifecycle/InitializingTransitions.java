@@ -1,39 +1,39 @@
 package dev.sluice.lifecycle;
 
-import static dev.sluice.lifecycle.Steps.because;
-import static dev.sluice.lifecycle.Steps.moved;
-import static dev.sluice.lifecycle.Steps.notNewer;
-import static dev.sluice.lifecycle.Steps.noted;
-import static dev.sluice.lifecycle.Steps.outdated;
-import static dev.sluice.lifecycle.Steps.refused;
-import static dev.sluice.lifecycle.Steps.refusedBy;
-import static dev.sluice.lifecycle.Steps.refusedNow;
-import static dev.sluice.lifecycle.Steps.stayed;
+import static dev.sluice.lifecycle.TransitionResults.ignored;
+import static dev.sluice.lifecycle.TransitionResults.invalidState;
+import static dev.sluice.lifecycle.TransitionResults.reason;
+import static dev.sluice.lifecycle.TransitionResults.rejected;
+import static dev.sluice.lifecycle.TransitionResults.rejectedInState;
+import static dev.sluice.lifecycle.TransitionResults.staleEvent;
+import static dev.sluice.lifecycle.TransitionResults.staleGeneration;
+import static dev.sluice.lifecycle.TransitionResults.transitioned;
+import static dev.sluice.lifecycle.TransitionResults.updated;
 
 import dev.sluice.lifecycle.LifecycleEvent.BarrierOpened;
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
 import dev.sluice.lifecycle.LifecycleEvent.DeadlinePassed;
-import dev.sluice.lifecycle.LifecycleEvent.DrainAsked;
+import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.lifecycle.LifecycleEvent.Prepared;
 import dev.sluice.lifecycle.LifecycleEvent.Quiesced;
 import dev.sluice.lifecycle.LifecycleEvent.ReloadCancelled;
-import dev.sluice.lifecycle.LifecycleEvent.RemovalAsked;
-import dev.sluice.lifecycle.LifecycleEvent.RetryAsked;
+import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
-import dev.sluice.lifecycle.LifecycleEvent.ShutdownAsked;
-import dev.sluice.lifecycle.LifecycleEvent.SwitchAsked;
+import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
+import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
+import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.TransitionReason.Code;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
-import dev.sluice.lifecycle.VirtualClusterState.Change;
-import dev.sluice.lifecycle.VirtualClusterState.Ending;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
+import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
-import dev.sluice.lifecycle.VirtualClusterState.SetUp.AfterDrain;
-import dev.sluice.lifecycle.VirtualClusterState.SetUp.Fresh;
-import dev.sluice.lifecycle.VirtualClusterState.SetUp.RollBack;
+import dev.sluice.lifecycle.VirtualClusterState.Setup.AfterDrain;
+import dev.sluice.lifecycle.VirtualClusterState.Setup.Fresh;
+import dev.sluice.lifecycle.VirtualClusterState.Setup.Rollback;
+import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.util.Optional;
 
@@ -42,151 +42,152 @@ final class InitializingTransitions {
 
   private InitializingTransitions() {}
 
-  static TransitionResult on(Initializing now, LifecycleEvent event) {
+  static TransitionResult handle(Initializing state, LifecycleEvent event) {
     return switch (event) {
-      case ConfigurationAccepted(int generation) -> newer(now, generation);
-      case Prepared answer -> prepared(now, answer);
-      case PrepareFailed answer -> prepareFailed(now, answer);
-      case BarrierOpened _ -> barrierOpened(now);
-      case SwitchAsked _, ReloadCancelled _ ->
-          refusedNow("It is being set up: there is nothing beside it to switch to or to give up.");
-      case RetryAsked _ -> refusedBy(now, "It is being set up already.");
-      case DrainAsked _ ->
-          refusedBy(now, "It is being set up: nobody is served who could be drained.");
-      case RemovalAsked _ ->
-          stopped(
-              now,
-              Ending.REMOVED,
-              because(Code.REMOVED, "It was removed before its set-up ended."));
-      case ShutdownAsked _ ->
-          stopped(
-              now,
-              Ending.SHUT_DOWN,
-              because(Code.SHUTDOWN, "The proxy shuts down before its set-up ended."));
-      case RetryDue _, Quiesced _, DeadlinePassed _ -> outdated();
+      case ConfigurationAccepted(int generation) -> onConfigurationAccepted(state, generation);
+      case Prepared completion -> onPrepared(state, completion);
+      case PrepareFailed completion -> onPrepareFailed(state, completion);
+      case BarrierOpened _ -> onBarrierOpened(state);
+      case SwitchRequested _, ReloadCancelled _ ->
+          invalidState(
+              "It is being set up: there is nothing beside it to switch to or to give up.");
+      case RetryRequested _ -> rejectedInState(state, "It is being set up already.");
+      case DrainRequested _ ->
+          rejectedInState(state, "It is being set up: nobody is served who could be drained.");
+      case RemovalRequested _ ->
+          stop(
+              state,
+              StopReason.REMOVED,
+              reason(Code.REMOVED, "It was removed before its set-up ended."));
+      case ShutdownRequested _ ->
+          stop(
+              state,
+              StopReason.SHUT_DOWN,
+              reason(Code.SHUTDOWN, "The proxy shuts down before its set-up ended."));
+      case RetryDue _, Quiesced _, DeadlinePassed _ -> staleEvent();
     };
   }
 
-  private static TransitionResult newer(Initializing now, int generation) {
-    if (now.setUp() instanceof RollBack) {
-      return refused(
+  private static TransitionResult onConfigurationAccepted(Initializing state, int generation) {
+    if (state.setup() instanceof Rollback) {
+      return rejected(
           Code.UNDER_RELOAD,
-          "It goes back to generation " + now.generation() + ": ask again when it serves.");
+          "It goes back to generation " + state.generation() + ": ask again when it serves.");
     }
-    if (generation <= now.generation()) {
-      return notNewer(generation, now);
+    if (generation <= state.generation()) {
+      return staleGeneration(generation, state);
     }
-    var barrier = now.barrier() == Barrier.REACHED ? Barrier.CLOSED : now.barrier();
-    return moved(
-        new Initializing(generation, 1, now.setUp(), barrier),
-        because(
+    var barrier = state.barrier() == Barrier.REACHED ? Barrier.CLOSED : state.barrier();
+    return transitioned(
+        new Initializing(generation, 1, state.setup(), barrier),
+        reason(
             Code.CONFIGURATION_CHANGED,
-            "A newer configuration arrived: generation " + now.generation() + " is given up."),
-        new LifecycleAction.AbandonSetUp(now.generation()),
+            "A newer configuration arrived: generation " + state.generation() + " is given up."),
+        new LifecycleAction.AbortSetup(state.generation()),
         new LifecycleAction.PrepareGeneration(generation, 1));
   }
 
-  private static TransitionResult prepared(Initializing now, Prepared answer) {
-    if (!expects(now, answer.generation(), answer.attempt())) {
-      return outdated();
+  private static TransitionResult onPrepared(Initializing state, Prepared event) {
+    if (!isCurrentAttempt(state, event.generation(), event.attempt())) {
+      return staleEvent();
     }
-    var serving = new Serving(now.generation(), Change.NONE);
-    var admit = new LifecycleAction.AdmitClients(now.generation());
-    return switch (now.setUp()) {
-      case Fresh _ when now.barrier() == Barrier.CLOSED ->
-          noted(
-              new Initializing(now.generation(), now.attempt(), now.setUp(), Barrier.REACHED),
-              because(
+    var serving = new Serving(state.generation(), GenerationChange.NONE);
+    var admit = new LifecycleAction.AdmitClients(state.generation());
+    return switch (state.setup()) {
+      case Fresh _ when state.barrier() == Barrier.CLOSED ->
+          updated(
+              new Initializing(state.generation(), state.attempt(), state.setup(), Barrier.REACHED),
+              reason(
                   Code.PREPARED_AWAITING_OTHERS,
                   "It is prepared; no port accepts until every cluster is."));
-      case Fresh _ -> moved(serving, because(Code.PREPARED, "It is set up."), admit);
-      case AfterDrain after ->
-          moved(
+      case Fresh _ -> transitioned(serving, reason(Code.PREPARED, "It is set up."), admit);
+      case AfterDrain afterDrain ->
+          transitioned(
               serving,
-              because(Code.PREPARED, "Its new generation is in the place of the drained one."),
+              reason(Code.PREPARED, "Its new generation is in the place of the drained one."),
               admit,
-              new LifecycleAction.ReleaseGeneration(after.retained()));
-      case RollBack back ->
-          moved(
+              new LifecycleAction.ReleaseGeneration(afterDrain.retainedGeneration()));
+      case Rollback rollback ->
+          transitioned(
               serving,
-              because(
+              reason(
                   Code.ROLLED_BACK,
-                  "It is back on the generation that served before: " + back.cause().cause()),
+                  "It is back on the generation that served before: " + rollback.cause().cause()),
               admit);
     };
   }
 
-  private static TransitionResult prepareFailed(Initializing now, PrepareFailed answer) {
-    var failure = answer.failure();
-    if (!expects(now, failure.generation(), failure.attempt())) {
-      return outdated();
+  private static TransitionResult onPrepareFailed(Initializing state, PrepareFailed event) {
+    var failure = event.failure();
+    if (!isCurrentAttempt(state, failure.generation(), failure.attempt())) {
+      return staleEvent();
     }
-    return switch (now.setUp()) {
-      case Fresh _ -> failed(now, answer, because(Code.PREPARE_FAILED, failure.cause()));
-      case AfterDrain(int retained, Fallback fallback, var until)
+    return switch (state.setup()) {
+      case Fresh _ -> fail(state, event, reason(Code.PREPARE_FAILED, failure.cause()));
+      case AfterDrain(int retained, Fallback fallback, var holdUntil)
           when fallback == Fallback.ROLL_BACK ->
-          moved(
-              new Initializing(retained, 1, new RollBack(failure, until), now.barrier()),
-              because(
+          transitioned(
+              new Initializing(retained, 1, new Rollback(failure, holdUntil), state.barrier()),
+              reason(
                   Code.ROLLING_BACK,
-                  "Generation " + now.generation() + " is given up: " + failure.cause()),
-              new LifecycleAction.AbandonSetUp(now.generation()),
+                  "Generation " + state.generation() + " is given up: " + failure.cause()),
+              new LifecycleAction.AbortSetup(state.generation()),
               new LifecycleAction.RestoreGeneration(retained));
-      case AfterDrain _ -> failed(now, answer, because(Code.PREPARE_FAILED, failure.cause()));
-      case RollBack back ->
-          failed(
-              now,
-              answer,
-              because(
+      case AfterDrain _ -> fail(state, event, reason(Code.PREPARE_FAILED, failure.cause()));
+      case Rollback rollback ->
+          fail(
+              state,
+              event,
+              reason(
                   Code.ROLL_BACK_FAILED,
                   "The new generation failed: "
-                      + back.cause().cause()
+                      + rollback.cause().cause()
                       + " So did the one before it: "
                       + failure.cause()));
     };
   }
 
-  private static TransitionResult failed(
-      Initializing now, PrepareFailed answer, TransitionReason reason) {
-    var failed = new Failed(answer.failure(), answer.recovery(), now.barrier());
-    return switch (answer.recovery()) {
+  private static TransitionResult fail(
+      Initializing state, PrepareFailed event, TransitionReason reason) {
+    var failed = new Failed(event.failure(), event.retryDecision(), state.barrier());
+    return switch (event.retryDecision()) {
       case RetryDecision.Exhausted _ ->
-          moved(failed, reason, new LifecycleAction.ReleaseEverything());
+          transitioned(failed, reason, new LifecycleAction.ReleaseAll());
       case RetryDecision.RetryAt(var at) ->
-          moved(
+          transitioned(
               failed,
               reason,
-              new LifecycleAction.ReleaseEverything(),
+              new LifecycleAction.ReleaseAll(),
               new LifecycleAction.ScheduleRetry(at));
     };
   }
 
-  private static TransitionResult barrierOpened(Initializing now) {
-    return switch (now.barrier()) {
-      case OPEN -> stayed(Code.ALREADY_SO, "No barrier holds it back.");
+  private static TransitionResult onBarrierOpened(Initializing state) {
+    return switch (state.barrier()) {
+      case OPEN -> ignored(Code.ALREADY_SO, "No barrier holds it back.");
       case CLOSED ->
-          noted(
-              new Initializing(now.generation(), now.attempt(), now.setUp(), Barrier.OPEN),
-              because(Code.BARRIER_OPENED, "It serves as soon as it is prepared."));
+          updated(
+              new Initializing(state.generation(), state.attempt(), state.setup(), Barrier.OPEN),
+              reason(Code.BARRIER_OPENED, "It serves as soon as it is prepared."));
       case REACHED ->
-          moved(
-              new Serving(now.generation(), Change.NONE),
-              because(Code.BARRIER_OPENED, "Every cluster is prepared."),
-              new LifecycleAction.AdmitClients(now.generation()));
+          transitioned(
+              new Serving(state.generation(), GenerationChange.NONE),
+              reason(Code.BARRIER_OPENED, "Every cluster is prepared."),
+              new LifecycleAction.AdmitClients(state.generation()));
     };
   }
 
-  private static TransitionResult stopped(
-      Initializing now, Ending ending, TransitionReason reason) {
-    return moved(
-        new Stopped(now.generation(), ending, Optional.empty()),
+  private static TransitionResult stop(
+      Initializing state, StopReason stopReason, TransitionReason reason) {
+    return transitioned(
+        new Stopped(state.generation(), stopReason, Optional.empty()),
         reason,
-        new LifecycleAction.ReleaseEverything());
+        new LifecycleAction.ReleaseAll());
   }
 
-  private static boolean expects(Initializing now, int generation, int attempt) {
-    return now.barrier() != Barrier.REACHED
-        && now.generation() == generation
-        && now.attempt() == attempt;
+  private static boolean isCurrentAttempt(Initializing state, int generation, int attempt) {
+    return state.barrier() != Barrier.REACHED
+        && state.generation() == generation
+        && state.attempt() == attempt;
   }
 }

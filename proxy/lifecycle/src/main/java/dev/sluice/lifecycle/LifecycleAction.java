@@ -1,7 +1,7 @@
 package dev.sluice.lifecycle;
 
-import dev.sluice.lifecycle.VirtualClusterState.Purpose;
-import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import java.time.Instant;
 
 /**
@@ -34,17 +34,18 @@ public sealed interface LifecycleAction {
    * Switches generations in place or by handover. Completes with {@link LifecycleEvent.Quiesced}
    * once {@code from} has no connections, or with {@link LifecycleEvent.DeadlinePassed}.
    */
-  record TakeOver(int from, int to, Way way, Instant deadline) implements LifecycleAction {}
+  record TakeOver(int from, int to, SwitchMode mode, Instant deadline) implements LifecycleAction {}
 
   /**
    * Quiesces all connections. New connections are queued during a reload and are otherwise not
    * served. Completes with {@link LifecycleEvent.Quiesced} or {@link
    * LifecycleEvent.DeadlinePassed}.
    */
-  record Quiesce(int generation, Purpose purpose, Instant deadline) implements LifecycleAction {}
+  record Quiesce(int generation, DrainPurpose purpose, Instant deadline)
+      implements LifecycleAction {}
 
   /** Changes the purpose of the current drain and closes connections queued for a reload. */
-  record ChangePurpose(Purpose purpose) implements LifecycleAction {}
+  record ChangePurpose(DrainPurpose purpose) implements LifecycleAction {}
 
   /** Replaces the drain deadline with an earlier one. */
   record TightenDeadline(Instant deadline) implements LifecycleAction {}
@@ -52,19 +53,19 @@ public sealed interface LifecycleAction {
   /**
    * Closes the remaining connections of this and all earlier generations and reports the losses.
    */
-  record CutConnections(int generation) implements LifecycleAction {}
+  record ForceCloseConnections(int generation) implements LifecycleAction {}
 
   /**
    * Cancels the setup of a generation that is not serving and ignores its result. Releases its
    * resources, including any acquired before the cancellation takes effect.
    */
-  record AbandonSetUp(int generation) implements LifecycleAction {}
+  record AbortSetup(int generation) implements LifecycleAction {}
 
   /** Releases the resources of a generation that has finished serving. */
   record ReleaseGeneration(int generation) implements LifecycleAction {}
 
   /** Releases all of the cluster's sockets, queued connections and pending setups. */
-  record ReleaseEverything() implements LifecycleAction {}
+  record ReleaseAll() implements LifecycleAction {}
 
   /** Schedules a {@link LifecycleEvent.RetryDue} event that carries the given time. */
   record ScheduleRetry(Instant at) implements LifecycleAction {}

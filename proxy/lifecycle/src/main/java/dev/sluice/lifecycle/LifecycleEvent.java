@@ -1,7 +1,7 @@
 package dev.sluice.lifecycle;
 
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
-import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import java.time.Instant;
 
 /** A command or notification handled by the virtual cluster state machine. */
@@ -21,9 +21,9 @@ public sealed interface LifecycleEvent {
   /**
    * A generation could not be prepared, installed or restored.
    *
-   * @param recovery applies only if the cluster enters the failed state
+   * @param retryDecision applies only if the cluster enters the failed state
    */
-  record PrepareFailed(InitializationFailure failure, RetryDecision recovery)
+  record PrepareFailed(InitializationFailure failure, RetryDecision retryDecision)
       implements LifecycleEvent {}
 
   /** The startup barrier opened because all clusters are prepared. */
@@ -34,26 +34,26 @@ public sealed interface LifecycleEvent {
    *
    * @param deadline the time by which all connections must have left the previous generation
    */
-  record SwitchAsked(int generation, Way way, Fallback fallback, Instant deadline)
+  record SwitchRequested(int generation, SwitchMode mode, Fallback fallback, Instant deadline)
       implements LifecycleEvent {}
 
   /** An atomic reload was cancelled because another cluster could not be prepared. */
   record ReloadCancelled(int generation) implements LifecycleEvent {}
 
   /** The operator, or a reload with an unchanged configuration, requested a retry. */
-  record RetryAsked() implements LifecycleEvent {}
+  record RetryRequested() implements LifecycleEvent {}
 
   /** An automatic retry is due. */
   record RetryDue(Instant scheduledFor) implements LifecycleEvent {}
 
   /** The operator requested that the cluster drain and stop. */
-  record DrainAsked(Instant deadline) implements LifecycleEvent {}
+  record DrainRequested(Instant deadline) implements LifecycleEvent {}
 
   /** The cluster was removed from the configuration. */
-  record RemovalAsked(Instant deadline) implements LifecycleEvent {}
+  record RemovalRequested(Instant deadline) implements LifecycleEvent {}
 
   /** The proxy is shutting down. */
-  record ShutdownAsked(Instant deadline) implements LifecycleEvent {}
+  record ShutdownRequested(Instant deadline) implements LifecycleEvent {}
 
   /** The generation has no connections left. */
   record Quiesced(int generation) implements LifecycleEvent {}

@@ -3,10 +3,10 @@ package dev.sluice.lifecycle;
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
-import dev.sluice.lifecycle.VirtualClusterState.Ending;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
-import dev.sluice.lifecycle.VirtualClusterState.SetUp;
+import dev.sluice.lifecycle.VirtualClusterState.Setup;
+import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.time.Instant;
 import java.util.List;
@@ -19,10 +19,10 @@ import java.util.Optional;
  * @param name the virtual cluster name
  * @param since when the current kind of state was entered; a generation switch does not reset it
  * @param reason the reason for the last transition or update
- * @param newestGeneration the highest accepted generation, even if it never served
+ * @param latestGeneration the highest accepted generation, even if it never served
  * @param hasServed whether the cluster has served since it started
  * @param lastFailure the last setup failure, even if the cluster kept serving
- * @param former how the previous lifecycle ended, if the cluster was restarted
+ * @param previous how the previous lifecycle ended, if the cluster was restarted
  */
 public record LifecycleSnapshot(
     String name,
@@ -30,20 +30,20 @@ public record LifecycleSnapshot(
     Instant since,
     TransitionReason reason,
     TransitionHistory history,
-    int newestGeneration,
+    int latestGeneration,
     boolean hasServed,
     Optional<InitializationFailure> lastFailure,
-    Optional<Former> former) {
+    Optional<PreviousRun> previous) {
 
   /** Describes how the previous lifecycle ended. */
-  public record Former(Instant endedAt, Ending ending, TransitionReason reason) {}
+  public record PreviousRun(Instant stoppedAt, StopReason stopReason, TransitionReason reason) {}
 
   /** A snapshot and the result that produced it. The caller must execute the result's actions. */
-  public record Lived(LifecycleSnapshot life, TransitionResult step) {}
+  public record Update(LifecycleSnapshot snapshot, TransitionResult result) {}
 
   /** Starts a lifecycle. The result contains the action that prepares generation 1. */
-  public static Lived begin(String name, Barrier barrier, Instant at) {
-    return begin(name, barrier, at, Optional.empty());
+  public static Update start(String name, Barrier barrier, Instant at) {
+    return start(name, barrier, at, Optional.empty());
   }
 
   /**
@@ -51,7 +51,7 @@ public record LifecycleSnapshot(
    *
    * @throws IllegalStateException if the cluster is not stopped
    */
-  public Lived beginAgain(Barrier barrier, Instant at) {
+  public Update restart(Barrier barrier, Instant at) {
     if (!(state instanceof Stopped stopped)) {
       throw new IllegalStateException(
           "expected "
@@ -60,36 +60,38 @@ public record LifecycleSnapshot(
               + state.kind().label()
               + "; wait until it is stopped");
     }
-    return begin(name, barrier, at, Optional.of(new Former(since, stopped.ending(), reason)));
+    return start(
+        name, barrier, at, Optional.of(new PreviousRun(since, stopped.stopReason(), reason)));
   }
 
-  private static Lived begin(String name, Barrier barrier, Instant at, Optional<Former> former) {
+  private static Update start(
+      String name, Barrier barrier, Instant at, Optional<PreviousRun> previous) {
     var reason =
         new TransitionReason(
             TransitionReason.Code.FIRST_CONFIGURATION, "Its first configuration is set up.");
-    var state = new Initializing(1, 1, new SetUp.Fresh(), barrier);
-    var life =
+    var state = new Initializing(1, 1, new Setup.Fresh(), barrier);
+    var snapshot =
         new LifecycleSnapshot(
-            name, state, at, reason, TransitionHistory.EMPTY, 1, false, Optional.empty(), former);
-    return new Lived(
-        life,
-        new TransitionResult.Noted(
+            name, state, at, reason, TransitionHistory.EMPTY, 1, false, Optional.empty(), previous);
+    return new Update(
+        snapshot,
+        new TransitionResult.Updated(
             state, List.of(new LifecycleAction.PrepareGeneration(1, 1)), reason));
   }
 
   /** Returns the next snapshot and the actions to execute. */
-  public Lived on(LifecycleEvent event, Instant at) {
-    var step = LifecycleStateMachine.on(state, event);
-    return new Lived(after(step, event, at), step);
+  public Update handle(LifecycleEvent event, Instant at) {
+    var result = LifecycleStateMachine.handle(state, event);
+    return new Update(apply(result, event, at), result);
   }
 
   /** Returns the snapshot after a result that was computed elsewhere. */
-  public LifecycleSnapshot after(TransitionResult step, LifecycleEvent event, Instant at) {
-    return switch (step) {
-      case TransitionResult.Moved moved -> moved(moved, event, at);
-      case TransitionResult.Noted noted ->
-          changed(noted.state(), noted.reason(), history, event, at);
-      case TransitionResult.Stayed _, TransitionResult.Refused _ -> this;
+  public LifecycleSnapshot apply(TransitionResult result, LifecycleEvent event, Instant at) {
+    return switch (result) {
+      case TransitionResult.Transitioned transitioned -> withTransition(transitioned, event, at);
+      case TransitionResult.Updated updated ->
+          withState(updated.state(), updated.reason(), history, event, at);
+      case TransitionResult.Ignored _, TransitionResult.Rejected _ -> this;
     };
   }
 
@@ -100,33 +102,34 @@ public record LifecycleSnapshot(
 
   /** Returns the generation number for the next {@link ConfigurationAccepted} event. */
   public int nextGeneration() {
-    return newestGeneration + 1;
+    return latestGeneration + 1;
   }
 
-  private LifecycleSnapshot moved(TransitionResult.Moved moved, LifecycleEvent event, Instant at) {
-    var next = moved.state();
+  private LifecycleSnapshot withTransition(
+      TransitionResult.Transitioned transitioned, LifecycleEvent event, Instant at) {
+    var next = transitioned.state();
     var transition =
-        new Transition(at, state.kind(), next.kind(), moved.reason(), next.generation());
-    return changed(next, moved.reason(), history.with(transition), event, at);
+        new Transition(at, state.kind(), next.kind(), transitioned.reason(), next.generation());
+    return withState(next, transitioned.reason(), history.append(transition), event, at);
   }
 
-  private LifecycleSnapshot changed(
+  private LifecycleSnapshot withState(
       VirtualClusterState next,
-      TransitionReason why,
-      TransitionHistory entries,
+      TransitionReason nextReason,
+      TransitionHistory nextHistory,
       LifecycleEvent event,
       Instant at) {
     return new LifecycleSnapshot(
         name,
         next,
         next.kind() == state.kind() ? since : at,
-        why,
-        entries,
-        event instanceof ConfigurationAccepted(int accepted) ? accepted : newestGeneration,
+        nextReason,
+        nextHistory,
+        event instanceof ConfigurationAccepted(int accepted) ? accepted : latestGeneration,
         hasServed || next instanceof Serving,
         event instanceof PrepareFailed(InitializationFailure failure, _)
             ? Optional.of(failure)
             : lastFailure,
-        former);
+        previous);
   }
 }

@@ -17,13 +17,13 @@ public final class LifecycleStateMachine {
   private LifecycleStateMachine() {}
 
   /** Returns the result of an event in the given state. Never throws. */
-  public static TransitionResult on(VirtualClusterState state, LifecycleEvent event) {
+  public static TransitionResult handle(VirtualClusterState state, LifecycleEvent event) {
     return switch (state) {
-      case Initializing now -> InitializingTransitions.on(now, event);
-      case Serving now -> ServingTransitions.on(now, event);
-      case Draining now -> DrainingTransitions.on(now, event);
-      case Failed now -> FailedTransitions.on(now, event);
-      case Stopped now -> StoppedTransitions.on(now, event);
+      case Initializing current -> InitializingTransitions.handle(current, event);
+      case Serving current -> ServingTransitions.handle(current, event);
+      case Draining current -> DrainingTransitions.handle(current, event);
+      case Failed current -> FailedTransitions.handle(current, event);
+      case Stopped current -> StoppedTransitions.handle(current, event);
     };
   }
 }

@@ -1,7 +1,7 @@
 package dev.sluice.lifecycle;
 
-import dev.sluice.lifecycle.VirtualClusterState.Ending;
 import dev.sluice.lifecycle.VirtualClusterState.Kind;
+import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.util.Collection;
 import java.util.Locale;
@@ -22,22 +22,25 @@ public enum ProxyState {
   STOPPED;
 
   /** Derives the proxy state, ignoring removed clusters. */
-  public static ProxyState of(Collection<LifecycleSnapshot> lives) {
-    var counted = lives.stream().filter(life -> !hasEnded(life, Ending.REMOVED)).toList();
-    long serving = count(counted, Kind.SERVING);
-    long stopped = count(counted, Kind.STOPPED);
+  public static ProxyState of(Collection<LifecycleSnapshot> snapshots) {
+    var configured =
+        snapshots.stream()
+            .filter(snapshot -> !isStoppedWith(snapshot, StopReason.REMOVED))
+            .toList();
+    long serving = count(configured, Kind.SERVING);
+    long stopped = count(configured, Kind.STOPPED);
     if (serving > 0) {
-      return serving == counted.size() ? SERVING : PARTIAL;
+      return serving == configured.size() ? SERVING : PARTIAL;
     }
-    if (count(counted, Kind.DRAINING) > 0) {
+    if (count(configured, Kind.DRAINING) > 0) {
       return DRAINING;
     }
-    if (counted.stream().anyMatch(life -> hasEnded(life, Ending.SHUT_DOWN))
-        && stopped == counted.size()) {
+    if (configured.stream().anyMatch(snapshot -> isStoppedWith(snapshot, StopReason.SHUT_DOWN))
+        && stopped == configured.size()) {
       return STOPPED;
     }
-    return count(counted, Kind.INITIALIZING) > 0
-            && counted.stream().noneMatch(LifecycleSnapshot::hasServed)
+    return count(configured, Kind.INITIALIZING) > 0
+            && configured.stream().noneMatch(LifecycleSnapshot::hasServed)
         ? STARTING
         : UNAVAILABLE;
   }
@@ -47,11 +50,11 @@ public enum ProxyState {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  private static long count(Collection<LifecycleSnapshot> lives, Kind kind) {
-    return lives.stream().filter(life -> life.state().kind() == kind).count();
+  private static long count(Collection<LifecycleSnapshot> snapshots, Kind kind) {
+    return snapshots.stream().filter(snapshot -> snapshot.state().kind() == kind).count();
   }
 
-  private static boolean hasEnded(LifecycleSnapshot life, Ending ending) {
-    return life.state() instanceof Stopped stopped && stopped.ending() == ending;
+  private static boolean isStoppedWith(LifecycleSnapshot snapshot, StopReason stopReason) {
+    return snapshot.state() instanceof Stopped stopped && stopped.stopReason() == stopReason;
   }
 }

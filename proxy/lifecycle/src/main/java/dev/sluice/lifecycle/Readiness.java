@@ -1,12 +1,12 @@
 package dev.sluice.lifecycle;
 
+import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
 import dev.sluice.lifecycle.VirtualClusterState.Draining;
-import dev.sluice.lifecycle.VirtualClusterState.Ending;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
-import dev.sluice.lifecycle.VirtualClusterState.Purpose;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
-import dev.sluice.lifecycle.VirtualClusterState.SetUp;
+import dev.sluice.lifecycle.VirtualClusterState.Setup;
+import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -37,63 +37,68 @@ public record Readiness(boolean ready, List<String> reasons) {
    * Evaluates readiness. Removed and manually drained clusters are ignored. A reloading cluster
    * counts as ready until its deadline. A proxy that is shutting down is never ready.
    */
-  public static Readiness of(Policy policy, Collection<LifecycleSnapshot> lives, Instant now) {
-    var asked = lives.stream().filter(life -> isAskedFor(life.state())).toList();
+  public static Readiness of(Policy policy, Collection<LifecycleSnapshot> snapshots, Instant now) {
+    var required = snapshots.stream().filter(snapshot -> isRequired(snapshot.state())).toList();
     var reasons = new ArrayList<String>();
-    boolean shutsDown = false;
-    for (var life : asked) {
-      whyNot(life, now).ifPresent(reasons::add);
-      shutsDown |= isShuttingDown(life.state());
+    boolean shuttingDown = false;
+    for (var snapshot : required) {
+      notReadyReason(snapshot, now).ifPresent(reasons::add);
+      shuttingDown |= isShuttingDown(snapshot.state());
     }
-    if (asked.isEmpty()) {
+    if (required.isEmpty()) {
       return new Readiness(false, List.of("No virtual cluster is there to serve."));
     }
-    boolean enough =
+    boolean policyMet =
         switch (policy) {
           case ALL -> reasons.isEmpty();
-          case ANY -> reasons.size() < asked.size();
+          case ANY -> reasons.size() < required.size();
         };
-    return new Readiness(enough && !shutsDown, reasons);
+    return new Readiness(policyMet && !shuttingDown, reasons);
   }
 
-  private static boolean isAskedFor(VirtualClusterState state) {
+  private static boolean isRequired(VirtualClusterState state) {
     return switch (state) {
-      case Stopped stopped -> stopped.ending() == Ending.SHUT_DOWN;
+      case Stopped stopped -> stopped.stopReason() == StopReason.SHUT_DOWN;
       case Draining draining ->
-          draining.purpose() instanceof Purpose.Reload
-              || draining.purpose() instanceof Purpose.Shutdown;
+          draining.purpose() instanceof DrainPurpose.Reload
+              || draining.purpose() instanceof DrainPurpose.Shutdown;
       case Initializing _, Serving _, Failed _ -> true;
     };
   }
 
   private static boolean isShuttingDown(VirtualClusterState state) {
     return switch (state) {
-      case Draining draining -> draining.purpose() instanceof Purpose.Shutdown;
-      case Stopped stopped -> stopped.ending() == Ending.SHUT_DOWN;
+      case Draining draining -> draining.purpose() instanceof DrainPurpose.Shutdown;
+      case Stopped stopped -> stopped.stopReason() == StopReason.SHUT_DOWN;
       case Initializing _, Serving _, Failed _ -> false;
     };
   }
 
-  private static Optional<String> whyNot(LifecycleSnapshot life, Instant now) {
+  private static Optional<String> notReadyReason(LifecycleSnapshot snapshot, Instant now) {
     boolean ready =
-        switch (life.state()) {
+        switch (snapshot.state()) {
           case Serving _ -> true;
           case Draining draining ->
-              draining.purpose() instanceof Purpose.Reload && !now.isAfter(draining.deadline());
-          case Initializing initializing -> isWithinReload(initializing.setUp(), now);
+              draining.purpose() instanceof DrainPurpose.Reload
+                  && !now.isAfter(draining.deadline());
+          case Initializing initializing -> isWithinReloadDeadline(initializing.setup(), now);
           case Failed _, Stopped _ -> false;
         };
     return ready
         ? Optional.empty()
         : Optional.of(
-            life.name() + " is " + life.state().kind().label() + ": " + life.reason().sentence());
+            snapshot.name()
+                + " is "
+                + snapshot.state().kind().label()
+                + ": "
+                + snapshot.reason().message());
   }
 
-  private static boolean isWithinReload(SetUp setUp, Instant now) {
-    return switch (setUp) {
-      case SetUp.Fresh _ -> false;
-      case SetUp.AfterDrain after -> !now.isAfter(after.until());
-      case SetUp.RollBack back -> !now.isAfter(back.until());
+  private static boolean isWithinReloadDeadline(Setup setup, Instant now) {
+    return switch (setup) {
+      case Setup.Fresh _ -> false;
+      case Setup.AfterDrain afterDrain -> !now.isAfter(afterDrain.holdUntil());
+      case Setup.Rollback rollback -> !now.isAfter(rollback.holdUntil());
     };
   }
 }

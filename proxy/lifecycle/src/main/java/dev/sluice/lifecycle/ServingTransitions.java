@@ -1,36 +1,36 @@
 package dev.sluice.lifecycle;
 
-import static dev.sluice.lifecycle.Steps.because;
-import static dev.sluice.lifecycle.Steps.moved;
-import static dev.sluice.lifecycle.Steps.notNewer;
-import static dev.sluice.lifecycle.Steps.noted;
-import static dev.sluice.lifecycle.Steps.outdated;
-import static dev.sluice.lifecycle.Steps.refused;
-import static dev.sluice.lifecycle.Steps.refusedBy;
-import static dev.sluice.lifecycle.Steps.refusedNow;
-import static dev.sluice.lifecycle.Steps.stayed;
+import static dev.sluice.lifecycle.TransitionResults.ignored;
+import static dev.sluice.lifecycle.TransitionResults.invalidState;
+import static dev.sluice.lifecycle.TransitionResults.reason;
+import static dev.sluice.lifecycle.TransitionResults.rejected;
+import static dev.sluice.lifecycle.TransitionResults.rejectedInState;
+import static dev.sluice.lifecycle.TransitionResults.staleEvent;
+import static dev.sluice.lifecycle.TransitionResults.staleGeneration;
+import static dev.sluice.lifecycle.TransitionResults.transitioned;
+import static dev.sluice.lifecycle.TransitionResults.updated;
 
 import dev.sluice.lifecycle.LifecycleEvent.BarrierOpened;
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
 import dev.sluice.lifecycle.LifecycleEvent.DeadlinePassed;
-import dev.sluice.lifecycle.LifecycleEvent.DrainAsked;
+import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.lifecycle.LifecycleEvent.Prepared;
 import dev.sluice.lifecycle.LifecycleEvent.Quiesced;
 import dev.sluice.lifecycle.LifecycleEvent.ReloadCancelled;
-import dev.sluice.lifecycle.LifecycleEvent.RemovalAsked;
-import dev.sluice.lifecycle.LifecycleEvent.RetryAsked;
+import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
-import dev.sluice.lifecycle.LifecycleEvent.ShutdownAsked;
-import dev.sluice.lifecycle.LifecycleEvent.SwitchAsked;
+import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
+import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
+import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.TransitionReason.Code;
-import dev.sluice.lifecycle.VirtualClusterState.Change;
-import dev.sluice.lifecycle.VirtualClusterState.Change.Leaving;
-import dev.sluice.lifecycle.VirtualClusterState.Change.None;
-import dev.sluice.lifecycle.VirtualClusterState.Change.Preparing;
-import dev.sluice.lifecycle.VirtualClusterState.Change.Ready;
+import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
 import dev.sluice.lifecycle.VirtualClusterState.Draining;
-import dev.sluice.lifecycle.VirtualClusterState.Purpose;
+import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
+import dev.sluice.lifecycle.VirtualClusterState.GenerationChange.None;
+import dev.sluice.lifecycle.VirtualClusterState.GenerationChange.Preparing;
+import dev.sluice.lifecycle.VirtualClusterState.GenerationChange.Ready;
+import dev.sluice.lifecycle.VirtualClusterState.GenerationChange.Retiring;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import java.time.Instant;
 import java.util.List;
@@ -40,175 +40,176 @@ final class ServingTransitions {
 
   private ServingTransitions() {}
 
-  static TransitionResult on(Serving now, LifecycleEvent event) {
+  static TransitionResult handle(Serving state, LifecycleEvent event) {
     return switch (event) {
-      case ConfigurationAccepted(int generation) -> accepted(now, generation);
-      case Prepared(int generation, int attempt) -> preparedBeside(now, generation, attempt);
-      case PrepareFailed(InitializationFailure failure, _) -> failedBeside(now, failure);
-      case SwitchAsked asked -> switched(now, asked);
-      case ReloadCancelled(int generation) -> cancelled(now, generation);
-      case Quiesced(int generation) -> formerLeft(now, generation);
-      case DeadlinePassed(Instant deadline) -> formerOverdue(now, deadline);
-      case DrainAsked(Instant deadline) -> drainAsked(now, deadline);
-      case RemovalAsked(Instant deadline) ->
-          draining(
-              now,
-              new Purpose.Removal(),
+      case ConfigurationAccepted(int generation) -> onConfigurationAccepted(state, generation);
+      case Prepared(int generation, int attempt) -> onPrepared(state, generation, attempt);
+      case PrepareFailed(InitializationFailure failure, _) -> onPrepareFailed(state, failure);
+      case SwitchRequested request -> onSwitchRequested(state, request);
+      case ReloadCancelled(int generation) -> onReloadCancelled(state, generation);
+      case Quiesced(int generation) -> onQuiesced(state, generation);
+      case DeadlinePassed(Instant deadline) -> onDeadlinePassed(state, deadline);
+      case DrainRequested(Instant deadline) -> onDrainRequested(state, deadline);
+      case RemovalRequested(Instant deadline) ->
+          startDrain(
+              state,
+              new DrainPurpose.Removal(),
               deadline,
-              because(Code.REMOVED, "It is no longer configured."));
-      case ShutdownAsked(Instant deadline) ->
-          draining(
-              now,
-              new Purpose.Shutdown(),
+              reason(Code.REMOVED, "It is no longer configured."));
+      case ShutdownRequested(Instant deadline) ->
+          startDrain(
+              state,
+              new DrainPurpose.Shutdown(),
               deadline,
-              because(Code.SHUTDOWN, "The proxy shuts down."));
-      case RetryAsked _ -> refusedBy(now, "It serves: there is nothing to retry.");
-      case BarrierOpened _ -> stayed(Code.ALREADY_SO, "It serves already.");
-      case RetryDue _ -> outdated();
+              reason(Code.SHUTDOWN, "The proxy shuts down."));
+      case RetryRequested _ -> rejectedInState(state, "It serves: there is nothing to retry.");
+      case BarrierOpened _ -> ignored(Code.ALREADY_SO, "It serves already.");
+      case RetryDue _ -> staleEvent();
     };
   }
 
-  private static TransitionResult accepted(Serving now, int generation) {
-    if (now.isUnderReload()) {
-      return refused(
+  private static TransitionResult onConfigurationAccepted(Serving state, int generation) {
+    if (state.isReloading()) {
+      return rejected(
           Code.UNDER_RELOAD,
           "A reload or restart of it is under way: ask again when it has ended.");
     }
-    if (generation <= now.generation()) {
-      return notNewer(generation, now);
+    if (generation <= state.generation()) {
+      return staleGeneration(generation, state);
     }
-    return noted(
-        new Serving(now.generation(), new Preparing(generation)),
-        because(
+    return updated(
+        new Serving(state.generation(), new Preparing(generation)),
+        reason(
             Code.PREPARING_BESIDE,
-            "Generation " + generation + " is prepared while " + now.generation() + " serves."),
+            "Generation " + generation + " is prepared while " + state.generation() + " serves."),
         new LifecycleAction.PrepareGeneration(generation, 1));
   }
 
-  private static TransitionResult preparedBeside(Serving now, int generation, int attempt) {
-    if (!now.change().equals(new Preparing(generation)) || attempt != 1) {
-      return outdated();
+  private static TransitionResult onPrepared(Serving state, int generation, int attempt) {
+    if (!state.change().equals(new Preparing(generation)) || attempt != 1) {
+      return staleEvent();
     }
-    return noted(
-        new Serving(now.generation(), new Ready(generation)),
-        because(Code.PREPARED_BESIDE, "Generation " + generation + " is prepared."));
+    return updated(
+        new Serving(state.generation(), new Ready(generation)),
+        reason(Code.PREPARED_BESIDE, "Generation " + generation + " is prepared."));
   }
 
-  private static TransitionResult failedBeside(Serving now, InitializationFailure failure) {
-    if (!now.change().equals(new Preparing(failure.generation())) || failure.attempt() != 1) {
-      return outdated();
+  private static TransitionResult onPrepareFailed(Serving state, InitializationFailure failure) {
+    if (!state.change().equals(new Preparing(failure.generation())) || failure.attempt() != 1) {
+      return staleEvent();
     }
-    return noted(
-        new Serving(now.generation(), Change.NONE),
-        because(
+    return updated(
+        new Serving(state.generation(), GenerationChange.NONE),
+        reason(
             Code.PREPARE_FAILED_BESIDE,
-            "Generation " + now.generation() + " goes on serving: " + failure.cause()),
-        new LifecycleAction.AbandonSetUp(failure.generation()));
+            "Generation " + state.generation() + " goes on serving: " + failure.cause()),
+        new LifecycleAction.AbortSetup(failure.generation()));
   }
 
-  private static TransitionResult switched(Serving now, SwitchAsked asked) {
-    int next = asked.generation();
-    if (!now.change().equals(new Ready(next))) {
-      return refusedNow("Generation " + next + " is not prepared beside the one that serves.");
+  private static TransitionResult onSwitchRequested(Serving state, SwitchRequested request) {
+    int next = request.generation();
+    if (!state.change().equals(new Ready(next))) {
+      return invalidState("Generation " + next + " is not prepared beside the one that serves.");
     }
-    return switch (asked.way()) {
+    return switch (request.mode()) {
       case IN_PLACE ->
-          tookOver(
-              now,
-              asked,
-              because(
+          takeOver(
+              state,
+              request,
+              reason(
                   Code.SWITCHED_IN_PLACE,
                   "Generation " + next + " serves on the same connections."));
       case HANDOVER ->
-          tookOver(
-              now,
-              asked,
-              because(Code.HANDED_OVER, "Generation " + next + " serves whoever arrives."));
+          takeOver(
+              state,
+              request,
+              reason(Code.HANDED_OVER, "Generation " + next + " serves whoever arrives."));
       case DRAIN -> {
-        var purpose = new Purpose.Reload(next, asked.fallback());
-        yield moved(
-            new Draining(now.generation(), purpose, asked.deadline()),
-            because(
+        var purpose = new DrainPurpose.Reload(next, request.fallback());
+        yield transitioned(
+            new Draining(state.generation(), purpose, request.deadline()),
+            reason(
                 Code.RELOAD_NEEDS_DRAIN,
-                "Generations " + now.generation() + " and " + next + " must not serve together."),
-            new LifecycleAction.Quiesce(now.generation(), purpose, asked.deadline()));
+                "Generations " + state.generation() + " and " + next + " must not serve together."),
+            new LifecycleAction.Quiesce(state.generation(), purpose, request.deadline()));
       }
     };
   }
 
-  private static TransitionResult tookOver(
-      Serving now, SwitchAsked asked, TransitionReason reason) {
-    return moved(
+  private static TransitionResult takeOver(
+      Serving state, SwitchRequested request, TransitionReason reason) {
+    return transitioned(
         new Serving(
-            asked.generation(), new Leaving(now.generation(), asked.way(), asked.deadline())),
+            request.generation(),
+            new Retiring(state.generation(), request.mode(), request.deadline())),
         reason,
         new LifecycleAction.TakeOver(
-            now.generation(), asked.generation(), asked.way(), asked.deadline()));
+            state.generation(), request.generation(), request.mode(), request.deadline()));
   }
 
-  private static TransitionResult cancelled(Serving now, int generation) {
-    return switch (now.change()) {
-      case Preparing(int next) when next == generation -> givenUp(now, next);
-      case Ready(int next) when next == generation -> givenUp(now, next);
-      case Leaving _ ->
-          refused(Code.UNDER_RELOAD, "The new generation has taken over: that is not undone.");
-      case None _, Preparing _, Ready _ -> outdated();
+  private static TransitionResult onReloadCancelled(Serving state, int generation) {
+    return switch (state.change()) {
+      case Preparing(int next) when next == generation -> abortNextGeneration(state, next);
+      case Ready(int next) when next == generation -> abortNextGeneration(state, next);
+      case Retiring _ ->
+          rejected(Code.UNDER_RELOAD, "The new generation has taken over: that is not undone.");
+      case None _, Preparing _, Ready _ -> staleEvent();
     };
   }
 
-  private static TransitionResult givenUp(Serving now, int next) {
-    return noted(
-        new Serving(now.generation(), Change.NONE),
-        because(Code.RELOAD_CANCELLED, "Generation " + now.generation() + " goes on serving."),
-        new LifecycleAction.AbandonSetUp(next));
+  private static TransitionResult abortNextGeneration(Serving state, int next) {
+    return updated(
+        new Serving(state.generation(), GenerationChange.NONE),
+        reason(Code.RELOAD_CANCELLED, "Generation " + state.generation() + " goes on serving."),
+        new LifecycleAction.AbortSetup(next));
   }
 
-  private static TransitionResult formerLeft(Serving now, int generation) {
-    if (!(now.change() instanceof Leaving(int former, _, _)) || former != generation) {
-      return outdated();
+  private static TransitionResult onQuiesced(Serving state, int generation) {
+    if (!(state.change() instanceof Retiring(int previous, _, _)) || previous != generation) {
+      return staleEvent();
     }
-    return noted(
-        new Serving(now.generation(), Change.NONE),
-        because(Code.FORMER_LEFT, "No connection of generation " + former + " is left."),
-        new LifecycleAction.ReleaseGeneration(former));
+    return updated(
+        new Serving(state.generation(), GenerationChange.NONE),
+        reason(Code.FORMER_LEFT, "No connection of generation " + previous + " is left."),
+        new LifecycleAction.ReleaseGeneration(previous));
   }
 
-  private static TransitionResult formerOverdue(Serving now, Instant passed) {
-    if (!(now.change() instanceof Leaving(int former, _, Instant deadline))
-        || passed.isBefore(deadline)) {
-      return outdated();
+  private static TransitionResult onDeadlinePassed(Serving state, Instant expiredDeadline) {
+    if (!(state.change() instanceof Retiring(int previous, _, Instant deadline))
+        || expiredDeadline.isBefore(deadline)) {
+      return staleEvent();
     }
-    return noted(
-        new Serving(now.generation(), Change.NONE),
-        because(Code.FORMER_CUT, "What was left of generation " + former + " is cut."),
-        new LifecycleAction.CutConnections(former),
-        new LifecycleAction.ReleaseGeneration(former));
+    return updated(
+        new Serving(state.generation(), GenerationChange.NONE),
+        reason(Code.FORMER_CUT, "What was left of generation " + previous + " is cut."),
+        new LifecycleAction.ForceCloseConnections(previous),
+        new LifecycleAction.ReleaseGeneration(previous));
   }
 
-  private static TransitionResult drainAsked(Serving now, Instant deadline) {
-    if (now.isUnderReload()) {
-      return refused(
+  private static TransitionResult onDrainRequested(Serving state, Instant deadline) {
+    if (state.isReloading()) {
+      return rejected(
           Code.UNDER_RELOAD,
           "A reload or restart of it is under way: ask again when it has ended.");
     }
-    return draining(
-        now,
-        new Purpose.Person(),
+    return startDrain(
+        state,
+        new DrainPurpose.Manual(),
         deadline,
-        because(Code.DRAIN_ASKED, "A person asked for the drain."));
+        reason(Code.DRAIN_ASKED, "A person asked for the drain."));
   }
 
   /** Aborts any pending generation. The drain includes connections of a retiring generation. */
-  private static TransitionResult draining(
-      Serving now, Purpose purpose, Instant deadline, TransitionReason reason) {
-    var quiesce = new LifecycleAction.Quiesce(now.generation(), purpose, deadline);
+  private static TransitionResult startDrain(
+      Serving state, DrainPurpose purpose, Instant deadline, TransitionReason reason) {
+    var quiesce = new LifecycleAction.Quiesce(state.generation(), purpose, deadline);
     List<LifecycleAction> actions =
-        switch (now.change()) {
-          case None _, Leaving _ -> List.of(quiesce);
-          case Preparing(int next) -> List.of(new LifecycleAction.AbandonSetUp(next), quiesce);
-          case Ready(int next) -> List.of(new LifecycleAction.AbandonSetUp(next), quiesce);
+        switch (state.change()) {
+          case None _, Retiring _ -> List.of(quiesce);
+          case Preparing(int next) -> List.of(new LifecycleAction.AbortSetup(next), quiesce);
+          case Ready(int next) -> List.of(new LifecycleAction.AbortSetup(next), quiesce);
         };
-    return new TransitionResult.Moved(
-        new Draining(now.generation(), purpose, deadline), actions, reason);
+    return new TransitionResult.Transitioned(
+        new Draining(state.generation(), purpose, deadline), actions, reason);
   }
 }

@@ -15,7 +15,7 @@ public final class StartupBarrier {
   private StartupBarrier() {}
 
   /** Returns the barrier state for clusters created at proxy startup. */
-  public static Barrier barrier(Serve serve) {
+  public static Barrier initialState(Serve serve) {
     return switch (serve) {
       case NONE -> Barrier.CLOSED;
       case REMAINING -> Barrier.OPEN;
@@ -26,13 +26,13 @@ public final class StartupBarrier {
    * Returns whether all clusters that are not stopped are prepared. Call this after each
    * transition, and send {@link LifecycleEvent.BarrierOpened} to all clusters once it returns true.
    */
-  public static boolean opensBarrier(Collection<VirtualClusterState> states) {
-    return states.stream().allMatch(StartupBarrier::isNotWaitedFor);
+  public static boolean canOpen(Collection<VirtualClusterState> states) {
+    return states.stream().allMatch(StartupBarrier::hasReachedBarrier);
   }
 
-  private static boolean isNotWaitedFor(VirtualClusterState state) {
+  private static boolean hasReachedBarrier(VirtualClusterState state) {
     return switch (state) {
-      case Initializing now -> now.barrier() == Barrier.REACHED;
+      case Initializing initializing -> initializing.barrier() == Barrier.REACHED;
       case Failed _ -> false;
       case Serving _, Draining _, Stopped _ -> true;
     };

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The last {@link #LENGTH} transitions of a virtual cluster.
+ * The last {@link #MAX_SIZE} transitions of a virtual cluster.
  *
  * @param transitions oldest first
  * @param total the number of transitions since the cluster started
@@ -12,7 +12,7 @@ import java.util.List;
 public record TransitionHistory(List<Transition> transitions, long total) {
 
   /** The maximum number of retained transitions. */
-  public static final int LENGTH = 100;
+  public static final int MAX_SIZE = 100;
 
   /** The history of a newly started cluster. */
   public static final TransitionHistory EMPTY = new TransitionHistory(List.of(), 0);
@@ -21,12 +21,12 @@ public record TransitionHistory(List<Transition> transitions, long total) {
     transitions = List.copyOf(transitions);
   }
 
-  TransitionHistory with(Transition next) {
-    var kept = new ArrayList<>(transitions);
-    if (kept.size() == LENGTH) {
-      kept.removeFirst();
+  TransitionHistory append(Transition next) {
+    var retained = new ArrayList<>(transitions);
+    if (retained.size() == MAX_SIZE) {
+      retained.removeFirst();
     }
-    kept.add(next);
-    return new TransitionHistory(kept, total + 1);
+    retained.add(next);
+    return new TransitionHistory(retained, total + 1);
   }
 }

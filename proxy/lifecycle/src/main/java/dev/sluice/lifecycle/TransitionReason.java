@@ -6,9 +6,9 @@ import java.util.Locale;
  * Explains why an event was applied, ignored or rejected.
  *
  * @param code a stable identifier for alerts and tests
- * @param sentence a human-readable explanation
+ * @param message a human-readable explanation
  */
-public record TransitionReason(Code code, String sentence) {
+public record TransitionReason(Code code, String message) {
 
   /** Stable reason codes. */
   public enum Code {

@@ -2,15 +2,16 @@ package dev.sluice.lifecycle;
 
 import java.util.List;
 
-/** The result of {@link LifecycleStateMachine#on}. */
+/** The result of {@link LifecycleStateMachine#handle}. */
 public sealed interface TransitionResult {
 
   TransitionReason reason();
 
   /** A state transition, which is recorded in the history. */
-  record Moved(VirtualClusterState state, List<LifecycleAction> actions, TransitionReason reason)
+  record Transitioned(
+      VirtualClusterState state, List<LifecycleAction> actions, TransitionReason reason)
       implements TransitionResult {
-    public Moved {
+    public Transitioned {
       actions = List.copyOf(actions);
     }
   }
@@ -18,34 +19,34 @@ public sealed interface TransitionResult {
   /**
    * A change within the current state, such as an earlier deadline. Not recorded in the history.
    */
-  record Noted(VirtualClusterState state, List<LifecycleAction> actions, TransitionReason reason)
+  record Updated(VirtualClusterState state, List<LifecycleAction> actions, TransitionReason reason)
       implements TransitionResult {
-    public Noted {
+    public Updated {
       actions = List.copyOf(actions);
     }
   }
 
   /** The event was redundant or stale, such as the completion of an aborted setup. */
-  record Stayed(TransitionReason reason) implements TransitionResult {}
+  record Ignored(TransitionReason reason) implements TransitionResult {}
 
   /** The command is not allowed in this state. The management API responds with 409. */
-  record Refused(TransitionReason reason) implements TransitionResult {}
+  record Rejected(TransitionReason reason) implements TransitionResult {}
 
   /** Returns the actions to execute, in order. */
   default List<LifecycleAction> actions() {
     return switch (this) {
-      case Moved moved -> moved.actions;
-      case Noted noted -> noted.actions;
-      case Stayed _, Refused _ -> List.of();
+      case Transitioned transitioned -> transitioned.actions;
+      case Updated updated -> updated.actions;
+      case Ignored _, Rejected _ -> List.of();
     };
   }
 
   /** Returns the new state, or {@code before} if nothing changed. */
   default VirtualClusterState stateAfter(VirtualClusterState before) {
     return switch (this) {
-      case Moved moved -> moved.state;
-      case Noted noted -> noted.state;
-      case Stayed _, Refused _ -> before;
+      case Transitioned transitioned -> transitioned.state;
+      case Updated updated -> updated.state;
+      case Ignored _, Rejected _ -> before;
     };
   }
 }

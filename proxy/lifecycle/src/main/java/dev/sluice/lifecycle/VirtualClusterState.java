@@ -28,11 +28,11 @@ public sealed interface VirtualClusterState {
   }
 
   /** Returns whether a reload is in progress, in which case conflicting commands are rejected. */
-  default boolean isUnderReload() {
+  default boolean isReloading() {
     return switch (this) {
-      case Initializing now -> !(now.setUp() instanceof SetUp.Fresh);
-      case Serving now -> !(now.change() instanceof Change.None);
-      case Draining now -> now.purpose() instanceof Purpose.Reload;
+      case Initializing state -> !(state.setup() instanceof Setup.Fresh);
+      case Serving state -> !(state.change() instanceof GenerationChange.None);
+      case Draining state -> state.purpose() instanceof DrainPurpose.Reload;
       case Failed _, Stopped _ -> false;
     };
   }
@@ -55,10 +55,10 @@ public sealed interface VirtualClusterState {
    * The cluster is acquiring resources and does not serve clients.
    *
    * @param attempt starts at 1 and is reset by a manual retry or a new configuration
-   * @param setUp the cause of the initialization and its rollback target, if any
+   * @param setup the cause of the initialization and its rollback target, if any
    * @param barrier whether the cluster may serve as soon as it is prepared
    */
-  record Initializing(int generation, int attempt, SetUp setUp, Barrier barrier)
+  record Initializing(int generation, int attempt, Setup setup, Barrier barrier)
       implements VirtualClusterState {}
 
   /**
@@ -66,19 +66,19 @@ public sealed interface VirtualClusterState {
    *
    * @param change the progress of a concurrent reload
    */
-  record Serving(int generation, Change change) implements VirtualClusterState {}
+  record Serving(int generation, GenerationChange change) implements VirtualClusterState {}
 
   /** The cluster serves no new connections and quiesces existing ones until the deadline. */
-  record Draining(int generation, Purpose purpose, Instant deadline)
+  record Draining(int generation, DrainPurpose purpose, Instant deadline)
       implements VirtualClusterState {}
 
   /**
    * Initialization failed and all resources have been released.
    *
-   * @param recovery whether and when the cluster is retried automatically
+   * @param retryDecision whether and when the cluster is retried automatically
    * @param barrier whether the cluster may serve as soon as a retry succeeds
    */
-  record Failed(InitializationFailure failure, RetryDecision recovery, Barrier barrier)
+  record Failed(InitializationFailure failure, RetryDecision retryDecision, Barrier barrier)
       implements VirtualClusterState {
 
     /** Returns the generation that a retry initializes. */
@@ -98,33 +98,34 @@ public sealed interface VirtualClusterState {
    *
    * @param failure the last failure, if the previous state was {@link Failed}
    */
-  record Stopped(int generation, Ending ending, Optional<InitializationFailure> failure)
+  record Stopped(int generation, StopReason stopReason, Optional<InitializationFailure> failure)
       implements VirtualClusterState {}
 
   /** The cause of an initialization. */
-  sealed interface SetUp {
+  sealed interface Setup {
 
     /** A first start, a retry, or the replacement of a configuration that never served. */
-    record Fresh() implements SetUp {}
+    record Fresh() implements Setup {}
 
     /**
      * A reload has finished draining.
      *
-     * @param retained the previous generation, kept for rollback until the new one serves
-     * @param until the time until which new connections are queued
+     * @param retainedGeneration the previous generation, kept for rollback until the new one serves
+     * @param holdUntil the time until which new connections are queued
      */
-    record AfterDrain(int retained, Fallback fallback, Instant until) implements SetUp {}
+    record AfterDrain(int retainedGeneration, Fallback fallback, Instant holdUntil)
+        implements Setup {}
 
     /**
      * The retained generation is being restored.
      *
      * @param cause why the new generation could not be installed
-     * @param until the time until which new connections are queued
+     * @param holdUntil the time until which new connections are queued
      */
-    record RollBack(InitializationFailure cause, Instant until) implements SetUp {}
+    record Rollback(InitializationFailure cause, Instant holdUntil) implements Setup {}
 
     /** The maximum time past the drain deadline for which a reload queues connections. */
-    Duration HOLD_BEYOND_DRAIN = Duration.ofSeconds(5);
+    Duration MAX_HOLD_AFTER_DRAIN = Duration.ofSeconds(5);
   }
 
   /** A cluster's position relative to the startup barrier used with {@code serve: none}. */
@@ -138,16 +139,16 @@ public sealed interface VirtualClusterState {
   }
 
   /** The progress of a reload while the cluster is serving. */
-  sealed interface Change {
+  sealed interface GenerationChange {
 
     /** No reload is in progress. */
-    record None() implements Change {}
+    record None() implements GenerationChange {}
 
     /** The next generation is being prepared. */
-    record Preparing(int generation) implements Change {}
+    record Preparing(int generation) implements GenerationChange {}
 
     /** The next generation is prepared and awaits the switch request. */
-    record Ready(int generation) implements Change {}
+    record Ready(int generation) implements GenerationChange {}
 
     /**
      * Connections are moving off the previous generation.
@@ -155,14 +156,15 @@ public sealed interface VirtualClusterState {
      * @param generation the previous generation
      * @param deadline when its remaining connections are force-closed
      */
-    record Leaving(int generation, Way way, Instant deadline) implements Change {}
+    record Retiring(int generation, SwitchMode mode, Instant deadline)
+        implements GenerationChange {}
 
     /** The shared {@link None} instance. */
-    Change NONE = new None();
+    GenerationChange NONE = new None();
   }
 
   /** The ways to switch generations, from least to most disruptive. */
-  enum Way {
+  enum SwitchMode {
     /** Each connection stays open and switches when it has no requests in flight. */
     IN_PLACE,
     /** The new generation serves new connections while existing ones are quiesced. */
@@ -180,25 +182,25 @@ public sealed interface VirtualClusterState {
   }
 
   /** The purpose of a drain. A higher-priority purpose replaces a lower-priority one. */
-  sealed interface Purpose {
+  sealed interface DrainPurpose {
 
     /** A prepared generation is waiting to be installed. */
-    record Reload(int next, Fallback fallback) implements Purpose {}
+    record Reload(int nextGeneration, Fallback fallback) implements DrainPurpose {}
 
     /** The operator requested the drain. */
-    record Person() implements Purpose {}
+    record Manual() implements DrainPurpose {}
 
     /** The cluster was removed from the configuration. */
-    record Removal() implements Purpose {}
+    record Removal() implements DrainPurpose {}
 
     /** The proxy is shutting down. */
-    record Shutdown() implements Purpose {}
+    record Shutdown() implements DrainPurpose {}
 
     /** Returns the priority, where 1 is the lowest. */
-    default int strength() {
+    default int priority() {
       return switch (this) {
         case Reload _ -> 1;
-        case Person _ -> 2;
+        case Manual _ -> 2;
         case Removal _ -> 3;
         case Shutdown _ -> 4;
       };
@@ -208,7 +210,7 @@ public sealed interface VirtualClusterState {
     default String label() {
       return switch (this) {
         case Reload _ -> "reload";
-        case Person _ -> "person";
+        case Manual _ -> "person";
         case Removal _ -> "removal";
         case Shutdown _ -> "shutdown";
       };
@@ -216,7 +218,7 @@ public sealed interface VirtualClusterState {
   }
 
   /** The reason a cluster stopped. */
-  enum Ending {
+  enum StopReason {
     /** The cluster was removed from the configuration. */
     REMOVED,
     /** The operator drained the cluster. */

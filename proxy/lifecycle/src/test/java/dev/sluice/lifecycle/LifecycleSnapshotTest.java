@@ -1,17 +1,17 @@
 package dev.sluice.lifecycle;
 
-import static dev.sluice.lifecycle.Specimens.NOW;
+import static dev.sluice.lifecycle.LifecycleSamples.NOW;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.lifecycle.LifecycleEvent.Prepared;
-import dev.sluice.lifecycle.LifecycleEvent.RemovalAsked;
-import dev.sluice.lifecycle.LifecycleEvent.RetryAsked;
+import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
+import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
-import dev.sluice.lifecycle.VirtualClusterState.Ending;
 import dev.sluice.lifecycle.VirtualClusterState.Kind;
+import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
@@ -20,16 +20,17 @@ class LifecycleSnapshotTest {
   private static final Instant LATER = NOW.plusSeconds(1);
 
   @Test
-  void a_life_begins_by_preparing_its_first_generation() {
-    var begun = LifecycleSnapshot.begin("orders", Barrier.OPEN, NOW);
-    assertThat(begun.step().actions()).containsExactly(new LifecycleAction.PrepareGeneration(1, 1));
-    assertThat(begun.life().state().kind()).isEqualTo(Kind.INITIALIZING);
-    assertThat(begun.life().history()).isEqualTo(TransitionHistory.EMPTY);
+  void shouldPrepareFirstGenerationOnStart() {
+    var initial = LifecycleSnapshot.start("orders", Barrier.OPEN, NOW);
+    assertThat(initial.result().actions())
+        .containsExactly(new LifecycleAction.PrepareGeneration(1, 1));
+    assertThat(initial.snapshot().state().kind()).isEqualTo(Kind.INITIALIZING);
+    assertThat(initial.snapshot().history()).isEqualTo(TransitionHistory.EMPTY);
   }
 
   @Test
-  void a_transition_says_when_from_where_to_where_why_and_of_which_generation() {
-    var serving = begin().on(new Prepared(1, 1), LATER).life();
+  void shouldRecordTransitionDetails() {
+    var serving = newSnapshot().handle(new Prepared(1, 1), LATER).snapshot();
     assertThat(serving.history().transitions())
         .containsExactly(
             new Transition(LATER, Kind.INITIALIZING, Kind.SERVING, serving.reason(), 1));
@@ -38,70 +39,78 @@ class LifecycleSnapshotTest {
   }
 
   @Test
-  void what_is_noted_is_not_in_the_history_and_does_not_begin_the_state_anew() {
-    var serving = begin().on(new Prepared(1, 1), NOW).life();
-    var preparing = serving.on(new ConfigurationAccepted(2), LATER).life();
+  void shouldKeepHistoryAndTimestampOnUpdate() {
+    var serving = newSnapshot().handle(new Prepared(1, 1), NOW).snapshot();
+    var preparing = serving.handle(new ConfigurationAccepted(2), LATER).snapshot();
     assertThat(preparing.history()).isEqualTo(serving.history());
     assertThat(preparing.since()).isEqualTo(NOW);
   }
 
   @Test
-  void the_last_failure_stays_visible_while_the_former_generation_serves() {
-    var serving = begin().on(new Prepared(1, 1), NOW).life();
-    var preparing = serving.on(new ConfigurationAccepted(2), LATER).life();
-    var after = preparing.on(new PrepareFailed(Specimens.failure(2), Specimens.EXHAUSTED), LATER);
-    assertThat(after.life().state().kind()).isEqualTo(Kind.SERVING);
-    assertThat(after.life().lastFailure()).contains(Specimens.failure(2));
+  void shouldKeepLastFailureWhilePreviousGenerationServes() {
+    var serving = newSnapshot().handle(new Prepared(1, 1), NOW).snapshot();
+    var preparing = serving.handle(new ConfigurationAccepted(2), LATER).snapshot();
+    var update =
+        preparing.handle(
+            new PrepareFailed(LifecycleSamples.failure(2), LifecycleSamples.EXHAUSTED), LATER);
+    assertThat(update.snapshot().state().kind()).isEqualTo(Kind.SERVING);
+    assertThat(update.snapshot().lastFailure()).contains(LifecycleSamples.failure(2));
   }
 
   @Test
-  void a_number_is_not_given_twice_also_when_its_generation_failed() {
-    var serving = begin().on(new Prepared(1, 1), NOW).life();
-    var preparing = serving.on(new ConfigurationAccepted(serving.nextGeneration()), LATER).life();
-    var after = preparing.on(new PrepareFailed(Specimens.failure(2), Specimens.EXHAUSTED), LATER);
-    assertThat(after.life().nextGeneration()).isEqualTo(3);
+  void shouldNotReuseNumberOfFailedGeneration() {
+    var serving = newSnapshot().handle(new Prepared(1, 1), NOW).snapshot();
+    var preparing =
+        serving.handle(new ConfigurationAccepted(serving.nextGeneration()), LATER).snapshot();
+    var update =
+        preparing.handle(
+            new PrepareFailed(LifecycleSamples.failure(2), LifecycleSamples.EXHAUSTED), LATER);
+    assertThat(update.snapshot().nextGeneration()).isEqualTo(3);
   }
 
   @Test
-  void what_is_refused_changes_nothing() {
-    var life = begin();
-    assertThat(life.on(new RetryAsked(), LATER).life()).isSameAs(life);
+  void shouldNotChangeWhenEventIsRejected() {
+    var snapshot = newSnapshot();
+    assertThat(snapshot.handle(new RetryRequested(), LATER).snapshot()).isSameAs(snapshot);
   }
 
   @Test
-  void the_history_keeps_the_last_hundred_and_counts_all() {
-    var life = begin();
+  void shouldLimitHistoryButCountAllTransitions() {
+    var snapshot = newSnapshot();
     for (int failures = 0; failures < 75; failures++) {
-      life = life.on(new PrepareFailed(failure(1), Specimens.EXHAUSTED), NOW).life();
-      life = life.on(new RetryAsked(), LATER).life();
+      snapshot =
+          snapshot
+              .handle(new PrepareFailed(failure(1), LifecycleSamples.EXHAUSTED), NOW)
+              .snapshot();
+      snapshot = snapshot.handle(new RetryRequested(), LATER).snapshot();
     }
-    assertThat(life.history().transitions()).hasSize(TransitionHistory.LENGTH);
-    assertThat(life.history().total()).isEqualTo(150);
-    assertThat(life.history().transitions().getLast().to()).isEqualTo(Kind.INITIALIZING);
+    assertThat(snapshot.history().transitions()).hasSize(TransitionHistory.MAX_SIZE);
+    assertThat(snapshot.history().total()).isEqualTo(150);
+    assertThat(snapshot.history().transitions().getLast().to()).isEqualTo(Kind.INITIALIZING);
   }
 
   @Test
-  void a_name_that_comes_back_begins_a_new_life_that_remembers_the_end_of_the_former() {
-    var stopped = begin().on(new RemovalAsked(LATER), LATER).life();
-    var again = stopped.beginAgain(Barrier.OPEN, LATER.plusSeconds(1)).life();
-    assertThat(again.generation()).isEqualTo(1);
-    assertThat(again.former())
-        .contains(new LifecycleSnapshot.Former(LATER, Ending.REMOVED, stopped.reason()));
+  void shouldRecordPreviousRunOnRestart() {
+    var stopped = newSnapshot().handle(new RemovalRequested(LATER), LATER).snapshot();
+    var restarted = stopped.restart(Barrier.OPEN, LATER.plusSeconds(1)).snapshot();
+    assertThat(restarted.generation()).isEqualTo(1);
+    assertThat(restarted.previous())
+        .contains(new LifecycleSnapshot.PreviousRun(LATER, StopReason.REMOVED, stopped.reason()));
   }
 
   @Test
-  void a_life_that_goes_on_does_not_begin_again() {
-    var life = begin();
-    assertThatThrownBy(() -> life.beginAgain(Barrier.OPEN, LATER))
+  void shouldRejectRestartUnlessStopped() {
+    var snapshot = newSnapshot();
+    assertThatThrownBy(() -> snapshot.restart(Barrier.OPEN, LATER))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("found initializing");
   }
 
-  private static LifecycleSnapshot begin() {
-    return LifecycleSnapshot.begin("orders", Barrier.OPEN, NOW).life();
+  private static LifecycleSnapshot newSnapshot() {
+    return LifecycleSnapshot.start("orders", Barrier.OPEN, NOW).snapshot();
   }
 
   private static InitializationFailure failure(int generation) {
-    return Specimens.failure(generation);
+    return LifecycleSamples.failure(generation);
   }
 }

@@ -18,7 +18,7 @@ public final class ApiRegistry {
   public static final short NONE = -1;
 
   /** Exposed on broker listeners but used only by the share state persister (KIP-932). */
-  private static final Set<ApiKeys> BETWEEN_BROKERS =
+  private static final Set<ApiKeys> INTER_BROKER_APIS =
       EnumSet.of(
           ApiKeys.INITIALIZE_SHARE_GROUP_STATE,
           ApiKeys.READ_SHARE_GROUP_STATE,
@@ -26,17 +26,17 @@ public final class ApiRegistry {
           ApiKeys.DELETE_SHARE_GROUP_STATE,
           ApiKeys.READ_SHARE_GROUP_STATE_SUMMARY);
 
-  private static final @Nullable Api[] BY_KEY = table();
+  private static final @Nullable ApiInfo[] APIS_BY_KEY = buildTable();
 
   private ApiRegistry() {}
 
   /** Returns whether clients may use this version of the API. */
-  public static boolean known(short key, short version) {
+  public static boolean isVersionSupported(short key, short version) {
     return find(key, version) != null;
   }
 
   /** Returns whether clients may use any version of the API. */
-  public static boolean offered(short key) {
+  public static boolean isApiSupported(short key) {
     return find(key) != null;
   }
 
@@ -47,15 +47,15 @@ public final class ApiRegistry {
   }
 
   /** Returns the lowest supported version, or {@link #NONE} if the API is unsupported. */
-  public static short oldest(short key) {
+  public static short minVersion(short key) {
     var api = find(key);
-    return api == null ? NONE : api.oldest;
+    return api == null ? NONE : api.minVersion;
   }
 
   /** Returns the highest supported version, or {@link #NONE} if the API is unsupported. */
-  public static short newest(short key) {
+  public static short maxVersion(short key) {
     var api = find(key);
-    return api == null ? NONE : api.newest;
+    return api == null ? NONE : api.maxVersion;
   }
 
   /**
@@ -63,17 +63,17 @@ public final class ApiRegistry {
    * versions that they reject, because librdkafka would otherwise disable compression
    * (KAFKA-18659).
    */
-  static short oldestAnnounced(short key) {
+  public static short minAdvertisedVersion(short key) {
     return key == ApiKeys.PRODUCE.id
         ? ApiKeys.PRODUCE_API_VERSIONS_RESPONSE_MIN_VERSION
-        : oldest(key);
+        : minVersion(key);
   }
 
   /**
    * Returns whether a broker may delay the response until a client-defined timeout while it waits
    * for records or other group members.
    */
-  public static boolean longPoll(short key) {
+  public static boolean isLongPoll(short key) {
     return key == ApiKeys.FETCH.id
         || key == ApiKeys.SHARE_FETCH.id
         || key == ApiKeys.JOIN_GROUP.id
@@ -81,78 +81,78 @@ public final class ApiRegistry {
   }
 
   /** Returns the decode mode of a request, or {@code OPAQUE} for an unsupported version. */
-  public static DecodeMode requestTreatment(short key, short version) {
-    return key == ApiKeys.PRODUCE.id && known(key, version)
+  public static DecodeMode requestDecodeMode(short key, short version) {
+    return key == ApiKeys.PRODUCE.id && isVersionSupported(key, version)
         ? DecodeMode.SKIMMED
         : DecodeMode.OPAQUE;
   }
 
   /** Returns the decode mode of a response, or {@code OPAQUE} for an unsupported version. */
-  public static DecodeMode responseTreatment(short key, short version) {
+  public static DecodeMode responseDecodeMode(short key, short version) {
     var api = find(key, version);
-    return api == null ? DecodeMode.OPAQUE : api.responses[version];
+    return api == null ? DecodeMode.OPAQUE : api.responseModes[version];
   }
 
   /** Returns 1, 2 for a flexible header, or {@link #NONE} for an unsupported version. */
   public static short requestHeaderVersion(short key, short version) {
     var api = find(key, version);
-    return api == null ? NONE : api.requestHeaders[version];
+    return api == null ? NONE : api.requestHeaderVersions[version];
   }
 
   /** Returns 0, 1 for a flexible header, or {@link #NONE} for an unsupported version. */
   public static short responseHeaderVersion(short key, short version) {
     var api = find(key, version);
-    return api == null ? NONE : api.responseHeaders[version];
+    return api == null ? NONE : api.responseHeaderVersions[version];
   }
 
-  private static @Nullable Api find(short key) {
-    return key >= 0 && key < BY_KEY.length ? BY_KEY[key] : null;
+  private static @Nullable ApiInfo find(short key) {
+    return key >= 0 && key < APIS_BY_KEY.length ? APIS_BY_KEY[key] : null;
   }
 
-  private static @Nullable Api find(short key, short version) {
+  private static @Nullable ApiInfo find(short key, short version) {
     var api = find(key);
-    return api != null && version >= api.oldest && version <= api.newest ? api : null;
+    return api != null && version >= api.minVersion && version <= api.maxVersion ? api : null;
   }
 
-  private static @Nullable Api[] table() {
-    var highest = 0;
+  private static @Nullable ApiInfo[] buildTable() {
+    var maxId = 0;
     for (var key : ApiKeys.values()) {
-      highest = Math.max(highest, key.id);
+      maxId = Math.max(maxId, key.id);
     }
-    var table = new @Nullable Api[highest + 1];
+    var table = new @Nullable ApiInfo[maxId + 1];
     for (var key : ApiKeys.values()) {
       if (key.hasValidVersion()
           && key.inScope(ListenerType.BROKER)
-          && !BETWEEN_BROKERS.contains(key)) {
-        table[key.id] = new Api(key);
+          && !INTER_BROKER_APIS.contains(key)) {
+        table[key.id] = new ApiInfo(key);
       }
     }
     return table;
   }
 
-  private static final class Api {
+  private static final class ApiInfo {
     final String name;
-    final short oldest;
-    final short newest;
-    final short[] requestHeaders;
-    final short[] responseHeaders;
-    final DecodeMode[] responses;
+    final short minVersion;
+    final short maxVersion;
+    final short[] requestHeaderVersions;
+    final short[] responseHeaderVersions;
+    final DecodeMode[] responseModes;
 
-    Api(ApiKeys key) {
+    ApiInfo(ApiKeys key) {
       name = key.name;
-      oldest = key.oldestVersion();
-      newest = key.latestVersion(false);
-      requestHeaders = new short[newest + 1];
-      responseHeaders = new short[newest + 1];
-      responses = new DecodeMode[newest + 1];
-      for (var version = oldest; version <= newest; version++) {
-        requestHeaders[version] = key.requestHeaderVersion(version);
-        responseHeaders[version] = key.responseHeaderVersion(version);
-        responses[version] = response(key, version);
+      minVersion = key.oldestVersion();
+      maxVersion = key.latestVersion(false);
+      requestHeaderVersions = new short[maxVersion + 1];
+      responseHeaderVersions = new short[maxVersion + 1];
+      responseModes = new DecodeMode[maxVersion + 1];
+      for (var version = minVersion; version <= maxVersion; version++) {
+        requestHeaderVersions[version] = key.requestHeaderVersion(version);
+        responseHeaderVersions[version] = key.responseHeaderVersion(version);
+        responseModes[version] = responseMode(key, version);
       }
     }
 
-    private static DecodeMode response(ApiKeys key, short version) {
+    private static DecodeMode responseMode(ApiKeys key, short version) {
       return switch (key) {
         case METADATA, FIND_COORDINATOR, DESCRIBE_CLUSTER, API_VERSIONS -> DecodeMode.DECODED;
         case SHARE_FETCH, SHARE_ACKNOWLEDGE -> DecodeMode.SKIMMED;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * generated classes call {@link #remaining()} between reading an array's length and allocating the
  * array, which is where this class counts. Other callers must use {@code buffer().remaining()}.
  */
-final class BoundedRequestReader extends ByteBufferAccessor {
+public final class BoundedRequestReader extends ByteBufferAccessor {
 
   /** Thrown before the elements that exceed the limit are read. */
   static final class LimitExceededException extends RuntimeException {
@@ -56,7 +56,7 @@ final class BoundedRequestReader extends ByteBufferAccessor {
   private long probesLeft;
   private int lastLength;
 
-  BoundedRequestReader(ByteBuffer buffer, short apiKey, short version, int maxElements) {
+  public BoundedRequestReader(ByteBuffer buffer, short apiKey, short version, int maxElements) {
     super(buffer);
     long maxHashed = maxElements / HASHED_LIMIT_DIVISOR;
     this.elementsLeft = maxElements;

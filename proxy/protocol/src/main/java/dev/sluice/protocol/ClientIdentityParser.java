@@ -15,8 +15,8 @@ public final class ClientIdentityParser {
   private static final int MAX_NAME_BYTES = 128;
 
   private static final int CLIENT_ID_INDEX =
-      FrameValidator.LENGTH_BYTES + FrameValidator.SHORTEST_REQUEST;
-  private static final int FIRST_WITH_SOFTWARE = 3;
+      FrameValidator.LENGTH_BYTES + FrameValidator.MIN_REQUEST_BYTES;
+  private static final int MIN_SOFTWARE_NAME_VERSION = 3;
 
   private ClientIdentityParser() {}
 
@@ -28,11 +28,11 @@ public final class ClientIdentityParser {
    * @param end the exclusive end of the received bytes
    */
   public static String clientId(ByteBuf in, int index, int end) {
-    int at = index + CLIENT_ID_INDEX;
-    if (end - at < Short.BYTES) {
+    int position = index + CLIENT_ID_INDEX;
+    if (end - position < Short.BYTES) {
       return "";
     }
-    return text(in, at + Short.BYTES, in.getShort(at), end);
+    return readString(in, position + Short.BYTES, in.getShort(position), end);
   }
 
   /**
@@ -42,26 +42,26 @@ public final class ClientIdentityParser {
    * @param end the exclusive end of the received bytes
    * @return null for other APIs, for older versions, or if the field has not been received
    */
-  public static @Nullable String software(ByteBuf in, int index, int end) {
-    int head = index + FrameValidator.LENGTH_BYTES;
-    if (in.getShort(head) != ApiKeys.API_VERSIONS.id
-        || in.getShort(head + Short.BYTES) < FIRST_WITH_SOFTWARE) {
+  public static @Nullable String softwareName(ByteBuf in, int index, int end) {
+    int headerIndex = index + FrameValidator.LENGTH_BYTES;
+    if (in.getShort(headerIndex) != ApiKeys.API_VERSIONS.id
+        || in.getShort(headerIndex + Short.BYTES) < MIN_SOFTWARE_NAME_VERSION) {
       return null;
     }
-    int at = index + CLIENT_ID_INDEX;
-    if (end - at < Short.BYTES) {
+    int position = index + CLIENT_ID_INDEX;
+    if (end - position < Short.BYTES) {
       return null;
     }
-    at += Short.BYTES + Math.max(0, in.getShort(at));
+    position += Short.BYTES + Math.max(0, in.getShort(position));
     // Expect no header tagged fields, then a compact string short enough for a one-byte length.
-    if (end - at < 2 || in.getByte(at) != 0 || in.getByte(at + 1) <= 0) {
+    if (end - position < 2 || in.getByte(position) != 0 || in.getByte(position + 1) <= 0) {
       return null;
     }
-    return text(in, at + 2, in.getByte(at + 1) - 1, end);
+    return readString(in, position + 2, in.getByte(position + 1) - 1, end);
   }
 
-  private static String text(ByteBuf in, int from, int length, int end) {
-    int there = Math.clamp(Math.min(length, end - from), 0, MAX_NAME_BYTES);
-    return in.toString(from, there, StandardCharsets.UTF_8);
+  private static String readString(ByteBuf in, int from, int length, int end) {
+    int available = Math.clamp(Math.min(length, end - from), 0, MAX_NAME_BYTES);
+    return in.toString(from, available, StandardCharsets.UTF_8);
   }
 }

@@ -23,27 +23,28 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
    * @throws MalformedFrameException if the frame is invalid, exceeds the decoding limits or has
    *     trailing bytes
    */
-  public static DecodedRequest of(ByteBuf frame) throws MalformedFrameException {
-    var content = MessageCodec.content(frame);
+  public static DecodedRequest decode(ByteBuf frame) throws MalformedFrameException {
+    var content = MessageCodec.stripLength(frame);
     short key = content.getShort(content.readerIndex());
     short version = content.getShort(content.readerIndex() + Short.BYTES);
     var header = new RequestHeaderData();
     var body = ApiMessageType.fromApiKey(key).newRequest();
-    int left;
+    int remaining;
     try {
       var in = new BoundedRequestReader(content.nioBuffer(), key, version, MAX_ELEMENTS);
-      left =
-          MessageCodec.read(
+      remaining =
+          MessageCodec.decode(
               in, header, ApiRegistry.requestHeaderVersion(key, version), body, version);
     } catch (BoundedRequestReader.LimitExceededException e) {
-      throw MalformedFrameException.request(
+      throw MalformedFrameException.forRequest(
           key, version, "too many array elements or colliding keys", e);
     } catch (RuntimeException e) {
-      throw MalformedFrameException.request(
+      throw MalformedFrameException.forRequest(
           key, version, content.readableBytes() + " bytes that do not parse", e);
     }
-    if (left > 0) {
-      throw MalformedFrameException.request(key, version, left + " bytes behind its end", null);
+    if (remaining > 0) {
+      throw MalformedFrameException.forRequest(
+          key, version, remaining + " bytes behind its end", null);
     }
     return new DecodedRequest(header, body);
   }
@@ -53,15 +54,15 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
    *
    * @throws MalformedFrameException if the body is not a request of the same API
    */
-  public DecodedRequest with(ApiMessage other) throws MalformedFrameException {
-    if (other.getClass() != body.getClass()) {
-      throw MalformedFrameException.request(
+  public DecodedRequest withBody(ApiMessage newBody) throws MalformedFrameException {
+    if (newBody.getClass() != body.getClass()) {
+      throw MalformedFrameException.forRequest(
           header.requestApiKey(),
           header.requestApiVersion(),
-          other.getClass().getSimpleName(),
+          newBody.getClass().getSimpleName(),
           null);
     }
-    return new DecodedRequest(header, other);
+    return new DecodedRequest(header, newBody);
   }
 
   /**
@@ -70,14 +71,14 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
    * @return a new length-prefixed frame, which the caller releases
    * @throws MalformedFrameException if the body cannot be encoded in the header's version
    */
-  public ByteBuf framed(ByteBufAllocator allocator) throws MalformedFrameException {
+  public ByteBuf encode(ByteBufAllocator allocator) throws MalformedFrameException {
     short key = header.requestApiKey();
     short version = header.requestApiVersion();
     try {
-      return MessageCodec.framed(
+      return MessageCodec.encode(
           header, ApiRegistry.requestHeaderVersion(key, version), body, version, allocator);
     } catch (RuntimeException e) {
-      throw MalformedFrameException.request(key, version, "what cannot be written", e);
+      throw MalformedFrameException.forRequest(key, version, "what cannot be written", e);
     }
   }
 }

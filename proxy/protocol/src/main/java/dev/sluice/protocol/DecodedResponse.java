@@ -20,11 +20,12 @@ public record DecodedResponse(ResponseHeaderData header, ApiMessage body) {
    * @param frame a complete length-prefixed frame; neither modified nor released
    * @throws MalformedFrameException if the frame is invalid or has trailing bytes
    */
-  public static DecodedResponse of(short key, short version, ByteBuf frame)
+  public static DecodedResponse decode(short key, short version, ByteBuf frame)
       throws MalformedFrameException {
     var body = ApiMessageType.fromApiKey(key).newResponse();
     var headerVersion = ApiRegistry.responseHeaderVersion(key, version);
-    var header = MessageCodec.read(MessageCodec.content(frame), headerVersion, body, version);
+    var header =
+        MessageCodec.decodeResponse(MessageCodec.stripLength(frame), headerVersion, body, version);
     return new DecodedResponse(header, body);
   }
 
@@ -33,11 +34,11 @@ public record DecodedResponse(ResponseHeaderData header, ApiMessage body) {
    *
    * @throws MalformedFrameException if the body is not a response of that API
    */
-  public static DecodedResponse to(short key, int correlationId, ApiMessage body)
+  public static DecodedResponse create(short key, int correlationId, ApiMessage body)
       throws MalformedFrameException {
     var header = new ResponseHeaderData().setCorrelationId(correlationId);
-    var none = ApiMessageType.fromApiKey(key).newResponse();
-    return new DecodedResponse(header, none).with(body);
+    var emptyBody = ApiMessageType.fromApiKey(key).newResponse();
+    return new DecodedResponse(header, emptyBody).withBody(body);
   }
 
   /**
@@ -45,12 +46,12 @@ public record DecodedResponse(ResponseHeaderData header, ApiMessage body) {
    *
    * @throws MalformedFrameException if the body is not a response of the same API
    */
-  public DecodedResponse with(ApiMessage other) throws MalformedFrameException {
-    if (other.getClass() != body.getClass()) {
+  public DecodedResponse withBody(ApiMessage newBody) throws MalformedFrameException {
+    if (newBody.getClass() != body.getClass()) {
       throw new MalformedFrameException(
-          body.apiKey(), body.highestSupportedVersion(), other.getClass().getSimpleName());
+          body.apiKey(), body.highestSupportedVersion(), newBody.getClass().getSimpleName());
     }
-    return new DecodedResponse(header, other);
+    return new DecodedResponse(header, newBody);
   }
 
   /**
@@ -59,9 +60,9 @@ public record DecodedResponse(ResponseHeaderData header, ApiMessage body) {
    * @return a new length-prefixed frame, which the caller releases
    * @throws MalformedFrameException if the body cannot be encoded in the given version
    */
-  public ByteBuf framed(short key, short version, ByteBufAllocator allocator)
+  public ByteBuf encode(short key, short version, ByteBufAllocator allocator)
       throws MalformedFrameException {
-    return MessageCodec.reframed(
+    return MessageCodec.encodeResponse(
         header, ApiRegistry.responseHeaderVersion(key, version), body, version, allocator);
   }
 }

@@ -7,7 +7,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
  * Reads the fields of a Fetch or ShareFetch request that the proxy needs to respond locally.
  *
  * <p>Parsing neither allocates nor moves buffer indexes. Results are valid until the next call to
- * {@link #peek}. Not thread-safe; use one instance per connection.
+ * {@link #parse}. Not thread-safe; use one instance per connection.
  */
 public final class FetchRequestParser {
 
@@ -16,17 +16,17 @@ public final class FetchRequestParser {
 
   private static final int KEY_INDEX = FrameValidator.LENGTH_BYTES;
   private static final int VERSION_INDEX = KEY_INDEX + Short.BYTES;
-  private static final int HEAD_BYTES =
-      FrameValidator.LENGTH_BYTES + FrameValidator.SHORTEST_REQUEST;
+  private static final int FIXED_HEADER_BYTES =
+      FrameValidator.LENGTH_BYTES + FrameValidator.MIN_REQUEST_BYTES;
   private static final int UUID_BYTES = 2 * Long.BYTES;
 
   private final FieldCursor cursor = new FieldCursor();
 
   private int bytesNeeded;
-  private int maxWaitMillis;
+  private int maxWaitMs;
   private int sessionId;
   private int sessionEpoch;
-  private boolean namesTopics;
+  private boolean hasTopics;
   private boolean mayAcknowledge;
 
   /**
@@ -36,77 +36,79 @@ public final class FetchRequestParser {
    * @param index the index of the length prefix
    * @param end the exclusive end of the received bytes
    */
-  public RequestHeaderParser.Outcome peek(ByteBuf in, int index, int end) {
+  public RequestHeaderParser.Result parse(ByteBuf in, int index, int end) {
     var key = in.getShort(index + KEY_INDEX);
     var version = in.getShort(index + VERSION_INDEX);
-    var share = key == ApiKeys.SHARE_FETCH.id;
-    if (!share && key != ApiKeys.FETCH.id) {
+    var isShareFetch = key == ApiKeys.SHARE_FETCH.id;
+    if (!isShareFetch && key != ApiKeys.FETCH.id) {
       throw new IllegalArgumentException(
           "expected a Fetch or ShareFetch request, found " + ApiRegistry.name(key));
     }
     var frameEnd = index + FrameValidator.LENGTH_BYTES + in.getInt(index);
-    cursor.begin(in, index + HEAD_BYTES, Math.min(end, frameEnd));
+    cursor.attach(in, index + FIXED_HEADER_BYTES, Math.min(end, frameEnd));
     cursor.skipString();
     if (ApiRegistry.requestHeaderVersion(key, version) >= 2) {
-      cursor.skipTags();
+      cursor.skipTaggedFields();
     }
-    if (share) {
-      shareFetch(version);
+    if (isShareFetch) {
+      parseShareFetch(version);
     } else {
-      fetch(version);
+      parseFetch(version);
     }
-    cursor.finish();
-    if (cursor.malformed || (cursor.starved && (cursor.at > frameEnd || end >= frameEnd))) {
-      return RequestHeaderParser.Outcome.MALFORMED;
+    cursor.detach();
+    if (cursor.malformed || (cursor.underflow && (cursor.position > frameEnd || end >= frameEnd))) {
+      return RequestHeaderParser.Result.MALFORMED;
     }
-    bytesNeeded = cursor.at - index;
-    return cursor.starved ? RequestHeaderParser.Outcome.MORE : RequestHeaderParser.Outcome.PEEKED;
+    bytesNeeded = cursor.position - index;
+    return cursor.underflow
+        ? RequestHeaderParser.Result.INCOMPLETE
+        : RequestHeaderParser.Result.PARSED;
   }
 
-  private void fetch(short version) {
+  private void parseFetch(short version) {
     if (version <= 14) {
       cursor.skip(Integer.BYTES); // replica_id
     }
-    maxWaitMillis = cursor.readInt();
+    maxWaitMs = cursor.readInt();
     cursor.skip(2 * Integer.BYTES + Byte.BYTES); // min_bytes, max_bytes, isolation_level
     sessionId = version >= 7 ? cursor.readInt() : 0;
     sessionEpoch = version >= 7 ? cursor.readInt() : NO_SESSION_EPOCH;
-    namesTopics = version >= 12 ? cursor.readUnsignedVarint() > 1 : cursor.readInt() > 0;
+    hasTopics = version >= 12 ? cursor.readUnsignedVarint() > 1 : cursor.readInt() > 0;
     mayAcknowledge = false;
   }
 
-  private void shareFetch(short version) {
+  private void parseShareFetch(short version) {
     cursor.skipCompactString(); // group_id
     cursor.skipCompactString(); // member_id
     sessionId = 0;
     sessionEpoch = cursor.readInt();
-    maxWaitMillis = cursor.readInt();
+    maxWaitMs = cursor.readInt();
     cursor.skip(4 * Integer.BYTES); // min_bytes, max_bytes, max_records, batch_size
     cursor.skip(version >= 2 ? 2 * Byte.BYTES : 0); // share_acquire_mode, is_renew_ack
     var topics = cursor.readUnsignedVarint() - 1;
-    namesTopics = topics > 0;
+    hasTopics = topics > 0;
     mayAcknowledge = true;
-    if (cursor.going()) {
-      mayAcknowledge = acknowledgedIn(topics) || !cursor.going();
-      cursor.starved = false;
+    if (cursor.isValid()) {
+      mayAcknowledge = hasAcknowledgements(topics) || !cursor.isValid();
+      cursor.underflow = false;
       cursor.malformed = false;
     }
   }
 
-  private boolean acknowledgedIn(int topics) {
+  private boolean hasAcknowledgements(int topics) {
     cursor.malformed |= topics < 0;
-    for (var t = 0; t < topics && cursor.going(); t++) {
+    for (var t = 0; t < topics && cursor.isValid(); t++) {
       cursor.skip(UUID_BYTES);
       var partitions = cursor.readUnsignedVarint() - 1;
       cursor.malformed |= partitions < 0;
-      for (var p = 0; p < partitions && cursor.going(); p++) {
+      for (var p = 0; p < partitions && cursor.isValid(); p++) {
         cursor.skip(Integer.BYTES);
         if (cursor.readUnsignedVarint() > 1) {
           return true;
         }
-        cursor.skipTags();
+        cursor.skipTaggedFields();
       }
-      cursor.skipTags();
+      cursor.skipTaggedFields();
     }
     return false;
   }
@@ -120,8 +122,8 @@ public final class FetchRequestParser {
   }
 
   /** Returns the request's {@code max_wait_ms}. */
-  public int maxWaitMillis() {
-    return maxWaitMillis;
+  public int maxWaitMs() {
+    return maxWaitMs;
   }
 
   /** Returns the fetch session ID, which is 0 for a full fetch and for ShareFetch. */
@@ -137,8 +139,8 @@ public final class FetchRequestParser {
   /**
    * Returns whether the request lists topics. An incremental fetch lists only new or changed ones.
    */
-  public boolean namesTopics() {
-    return namesTopics;
+  public boolean hasTopics() {
+    return hasTopics;
   }
 
   /**

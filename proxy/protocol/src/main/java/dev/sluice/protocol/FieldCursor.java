@@ -5,31 +5,31 @@ import io.netty.buffer.Unpooled;
 
 /**
  * Reads consecutive fields of a possibly incomplete request. When the input runs out, {@link
- * #starved} is set, {@link #at} points to the end of the missing field, and further reads do
- * nothing.
+ * #underflow} is set, {@link #position} points to the end of the missing field, and further reads
+ * do nothing.
  */
 final class FieldCursor {
 
-  private static final ByteBuf NOTHING = Unpooled.EMPTY_BUFFER;
+  private static final ByteBuf NO_BUFFER = Unpooled.EMPTY_BUFFER;
 
-  private ByteBuf in = NOTHING;
+  private ByteBuf in = NO_BUFFER;
   private int end;
 
-  int at;
-  boolean starved;
+  int position;
+  boolean underflow;
   boolean malformed;
 
-  /** Starts reading a buffer, which stays referenced until {@link #finish()}. */
-  void begin(ByteBuf from, int index, int to) {
-    in = from;
-    at = index;
-    end = to;
-    starved = false;
+  /** Starts reading a buffer, which stays referenced until {@link #detach()}. */
+  void attach(ByteBuf buffer, int index, int endIndex) {
+    in = buffer;
+    position = index;
+    end = endIndex;
+    underflow = false;
     malformed = false;
   }
 
-  void finish() {
-    in = NOTHING;
+  void detach() {
+    in = NO_BUFFER;
   }
 
   /** Skips a string with an int16 length, where -1 means null. */
@@ -51,12 +51,14 @@ final class FieldCursor {
   }
 
   /** Skips a tagged field section (KIP-482). */
-  void skipTags() {
-    var start = at;
-    for (var left = readUnsignedVarint(); left != 0 && going(); left--) {
+  void skipTaggedFields() {
+    var start = position;
+    for (var remaining = readUnsignedVarint(); remaining != 0 && isValid(); remaining--) {
       readUnsignedVarint();
       var size = readUnsignedVarint();
-      if (size < 0 || size > RequestHeaderParser.MAX_HEADER_TAG_BYTES - (at - start) || left < 0) {
+      if (size < 0
+          || size > RequestHeaderParser.MAX_HEADER_TAG_BYTES - (position - start)
+          || remaining < 0) {
         malformed = true;
       }
       skip(size);
@@ -65,22 +67,22 @@ final class FieldCursor {
 
   short readShort() {
     skip(Short.BYTES);
-    return going() ? in.getShort(at - Short.BYTES) : 0;
+    return isValid() ? in.getShort(position - Short.BYTES) : 0;
   }
 
   int readInt() {
     skip(Integer.BYTES);
-    return going() ? in.getInt(at - Integer.BYTES) : 0;
+    return isValid() ? in.getInt(position - Integer.BYTES) : 0;
   }
 
   int readUnsignedVarint() {
     var value = 0;
     for (var shift = 0; shift < 35; shift += 7) {
       skip(1);
-      if (!going()) {
+      if (!isValid()) {
         return 0;
       }
-      var next = in.getByte(at - 1);
+      var next = in.getByte(position - 1);
       value |= (next & 0x7f) << shift;
       if (next >= 0) {
         return value;
@@ -91,13 +93,13 @@ final class FieldCursor {
   }
 
   void skip(int bytes) {
-    if (going()) {
-      at += bytes;
-      starved = at > end;
+    if (isValid()) {
+      position += bytes;
+      underflow = position > end;
     }
   }
 
-  boolean going() {
-    return !starved && !malformed;
+  boolean isValid() {
+    return !underflow && !malformed;
   }
 }

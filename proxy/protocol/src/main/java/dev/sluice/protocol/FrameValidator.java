@@ -16,12 +16,12 @@ public final class FrameValidator {
   public static final int LENGTH_BYTES = 4;
 
   /** The size of the API key, version and correlation ID that start every request. */
-  public static final int SHORTEST_REQUEST = 8;
+  public static final int MIN_REQUEST_BYTES = 8;
 
   /** The size of the correlation ID that starts every response. */
-  public static final int SHORTEST_RESPONSE = 4;
+  public static final int MIN_RESPONSE_BYTES = 4;
 
-  private static final String[] HTTP_VERBS = {
+  private static final String[] HTTP_METHODS = {
     "GET ",
     "POST ",
     "PUT ",
@@ -35,34 +35,34 @@ public final class FrameValidator {
   };
 
   /** The shortest prefix that identifies another protocol. */
-  private static final int TELLING_BYTES = 4;
+  private static final int MIN_MATCH_BYTES = 4;
 
-  private static final byte[] PROXY_V2 = {0x0d, 0x0a, 0x0d, 0x0a};
+  private static final byte[] PROXY_V2_PREFIX = {0x0d, 0x0a, 0x0d, 0x0a};
 
   private FrameValidator() {}
 
   /** Returns whether the length is valid for a request frame. */
-  public static boolean requestLength(int length, int maxFrameBytes) {
-    return length >= SHORTEST_REQUEST && length <= maxFrameBytes;
+  public static boolean isValidRequestLength(int length, int maxFrameBytes) {
+    return length >= MIN_REQUEST_BYTES && length <= maxFrameBytes;
   }
 
   /** Returns whether the length is valid for a response frame. */
-  public static boolean responseLength(int length, int maxFrameBytes) {
-    return length >= SHORTEST_RESPONSE && length <= maxFrameBytes;
+  public static boolean isValidResponseLength(int length, int maxFrameBytes) {
+    return length >= MIN_RESPONSE_BYTES && length <= maxFrameBytes;
   }
 
   /** Returns whether the input is an oversized request rather than another known protocol. */
-  public static boolean isRequestOverBound(ByteBuf in, int index, int end, int maxFrameBytes) {
+  public static boolean isRequestTooLarge(ByteBuf in, int index, int end, int maxFrameBytes) {
     return end - index >= LENGTH_BYTES
         && in.getInt(index) > maxFrameBytes
-        && clientLookalike(in, index, end) == null;
+        && detectClientProtocol(in, index, end) == null;
   }
 
   /** Returns whether the input is an oversized response rather than another known protocol. */
-  public static boolean isResponseOverBound(ByteBuf in, int index, int end, int maxFrameBytes) {
+  public static boolean isResponseTooLarge(ByteBuf in, int index, int end, int maxFrameBytes) {
     return end - index >= LENGTH_BYTES
         && in.getInt(index) > maxFrameBytes
-        && brokerLookalike(in, index, end) == null;
+        && detectBrokerProtocol(in, index, end) == null;
   }
 
   /**
@@ -72,20 +72,20 @@ public final class FrameValidator {
    * @param end the exclusive end of the received bytes
    * @param maxFrameBytes the maximum frame size, excluding the length prefix
    */
-  public static String unlikeRequest(ByteBuf in, int index, int end, int maxFrameBytes) {
+  public static String describeInvalidRequest(ByteBuf in, int index, int end, int maxFrameBytes) {
     var expected = "expected a Kafka request, found ";
-    var lookalike = clientLookalike(in, index, end);
-    if (lookalike != null) {
-      return expected + lookalike;
+    var otherProtocol = detectClientProtocol(in, index, end);
+    if (otherProtocol != null) {
+      return expected + otherProtocol;
     }
-    var wrongLength = wrongLength(in, index, end, SHORTEST_REQUEST, maxFrameBytes);
-    if (wrongLength != null) {
-      return expected + wrongLength + "; check what connects to this port";
+    var lengthError = describeInvalidLength(in, index, end, MIN_REQUEST_BYTES, maxFrameBytes);
+    if (lengthError != null) {
+      return expected + lengthError + "; check what connects to this port";
     }
     if (end - index < LENGTH_BYTES + 4) {
       return expected + "the end of the connection within a request header";
     }
-    return expected + unknownApi(in.getShort(index + 4), in.getShort(index + 6));
+    return expected + describeInvalidHeader(in.getShort(index + 4), in.getShort(index + 6));
   }
 
   /**
@@ -95,25 +95,25 @@ public final class FrameValidator {
    * @param end the exclusive end of the received bytes
    * @param maxFrameBytes the maximum frame size, excluding the length prefix
    */
-  public static String unlikeResponse(ByteBuf in, int index, int end, int maxFrameBytes) {
+  public static String describeInvalidResponse(ByteBuf in, int index, int end, int maxFrameBytes) {
     var expected = "expected a Kafka response, found ";
-    var lookalike = brokerLookalike(in, index, end);
-    if (lookalike != null) {
-      return expected + lookalike;
+    var otherProtocol = detectBrokerProtocol(in, index, end);
+    if (otherProtocol != null) {
+      return expected + otherProtocol;
     }
-    var wrongLength = wrongLength(in, index, end, SHORTEST_RESPONSE, maxFrameBytes);
+    var lengthError = describeInvalidLength(in, index, end, MIN_RESPONSE_BYTES, maxFrameBytes);
     return expected
-        + (wrongLength == null ? "something that cannot be parsed" : wrongLength)
+        + (lengthError == null ? "something that cannot be parsed" : lengthError)
         + "; check that the upstream is a Kafka broker's listener";
   }
 
-  private static @Nullable String clientLookalike(ByteBuf in, int index, int end) {
-    if (startsLikeTls(in, index, end, 0x16)) {
+  private static @Nullable String detectClientProtocol(ByteBuf in, int index, int end) {
+    if (isTlsRecord(in, index, end, 0x16)) {
       return "a TLS handshake: the client speaks TLS, this gateway is plain;"
           + " set security.protocol=PLAINTEXT (or SASL_PLAINTEXT) in the client";
     }
-    for (var verb : HTTP_VERBS) {
-      if (startsWith(in, index, end, verb)) {
+    for (var method : HTTP_METHODS) {
+      if (startsWith(in, index, end, method)) {
         return "an HTTP request: this port speaks Kafka;"
             + " check the address of the HTTP client, probe or scraper";
       }
@@ -125,19 +125,19 @@ public final class FrameValidator {
       return "a PROXY protocol header (version 1): a load balancer sends it;"
           + " turn the PROXY protocol off at the load balancer";
     }
-    if (startsWith(in, index, end, PROXY_V2)) {
+    if (startsWith(in, index, end, PROXY_V2_PREFIX)) {
       return "a PROXY protocol header (version 2): a load balancer sends it;"
           + " turn the PROXY protocol off at the load balancer";
     }
     return null;
   }
 
-  private static @Nullable String brokerLookalike(ByteBuf in, int index, int end) {
-    if (startsLikeTls(in, index, end, 0x15)) {
+  private static @Nullable String detectBrokerProtocol(ByteBuf in, int index, int end) {
+    if (isTlsRecord(in, index, end, 0x15)) {
       return "a TLS alert: the broker's listener expects TLS, and is spoken to in plain;"
           + " name a plain listener";
     }
-    if (startsLikeTls(in, index, end, 0x16)) {
+    if (isTlsRecord(in, index, end, 0x16)) {
       return "a TLS handshake: the upstream is no Kafka broker; check its address";
     }
     if (startsWith(in, index, end, "HTTP/")) {
@@ -149,53 +149,53 @@ public final class FrameValidator {
     return null;
   }
 
-  private static @Nullable String wrongLength(
-      ByteBuf in, int index, int end, int shortest, int maxFrameBytes) {
+  private static @Nullable String describeInvalidLength(
+      ByteBuf in, int index, int end, int minFrameBytes, int maxFrameBytes) {
     if (end - index < LENGTH_BYTES) {
       return "the end of the connection within a frame's length";
     }
     var length = in.getInt(index);
     if (length < 0) {
-      return "a negative frame length (" + hint(length) + ")";
+      return "a negative frame length (" + toHex(length) + ")";
     }
     if (length > maxFrameBytes) {
       return "a frame of "
           + length
           + " bytes ("
-          + hint(length)
+          + toHex(length)
           + "), more than the bound of "
           + maxFrameBytes
           + " (maxFrameSize)";
     }
-    return length < shortest
-        ? "a frame of " + length + " bytes, less than the " + shortest + " of a header"
+    return length < minFrameBytes
+        ? "a frame of " + length + " bytes, less than the " + minFrameBytes + " of a header"
         : null;
   }
 
-  private static String unknownApi(short key, short version) {
-    if (!ApiRegistry.offered(key)) {
+  private static String describeInvalidHeader(short key, short version) {
+    if (!ApiRegistry.isApiSupported(key)) {
       return "API key "
           + key
           + ", which is not offered to clients; check what connects to this port";
     }
-    if (!ApiRegistry.known(key, version)) {
+    if (!ApiRegistry.isVersionSupported(key, version)) {
       return ApiRegistry.name(key)
           + " version "
           + version
           + ", offered are "
-          + ApiRegistry.oldest(key)
+          + ApiRegistry.minVersion(key)
           + " to "
-          + ApiRegistry.newest(key)
+          + ApiRegistry.maxVersion(key)
           + "; use a client that asks with ApiVersions first, or another release of it";
     }
     return ApiRegistry.name(key) + " version " + version + " with a header that cannot be parsed";
   }
 
-  private static String hint(int firstFourBytes) {
+  private static String toHex(int firstFourBytes) {
     return "0x%08x".formatted(firstFourBytes);
   }
 
-  private static boolean startsLikeTls(ByteBuf in, int index, int end, int contentType) {
+  private static boolean isTlsRecord(ByteBuf in, int index, int end, int contentType) {
     return end - index >= 3
         && in.getByte(index) == contentType
         && in.getByte(index + 1) == 3
@@ -203,20 +203,20 @@ public final class FrameValidator {
         && in.getByte(index + 2) <= 4;
   }
 
-  private static boolean startsWith(ByteBuf in, int index, int end, String text) {
-    return startsWith(in, index, end, text.getBytes(StandardCharsets.US_ASCII));
+  private static boolean startsWith(ByteBuf in, int index, int end, String prefix) {
+    return startsWith(in, index, end, prefix.getBytes(StandardCharsets.US_ASCII));
   }
 
   /**
    * Accepts a partial match of four or more bytes, because the caller cannot wait for more input.
    */
-  private static boolean startsWith(ByteBuf in, int index, int end, byte[] text) {
-    var length = Math.min(text.length, end - index);
+  private static boolean startsWith(ByteBuf in, int index, int end, byte[] prefix) {
+    var length = Math.min(prefix.length, end - index);
     for (var i = 0; i < length; i++) {
-      if (in.getByte(index + i) != text[i]) {
+      if (in.getByte(index + i) != prefix[i]) {
         return false;
       }
     }
-    return length >= TELLING_BYTES;
+    return length >= MIN_MATCH_BYTES;
   }
 }

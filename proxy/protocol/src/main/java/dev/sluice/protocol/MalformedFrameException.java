@@ -10,33 +10,33 @@ public final class MalformedFrameException extends Exception {
 
   private static final long serialVersionUID = 1L;
 
-  MalformedFrameException(short key, short version, String found, Throwable cause) {
-    super(message(key, version, found), cause);
+  public MalformedFrameException(short key, short version, String detail, Throwable cause) {
+    super(responseMessage(key, version, detail), cause);
   }
 
-  MalformedFrameException(short key, short version, String found) {
-    super(message(key, version, found));
+  public MalformedFrameException(short key, short version, String detail) {
+    super(responseMessage(key, version, detail));
   }
 
   private MalformedFrameException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }
 
-  static MalformedFrameException request(
-      short key, short version, String found, @Nullable Throwable cause) {
+  static MalformedFrameException forRequest(
+      short key, short version, String detail, @Nullable Throwable cause) {
     return new MalformedFrameException(
         "expected a request of %s version %d, found %s; check which client sends it"
-            .formatted(ApiRegistry.name(key), version, found),
+            .formatted(ApiRegistry.name(key), version, detail),
         cause);
   }
 
-  private static String message(short key, short version, String found) {
+  private static String responseMessage(short key, short version, String detail) {
     return "expected a response to "
         + ApiRegistry.name(key)
         + " version "
         + version
         + ", found "
-        + found
+        + detail
         + "; check that the upstream is a Kafka broker of a supported release";
   }
 }

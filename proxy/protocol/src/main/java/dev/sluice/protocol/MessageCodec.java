@@ -10,7 +10,7 @@ import org.apache.kafka.common.protocol.MessageSizeAccumulator;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 
 /** Converts between Netty buffers and Kafka's message classes. */
-final class MessageCodec {
+public final class MessageCodec {
 
   private MessageCodec() {}
 
@@ -18,19 +18,21 @@ final class MessageCodec {
    * Decodes a response without its length prefix into {@code body} and returns the header. Does not
    * move buffer indexes. Trailing bytes are an error because they could contain addresses.
    */
-  static ResponseHeaderData read(ByteBuf frame, short headerVersion, ApiMessage body, short version)
+  public static ResponseHeaderData decodeResponse(
+      ByteBuf frame, short headerVersion, ApiMessage body, short version)
       throws MalformedFrameException {
     var key = body.apiKey();
     var header = new ResponseHeaderData();
-    int left;
+    int remaining;
     try {
-      left = read(new ByteBufferAccessor(frame.nioBuffer()), header, headerVersion, body, version);
+      remaining =
+          decode(new ByteBufferAccessor(frame.nioBuffer()), header, headerVersion, body, version);
     } catch (RuntimeException e) {
       throw new MalformedFrameException(
           key, version, frame.readableBytes() + " bytes that do not parse", e);
     }
-    if (left > 0) {
-      throw new MalformedFrameException(key, version, left + " bytes behind its end");
+    if (remaining > 0) {
+      throw new MalformedFrameException(key, version, remaining + " bytes behind its end");
     }
     return header;
   }
@@ -39,7 +41,7 @@ final class MessageCodec {
    * Decodes a header and body and returns the number of unread bytes. Kafka's message classes throw
    * various unchecked exceptions on invalid input.
    */
-  static int read(
+  static int decode(
       ByteBufferAccessor in, Message header, short headerVersion, ApiMessage body, short version) {
     header.read(in, headerVersion);
     body.read(in, version);
@@ -47,17 +49,17 @@ final class MessageCodec {
   }
 
   /** Returns a slice of the frame without its length prefix. */
-  static ByteBuf content(ByteBuf frame) {
+  public static ByteBuf stripLength(ByteBuf frame) {
     return frame.slice(
         frame.readerIndex() + FrameValidator.LENGTH_BYTES,
         frame.readableBytes() - FrameValidator.LENGTH_BYTES);
   }
 
   /**
-   * Like {@link #framed}, but reports failure as a malformed frame. Even a decoded message can fail
+   * Like {@link #encode}, but reports failure as a malformed frame. Even a decoded message can fail
    * to encode: replacing invalid UTF-8 can grow a string beyond its maximum length.
    */
-  static ByteBuf reframed(
+  public static ByteBuf encodeResponse(
       ResponseHeaderData header,
       short headerVersion,
       ApiMessage body,
@@ -65,14 +67,14 @@ final class MessageCodec {
       ByteBufAllocator allocator)
       throws MalformedFrameException {
     try {
-      return framed(header, headerVersion, body, version, allocator);
+      return encode(header, headerVersion, body, version, allocator);
     } catch (RuntimeException e) {
       throw new MalformedFrameException(body.apiKey(), version, "what cannot be written again", e);
     }
   }
 
   /** Encodes a header and body as a new length-prefixed frame, which the caller releases. */
-  static ByteBuf framed(
+  public static ByteBuf encode(
       Message header,
       short headerVersion,
       ApiMessage body,

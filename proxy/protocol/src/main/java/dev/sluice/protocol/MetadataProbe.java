@@ -49,7 +49,7 @@ public final class MetadataProbe {
   public static ClusterMetadata parse(ByteBuf response) throws MalformedFrameException {
     var message = new MetadataResponseData();
     var _ =
-        MessageCodec.read(
+        MessageCodec.decodeResponse(
             response, ApiRegistry.responseHeaderVersion(API_KEY, VERSION), message, VERSION);
     var brokers = new HashMap<Integer, Endpoint>();
     for (var broker : message.brokers()) {
@@ -64,16 +64,16 @@ public final class MetadataProbe {
   }
 
   /** Returns a length-prefixed Metadata request. The caller releases it. */
-  public static ByteBuf frame(ByteBufAllocator allocator) {
-    return frame(new MetadataRequestData().setTopics(List.of()), VERSION, allocator);
+  public static ByteBuf metadataRequest(ByteBufAllocator allocator) {
+    return encode(new MetadataRequestData().setTopics(List.of()), VERSION, allocator);
   }
 
   /** Returns an ApiVersions v0 request, which needs no authentication. The caller releases it. */
-  public static ByteBuf apiVersionsFrame(ByteBufAllocator allocator) {
-    return frame(new ApiVersionsRequestData(), (short) 0, allocator);
+  public static ByteBuf apiVersionsRequest(ByteBufAllocator allocator) {
+    return encode(new ApiVersionsRequestData(), (short) 0, allocator);
   }
 
-  private static ByteBuf frame(ApiMessage body, short version, ByteBufAllocator allocator) {
+  private static ByteBuf encode(ApiMessage body, short version, ByteBufAllocator allocator) {
     var header =
         new RequestHeaderData()
             .setRequestApiKey(body.apiKey())

@@ -7,20 +7,20 @@ import org.apache.kafka.common.protocol.ApiKeys;
  * Parses a request header, and the acks of a Produce request, without allocating or moving buffer
  * indexes. Supports flexible headers (KIP-482).
  *
- * <p>Results are valid until the next call to {@link #peek}. Not thread-safe; use one instance per
+ * <p>Results are valid until the next call to {@link #parse}. Not thread-safe; use one instance per
  * connection.
  */
 public final class RequestHeaderParser {
 
   /** The result of a parse attempt. */
-  public enum Outcome {
+  public enum Result {
     /** More input is required; see {@link RequestHeaderParser#bytesNeeded()}. */
-    MORE,
+    INCOMPLETE,
     /** The header was parsed. Only an ApiVersions request can have an unsupported version. */
-    PEEKED,
+    PARSED,
     /**
      * The request is invalid and the connection must be closed; see {@link
-     * FrameValidator#unlikeRequest}.
+     * FrameValidator#describeInvalidRequest}.
      */
     MALFORMED
   }
@@ -31,8 +31,8 @@ public final class RequestHeaderParser {
   /** The maximum size of a request header's tagged fields. Kafka currently defines none. */
   public static final int MAX_HEADER_TAG_BYTES = 32 * 1024;
 
-  private static final int HEAD_BYTES =
-      FrameValidator.LENGTH_BYTES + FrameValidator.SHORTEST_REQUEST;
+  private static final int FIXED_HEADER_BYTES =
+      FrameValidator.LENGTH_BYTES + FrameValidator.MIN_REQUEST_BYTES;
 
   private final int maxFrameBytes;
   private final FieldCursor cursor = new FieldCursor();
@@ -59,55 +59,57 @@ public final class RequestHeaderParser {
    * @param index the index of the length prefix
    * @param end the exclusive end of the received bytes
    */
-  public Outcome peek(ByteBuf in, int index, int end) {
-    var there = end - index;
-    if (there < FrameValidator.LENGTH_BYTES) {
-      return more(HEAD_BYTES);
+  public Result parse(ByteBuf in, int index, int end) {
+    var available = end - index;
+    if (available < FrameValidator.LENGTH_BYTES) {
+      return incomplete(FIXED_HEADER_BYTES);
     }
     frameBytes = in.getInt(index);
-    if (!FrameValidator.requestLength(frameBytes, maxFrameBytes)) {
-      return Outcome.MALFORMED;
+    if (!FrameValidator.isValidRequestLength(frameBytes, maxFrameBytes)) {
+      return Result.MALFORMED;
     }
-    if (there < HEAD_BYTES) {
-      return more(HEAD_BYTES);
+    if (available < FIXED_HEADER_BYTES) {
+      return incomplete(FIXED_HEADER_BYTES);
     }
     apiKey = in.getShort(index + 4);
     apiVersion = in.getShort(index + 6);
     correlationId = in.getInt(index + 8);
     acks = 0;
     if (apiKey == ApiKeys.API_VERSIONS.id) {
-      return apiVersion < 0 ? Outcome.MALFORMED : Outcome.PEEKED;
+      return apiVersion < 0 ? Result.MALFORMED : Result.PARSED;
     }
-    if (!ApiRegistry.known(apiKey, apiVersion)) {
-      return Outcome.MALFORMED;
+    if (!ApiRegistry.isVersionSupported(apiKey, apiVersion)) {
+      return Result.MALFORMED;
     }
-    return apiKey == ApiKeys.PRODUCE.id ? peekAcks(in, index, end) : Outcome.PEEKED;
+    return apiKey == ApiKeys.PRODUCE.id ? parseAcks(in, index, end) : Result.PARSED;
   }
 
-  private Outcome peekAcks(ByteBuf in, int index, int end) {
+  private Result parseAcks(ByteBuf in, int index, int end) {
     var frameEnd = index + FrameValidator.LENGTH_BYTES + frameBytes;
-    cursor.begin(in, index + HEAD_BYTES, Math.min(end, frameEnd));
+    cursor.attach(in, index + FIXED_HEADER_BYTES, Math.min(end, frameEnd));
     cursor.skipString();
     if (ApiRegistry.requestHeaderVersion(apiKey, apiVersion) >= 2) {
-      cursor.skipTags();
+      cursor.skipTaggedFields();
       cursor.skipCompactString();
     } else {
       cursor.skipString();
     }
     acks = cursor.readShort();
-    cursor.finish();
+    cursor.detach();
     if (cursor.malformed) {
-      return Outcome.MALFORMED;
+      return Result.MALFORMED;
     }
-    if (!cursor.starved) {
-      return Outcome.PEEKED;
+    if (!cursor.underflow) {
+      return Result.PARSED;
     }
-    return cursor.at > frameEnd || end >= frameEnd ? Outcome.MALFORMED : more(cursor.at - index);
+    return cursor.position > frameEnd || end >= frameEnd
+        ? Result.MALFORMED
+        : incomplete(cursor.position - index);
   }
 
-  private Outcome more(int needed) {
+  private Result incomplete(int needed) {
     bytesNeeded = needed;
-    return Outcome.MORE;
+    return Result.INCOMPLETE;
   }
 
   /**
@@ -139,7 +141,7 @@ public final class RequestHeaderParser {
   }
 
   /** Returns true unless this is a Produce request with {@code acks=0}. */
-  public boolean answered() {
+  public boolean expectsResponse() {
     return apiKey != ApiKeys.PRODUCE.id || acks != 0;
   }
 

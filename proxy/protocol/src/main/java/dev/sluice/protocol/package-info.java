@@ -8,12 +8,13 @@
  * response must be looked at: most pass opaque.
  *
  * <p>To let a connection go quiet there is more to know: which responses can tell a client to
- * pause, and how to write that into them as they pass ({@link dev.sluice.protocol.ThrottleSupport},
- * {@link dev.sluice.protocol.ThrottleTimeWriter}); how long a fetch may stay with the broker
+ * pause, and how to write that into them as they pass ({@link
+ * dev.sluice.protocol.rewrite.ThrottleSupport}, {@link
+ * dev.sluice.protocol.rewrite.ThrottleTimeWriter}); how long a fetch may stay with the broker
  * ({@link dev.sluice.protocol.FetchRequestParser}), and the empty answer that ends it ({@link
- * dev.sluice.protocol.EmptyFetchResponses}); and what a client takes quietly for an answer when a
- * request is not forwarded any more ({@link dev.sluice.protocol.RejectionResponses}). When to do
- * any of it is not known here.
+ * dev.sluice.protocol.reject.EmptyFetchResponses}); and what a client takes quietly for an answer
+ * when a request is not forwarded any more ({@link dev.sluice.protocol.reject.RejectionResponses}).
+ * When to do any of it is not known here.
  */
 @NullMarked
 package dev.sluice.protocol;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class ApiRegistryTest {
 
   /** APIs whose response addresses are deliberately not rewritten, with the reason. */
-  static final Map<ApiKeys, String> LEFT =
+  static final Map<ApiKeys, String> REWRITE_EXEMPTIONS =
       Map.of(
           ApiKeys.DESCRIBE_QUORUM,
               "listeners of controllers: shown to people, never connected to by a client of brokers",
@@ -25,66 +25,66 @@ class ApiRegistryTest {
           ApiKeys.STREAMS_GROUP_DESCRIBE, "end points of the application's own instances");
 
   @Test
-  void every_response_with_a_host_and_a_port_is_rewritten_or_left_for_a_stated_reason() {
-    var undecided = new ArrayList<String>();
-    var left = new TreeSet<ApiKeys>();
-    for (var key : offered()) {
+  void shouldRewriteOrExemptEveryResponseWithEndpoint() {
+    var unhandled = new ArrayList<String>();
+    var exempted = new TreeSet<ApiKeys>();
+    for (var key : supportedApis()) {
       for (var version : key.allVersions()) {
-        if (!ApiRegistry.known(key.id, version)
-            || !namesAnEndpoint(Wire.responseSchema(key, version))) {
+        if (!ApiRegistry.isVersionSupported(key.id, version)
+            || !containsEndpoint(ReferenceCodec.responseSchema(key, version))) {
           continue;
         }
-        if (LEFT.containsKey(key)) {
-          left.add(key);
-        } else if (ApiRegistry.responseTreatment(key.id, version) == DecodeMode.OPAQUE) {
-          undecided.add(key + " v" + version);
+        if (REWRITE_EXEMPTIONS.containsKey(key)) {
+          exempted.add(key);
+        } else if (ApiRegistry.responseDecodeMode(key.id, version) == DecodeMode.OPAQUE) {
+          unhandled.add(key + " v" + version);
         }
       }
     }
-    assertThat(undecided).isEmpty();
-    assertThat(left)
+    assertThat(unhandled).isEmpty();
+    assertThat(exempted)
         .as("stated reasons without need")
-        .containsExactlyInAnyOrderElementsOf(LEFT.keySet());
+        .containsExactlyInAnyOrderElementsOf(REWRITE_EXEMPTIONS.keySet());
   }
 
   @Test
-  void nothing_is_looked_into_without_need() {
-    for (var key : offered()) {
+  void shouldNotDecodeResponsesWithoutEndpoints() {
+    for (var key : supportedApis()) {
       for (var version : key.allVersions()) {
-        var needless =
+        var decodedUnnecessarily =
             key != ApiKeys.API_VERSIONS
-                && ApiRegistry.responseTreatment(key.id, version) != DecodeMode.OPAQUE
-                && !namesAnEndpoint(Wire.responseSchema(key, version));
-        assertThat(needless).as("%s v%s", key, version).isFalse();
+                && ApiRegistry.responseDecodeMode(key.id, version) != DecodeMode.OPAQUE
+                && !containsEndpoint(ReferenceCodec.responseSchema(key, version));
+        assertThat(decodedUnnecessarily).as("%s v%s", key, version).isFalse();
       }
     }
   }
 
   @Test
-  void what_a_broker_offers_by_default_is_offered_but_for_talk_between_brokers() {
+  void shouldSupportAllBrokerApisExceptInterBrokerApis() {
     assertThat(
             Stream.of(ApiKeys.values())
                 .filter(
                     key -> key.toApiVersionForApiResponse(false, ListenerType.BROKER).isPresent())
                 .filter(key -> key.inScope(ListenerType.BROKER))
-                .filter(key -> !ApiRegistry.offered(key.id)))
+                .filter(key -> !ApiRegistry.isApiSupported(key.id)))
         .containsExactlyInAnyOrder(
             ApiKeys.INITIALIZE_SHARE_GROUP_STATE,
             ApiKeys.READ_SHARE_GROUP_STATE,
             ApiKeys.WRITE_SHARE_GROUP_STATE,
             ApiKeys.DELETE_SHARE_GROUP_STATE,
             ApiKeys.READ_SHARE_GROUP_STATE_SUMMARY);
-    assertThat(offered()).hasSize(74).allMatch(key -> key.inScope(ListenerType.BROKER));
+    assertThat(supportedApis()).hasSize(74).allMatch(key -> key.inScope(ListenerType.BROKER));
   }
 
   @Test
-  void ranges_and_header_versions_are_those_of_kafka() {
-    for (var key : offered()) {
+  void shouldMatchKafkaVersionRangesAndHeaderVersions() {
+    for (var key : supportedApis()) {
       assertThat(ApiRegistry.name(key.id)).isEqualTo(key.name);
-      assertThat(ApiRegistry.oldest(key.id)).isEqualTo(key.oldestVersion());
-      assertThat(ApiRegistry.newest(key.id)).isEqualTo(key.latestVersion(false));
-      for (var version = ApiRegistry.oldest(key.id);
-          version <= ApiRegistry.newest(key.id);
+      assertThat(ApiRegistry.minVersion(key.id)).isEqualTo(key.oldestVersion());
+      assertThat(ApiRegistry.maxVersion(key.id)).isEqualTo(key.latestVersion(false));
+      for (var version = ApiRegistry.minVersion(key.id);
+          version <= ApiRegistry.maxVersion(key.id);
           version++) {
         assertThat(ApiRegistry.requestHeaderVersion(key.id, version))
             .isEqualTo(key.requestHeaderVersion(version));
@@ -95,44 +95,44 @@ class ApiRegistryTest {
   }
 
   @Test
-  void no_key_and_no_version_is_out_of_bounds() {
+  void shouldHandleOutOfRangeKeysAndVersions() {
     for (var key = -2; key <= Short.MAX_VALUE; key++) {
       for (var version : new short[] {Short.MIN_VALUE, -1, 0, 9, 99, Short.MAX_VALUE}) {
-        var known = ApiRegistry.known((short) key, version);
+        var supported = ApiRegistry.isVersionSupported((short) key, version);
         assertThat(ApiRegistry.requestHeaderVersion((short) key, version) != ApiRegistry.NONE)
-            .isEqualTo(known);
+            .isEqualTo(supported);
         assertThat(ApiRegistry.responseHeaderVersion((short) key, version) != ApiRegistry.NONE)
-            .isEqualTo(known);
-        assertThat(ApiRegistry.responseTreatment((short) key, version)).isNotNull();
+            .isEqualTo(supported);
+        assertThat(ApiRegistry.responseDecodeMode((short) key, version)).isNotNull();
       }
     }
     assertThat(ApiRegistry.name((short) 4)).isEqualTo("unknown");
-    assertThat(ApiRegistry.oldest((short) -1)).isEqualTo(ApiRegistry.NONE);
-    assertThat(ApiRegistry.newest(Short.MAX_VALUE)).isEqualTo(ApiRegistry.NONE);
+    assertThat(ApiRegistry.minVersion((short) -1)).isEqualTo(ApiRegistry.NONE);
+    assertThat(ApiRegistry.maxVersion(Short.MAX_VALUE)).isEqualTo(ApiRegistry.NONE);
   }
 
   @Test
-  void unstable_versions_are_not_offered() {
+  void shouldNotSupportUnstableVersions() {
     assertThat(
-            ApiRegistry.known(
+            ApiRegistry.isVersionSupported(
                 ApiKeys.INIT_PRODUCER_ID.id, ApiKeys.INIT_PRODUCER_ID.latestVersion(true)))
         .isFalse();
   }
 
-  private static List<ApiKeys> offered() {
-    return Stream.of(ApiKeys.values()).filter(key -> ApiRegistry.offered(key.id)).toList();
+  private static List<ApiKeys> supportedApis() {
+    return Stream.of(ApiKeys.values()).filter(key -> ApiRegistry.isApiSupported(key.id)).toList();
   }
 
-  private static boolean namesAnEndpoint(Type type) {
+  private static boolean containsEndpoint(Type type) {
     if (type instanceof Schema schema) {
       var fields = Stream.of(schema.fields()).map(bound -> bound.def).toList();
       var names = fields.stream().map(field -> field.name).toList();
       return names.containsAll(List.of("host", "port"))
-          || fields.stream().anyMatch(field -> namesAnEndpoint(field.type));
+          || fields.stream().anyMatch(field -> containsEndpoint(field.type));
     }
     if (type instanceof TaggedFields tagged) {
-      return tagged.fields().values().stream().anyMatch(field -> namesAnEndpoint(field.type));
+      return tagged.fields().values().stream().anyMatch(field -> containsEndpoint(field.type));
     }
-    return type.arrayElementType().map(ApiRegistryTest::namesAnEndpoint).orElse(false);
+    return type.arrayElementType().map(ApiRegistryTest::containsEndpoint).orElse(false);
   }
 }

@@ -30,32 +30,32 @@ class FrameFuzzTest {
 
   private static final int WORKERS = Integer.getInteger("fuzz.workers", 2);
 
-  private static final long FIRST_CASE = Long.getLong("seed", 1);
+  private static final long FIRST_SEED = Long.getLong("seed", 1);
   private static final Path CORPUS = Path.of("src", "test", "fuzz", "frames.txt");
 
   /** Generous enough for a heavily loaded machine. */
-  private static final Duration LONGEST_CASE = Duration.ofSeconds(10);
+  private static final Duration CASE_TIMEOUT = Duration.ofSeconds(10);
 
-  private static final class Case {
+  private static final class FuzzCase {
     private final boolean isRequest;
     private final short key;
     private final short version;
     private final byte[] frame;
 
-    Case(boolean isRequest, short key, short version, byte[] frame) {
+    FuzzCase(boolean isRequest, short key, short version, byte[] frame) {
       this.isRequest = isRequest;
       this.key = key;
       this.version = version;
       this.frame = frame;
     }
 
-    static Case of(String line) {
-      var words = line.split(" ", -1);
-      return new Case(
-          words[0].equals("request"),
-          Short.parseShort(words[1]),
-          Short.parseShort(words[2]),
-          HexFormat.of().parseHex(words[3]));
+    static FuzzCase parse(String line) {
+      var fields = line.split(" ", -1);
+      return new FuzzCase(
+          fields[0].equals("request"),
+          Short.parseShort(fields[1]),
+          Short.parseShort(fields[2]),
+          HexFormat.of().parseHex(fields[3]));
     }
 
     @Override
@@ -70,54 +70,56 @@ class FrameFuzzTest {
   }
 
   @Test
-  void what_was_stumbled_over_once_is_read_or_refused() throws IOException {
-    var lines = Files.readAllLines(CORPUS).stream().filter(one -> !one.startsWith("#")).toList();
+  void shouldParseOrRejectRegressionCorpus() throws IOException {
+    var lines =
+        Files.readAllLines(CORPUS).stream().filter(entry -> !entry.startsWith("#")).toList();
     assertThat(lines).isNotEmpty();
     for (var line : lines) {
-      for (int chunks = 0; chunks < 20; chunks++) {
-        attempt(Case.of(line), new SplittableRandom(chunks));
+      for (int seed = 0; seed < 20; seed++) {
+        runCase(FuzzCase.parse(line), new SplittableRandom(seed));
       }
     }
   }
 
   @Test
   @Timeout(value = 2, unit = TimeUnit.HOURS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void whatever_comes_is_read_or_refused() throws Exception {
-    long end = System.nanoTime() + DURATION.toNanos();
-    var next = new AtomicLong(FIRST_CASE);
-    long read = 0;
+  void shouldParseOrRejectFuzzedFrames() throws Exception {
+    long deadlineNanos = System.nanoTime() + DURATION.toNanos();
+    var nextSeed = new AtomicLong(FIRST_SEED);
+    long accepted = 0;
     try (var workers = Executors.newFixedThreadPool(WORKERS)) {
-      Callable<Long> worker = () -> attempts(next, end);
-      for (var one : workers.invokeAll(Collections.nCopies(WORKERS, worker))) {
-        read += one.get();
+      Callable<Long> worker = () -> runCases(nextSeed, deadlineNanos);
+      for (var future : workers.invokeAll(Collections.nCopies(WORKERS, worker))) {
+        accepted += future.get();
       }
     }
     System.out.printf(
-        "FrameFuzzTest: cases %d to %d, %,d of them read%n", FIRST_CASE, next.get() - 1, read);
-    assertThat(read).isPositive().isLessThan(next.get() - FIRST_CASE);
+        "FrameFuzzTest: cases %d to %d, %,d of them read%n",
+        FIRST_SEED, nextSeed.get() - 1, accepted);
+    assertThat(accepted).isPositive().isLessThan(nextSeed.get() - FIRST_SEED);
   }
 
-  private static long attempts(AtomicLong next, long end) {
-    long read = 0;
-    while (System.nanoTime() - end < 0) {
-      var random = new SplittableRandom(next.getAndIncrement());
-      read += attempt(made(random), random);
+  private static long runCases(AtomicLong nextSeed, long deadlineNanos) {
+    long accepted = 0;
+    while (System.nanoTime() - deadlineNanos < 0) {
+      var random = new SplittableRandom(nextSeed.getAndIncrement());
+      accepted += runCase(generateCase(random), random);
     }
-    return read;
+    return accepted;
   }
 
-  private static Case made(SplittableRandom random) {
-    var api = any(random);
+  private static FuzzCase generateCase(SplittableRandom random) {
+    var api = randomApi(random);
     short version =
-        (short) random.nextInt(ApiRegistry.oldest(api.id), ApiRegistry.newest(api.id) + 1);
+        (short) random.nextInt(ApiRegistry.minVersion(api.id), ApiRegistry.maxVersion(api.id) + 1);
     boolean isRequest = random.nextBoolean();
     var frame = frame(api, version, isRequest, random);
-    var foreign = any(random);
-    var other = frame(foreign, ApiRegistry.newest(foreign.id), isRequest, random);
-    return new Case(isRequest, api.id, version, new Mutations(random).changed(frame, other));
+    var donorApi = randomApi(random);
+    var donor = frame(donorApi, ApiRegistry.maxVersion(donorApi.id), isRequest, random);
+    return new FuzzCase(isRequest, api.id, version, new FrameMutator(random).mutate(frame, donor));
   }
 
-  private static ApiKeys any(SplittableRandom random) {
+  private static ApiKeys randomApi(SplittableRandom random) {
     return RandomFrames.APIS.get(random.nextInt(RandomFrames.APIS.size()));
   }
 
@@ -128,22 +130,22 @@ class FrameFuzzTest {
   }
 
   /** Returns the number of accepted frames. */
-  private static long attempt(Case one, SplittableRandom random) {
-    long before = System.nanoTime();
+  private static long runCase(FuzzCase fuzzCase, SplittableRandom random) {
+    long startNanos = System.nanoTime();
     try {
-      var path = new DataPath(random);
-      var frame = Unpooled.wrappedBuffer(one.frame);
-      if (one.isRequest) {
-        path.request(frame);
-      } else if (one.frame.length
-          >= FrameValidator.LENGTH_BYTES + FrameValidator.SHORTEST_RESPONSE) {
-        path.response(one.key, one.version, frame);
+      var harness = new FrameProcessingHarness(random);
+      var frame = Unpooled.wrappedBuffer(fuzzCase.frame);
+      if (fuzzCase.isRequest) {
+        harness.processRequest(frame);
+      } else if (fuzzCase.frame.length
+          >= FrameValidator.LENGTH_BYTES + FrameValidator.MIN_RESPONSE_BYTES) {
+        harness.processResponse(fuzzCase.key, fuzzCase.version, frame);
       }
-      path.allIsBack();
-      assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(LONGEST_CASE);
-      return path.read();
+      harness.assertAllReleased();
+      assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(CASE_TIMEOUT);
+      return harness.acceptedCount();
     } catch (RuntimeException | AssertionError | OutOfMemoryError e) {
-      throw new AssertionError("add to " + CORPUS + ": " + one, e);
+      throw new AssertionError("add to " + CORPUS + ": " + fuzzCase, e);
     }
   }
 }

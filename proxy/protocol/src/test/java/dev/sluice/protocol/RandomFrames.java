@@ -12,10 +12,10 @@ public final class RandomFrames {
 
   /** Every API that clients may use. */
   public static final List<ApiKeys> APIS =
-      ApiKeys.clientApis().stream().filter(api -> ApiRegistry.offered(api.id)).toList();
+      ApiKeys.clientApis().stream().filter(api -> ApiRegistry.isApiSupported(api.id)).toList();
 
-  private static final int CORRELATION_ID_OF_REQUEST_AT = 8;
-  private static final int CORRELATION_ID_OF_RESPONSE_AT = 4;
+  private static final int REQUEST_CORRELATION_ID_OFFSET = 8;
+  private static final int RESPONSE_CORRELATION_ID_OFFSET = 4;
 
   private final RandomGenerator random;
 
@@ -25,16 +25,17 @@ public final class RandomFrames {
 
   public byte[] request(ApiKeys api, short version, int correlationId) {
     var header = new RequestHeaderData().setClientId("client");
-    var body = new Structs(random).struct(api.messageType.requestSchemas()[version]);
-    var frame = ByteBufUtil.getBytes(Structs.request(api, version, header, body));
-    ByteBuffer.wrap(frame).putInt(CORRELATION_ID_OF_REQUEST_AT, correlationId);
+    var body = new RandomStructs(random).struct(api.messageType.requestSchemas()[version]);
+    var frame = ByteBufUtil.getBytes(RandomStructs.request(api, version, header, body));
+    ByteBuffer.wrap(frame).putInt(REQUEST_CORRELATION_ID_OFFSET, correlationId);
     return frame;
   }
 
   public byte[] response(ApiKeys api, short version, int correlationId) {
-    var body = new Structs(random).struct(api.messageType.responseSchemas()[version]);
-    var frame = ByteBufUtil.getBytes(Structs.response(api, version, random.nextBoolean(), body));
-    ByteBuffer.wrap(frame).putInt(CORRELATION_ID_OF_RESPONSE_AT, correlationId);
+    var body = new RandomStructs(random).struct(api.messageType.responseSchemas()[version]);
+    var frame =
+        ByteBufUtil.getBytes(RandomStructs.response(api, version, random.nextBoolean(), body));
+    ByteBuffer.wrap(frame).putInt(RESPONSE_CORRELATION_ID_OFFSET, correlationId);
     return frame;
   }
 }

@@ -116,8 +116,8 @@ class RequestDecodingLimitsTest {
         new RequestHeaderData()
             .setRequestApiKey(body.apiKey())
             .setRequestApiVersion((short) version);
-    return DecodedRequest.of(
-            new DecodedRequest(header, body).framed(new UnpooledByteBufAllocator(false)))
+    return DecodedRequest.decode(
+            new DecodedRequest(header, body).encode(new UnpooledByteBufAllocator(false)))
         .body();
   }
 }

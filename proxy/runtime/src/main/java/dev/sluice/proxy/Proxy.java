@@ -4,6 +4,25 @@ import dev.sluice.lifecycle.LifecycleEvent;
 import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.ProxyState;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.proxy.cluster.CommandRejections;
+import dev.sluice.proxy.cluster.LifecycleListener;
+import dev.sluice.proxy.cluster.RestartMode;
+import dev.sluice.proxy.cluster.RestartOperation;
+import dev.sluice.proxy.cluster.ShutdownResult;
+import dev.sluice.proxy.cluster.VirtualCluster;
+import dev.sluice.proxy.cluster.VirtualClusterManager;
+import dev.sluice.proxy.cluster.VirtualClusterStatus;
+import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.listener.PortOwnerLookup;
+import dev.sluice.proxy.listener.RetiredListenerRegistry;
+import dev.sluice.proxy.listener.SniPortRegistry;
+import dev.sluice.proxy.metrics.ProxyMetrics;
+import dev.sluice.proxy.net.ControlDispatcher;
+import dev.sluice.proxy.net.ControlExecutor;
+import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.Transport;
+import dev.sluice.proxy.reload.ReloadReport;
+import dev.sluice.proxy.reload.ReloadRequest;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -25,45 +44,46 @@ public final class Proxy {
 
   private static final Logger LOG = LoggerFactory.getLogger(Proxy.class);
 
-  private static final Duration LOOK_AROUND = Duration.ofSeconds(1);
+  private static final Duration PERIODIC_CHECK_INTERVAL = Duration.ofSeconds(1);
 
-  private static final Duration LOOP_END = Duration.ofSeconds(2);
+  private static final Duration EVENT_LOOP_SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
-  private final NetworkContext engine;
-  private final EventLoopGroup loops;
-  private final ControlExecutor controlLoop;
-  private final Control control;
-  private final VirtualClusterManager host;
+  private final NetworkContext network;
+  private final EventLoopGroup workerGroup;
+  private final ControlExecutor controlExecutor;
+  private final ControlDispatcher dispatcher;
+  private final VirtualClusterManager clusterManager;
   private final Reconfiguration reconfiguration;
-  private final CompletableFuture<ShutdownResult> ended = new CompletableFuture<>();
+  private final CompletableFuture<ShutdownResult> terminationFuture = new CompletableFuture<>();
 
-  private boolean endedAlready;
+  private boolean terminating;
 
-  private Proxy(ProxyConfig spec, MeterRegistry registry, Clock clock, LifecycleListener listener) {
-    var transport = Transport.best();
-    this.loops =
+  private Proxy(
+      ProxyConfig config, MeterRegistry registry, Clock clock, LifecycleListener listener) {
+    var transport = Transport.detect();
+    this.workerGroup =
         new MultiThreadIoEventLoopGroup(
-            spec.network().workerThreads(),
+            config.network().workerThreads(),
             new DefaultThreadFactory("sluice-worker"),
-            transport.ioHandler());
-    this.controlLoop = new ControlExecutor(new DefaultThreadFactory("sluice-control"));
-    this.engine =
+            transport.ioHandlerFactory());
+    this.controlExecutor = new ControlExecutor(new DefaultThreadFactory("sluice-control"));
+    this.network =
         new NetworkContext(
             transport,
-            loops,
+            workerGroup,
             task -> Thread.ofVirtual().name("tls-task").start(task),
-            new SniPortRegistry(controlLoop),
-            new RetiredListenerRegistry(controlLoop),
-            controlLoop,
-            spec.network(),
-            spec.closePortsFirst(),
+            new SniPortRegistry(controlExecutor),
+            new RetiredListenerRegistry(controlExecutor),
+            controlExecutor,
+            config.network(),
+            config.closePortsFirst(),
             new PortOwnerLookup(),
             registry,
-            new ProxyMetrics(registry, spec.network()),
+            new ProxyMetrics(registry, config.network()),
             clock);
-    this.control = new Control(engine.control());
-    this.host = new VirtualClusterManager(spec, engine, listener, this::end);
-    this.reconfiguration = new Reconfiguration(host, control);
+    this.dispatcher = new ControlDispatcher(network.controlExecutor());
+    this.clusterManager = new VirtualClusterManager(config, network, listener, this::terminate);
+    this.reconfiguration = new Reconfiguration(clusterManager, dispatcher);
     LOG.atDebug().addKeyValue("transport", transport.name()).log("Proxy made");
   }
 
@@ -74,53 +94,54 @@ public final class Proxy {
    * @param listener receives all lifecycle events, starting with the first
    */
   public static Proxy start(
-      ProxyConfig spec, MeterRegistry registry, Clock clock, LifecycleListener listener) {
-    var proxy = new Proxy(spec, registry, clock, listener);
-    var executor = proxy.engine.control();
-    executor.execute(proxy.host::begin);
+      ProxyConfig config, MeterRegistry registry, Clock clock, LifecycleListener listener) {
+    var proxy = new Proxy(config, registry, clock, listener);
+    var executor = proxy.network.controlExecutor();
+    executor.execute(proxy.clusterManager::start);
     executor.scheduleAtFixedRate(
-        () -> ControlExecutor.runGuarded(proxy::lookAround),
-        LOOK_AROUND.toMillis(),
-        LOOK_AROUND.toMillis(),
+        () -> ControlExecutor.runGuarded(proxy::runPeriodicChecks),
+        PERIODIC_CHECK_INTERVAL.toMillis(),
+        PERIODIC_CHECK_INTERVAL.toMillis(),
         TimeUnit.MILLISECONDS);
     return proxy;
   }
 
-  private void lookAround() {
-    host.hosts()
+  private void runPeriodicChecks() {
+    clusterManager
+        .clusters()
         .values()
-        .forEach(cluster -> ControlExecutor.runGuarded(cluster::lookAfterConnections));
-    engine.sharedPorts().tellLeftOut();
+        .forEach(cluster -> ControlExecutor.runGuarded(cluster::runPeriodicChecks));
+    network.sniPorts().logSuppressed();
   }
 
-  VirtualClusterManager host() {
-    return host;
+  public VirtualClusterManager clusterManager() {
+    return clusterManager;
   }
 
   /** Returns the status of all virtual clusters, in configuration order. */
   public List<VirtualClusterStatus> virtualClusters() {
-    return host.hosts().values().stream().map(VirtualCluster::view).toList();
+    return clusterManager.clusters().values().stream().map(VirtualCluster::status).toList();
   }
 
   /** Returns the status of a virtual cluster, or empty if it does not exist. */
   public Optional<VirtualClusterStatus> virtualCluster(String name) {
-    return host.host(name).map(VirtualCluster::view);
+    return clusterManager.cluster(name).map(VirtualCluster::status);
   }
 
   /** Returns the lifecycle snapshots of all virtual clusters. */
-  public List<LifecycleSnapshot> lives() {
-    return host.hosts().values().stream().map(VirtualCluster::life).toList();
+  public List<LifecycleSnapshot> lifecycles() {
+    return clusterManager.clusters().values().stream().map(VirtualCluster::lifecycle).toList();
   }
 
   /** Returns the overall state, derived from the states of the virtual clusters. */
   public ProxyState state() {
-    return ProxyState.of(lives());
+    return ProxyState.of(lifecycles());
   }
 
   /** Adds a lifecycle listener. Closing the result removes it. */
-  public AutoCloseable listen(LifecycleListener listener) {
-    host.listeners().add(listener);
-    return () -> host.listeners().remove(listener);
+  public AutoCloseable addListener(LifecycleListener listener) {
+    clusterManager.listeners().add(listener);
+    return () -> clusterManager.listeners().remove(listener);
   }
 
   /**
@@ -130,7 +151,9 @@ public final class Proxy {
    *     does not exist. The stage fails if the proxy has shut down.
    */
   public Optional<CompletionStage<TransitionResult>> retry(String name) {
-    return asked(name, one -> control.supply(() -> one.tell(new LifecycleEvent.RetryAsked())));
+    return submitCommand(
+        name,
+        cluster -> dispatcher.supply(() -> cluster.handle(new LifecycleEvent.RetryRequested())));
   }
 
   /**
@@ -139,9 +162,13 @@ public final class Proxy {
    * @return see {@link #retry}; rejected during a reload
    */
   public Optional<CompletionStage<TransitionResult>> drain(String name) {
-    return asked(
+    return submitCommand(
         name,
-        one -> control.supply(() -> one.tell(new LifecycleEvent.DrainAsked(host.deadline(one)))));
+        cluster ->
+            dispatcher.supply(
+                () ->
+                    cluster.handle(
+                        new LifecycleEvent.DrainRequested(clusterManager.drainDeadline(cluster)))));
   }
 
   /**
@@ -150,34 +177,38 @@ public final class Proxy {
    * @return see {@link #retry}; rejected unless the cluster is stopped
    */
   public Optional<CompletionStage<TransitionResult>> start(String name) {
-    return asked(name, one -> control.supply(() -> host.add(one.spec())));
+    return submitCommand(
+        name, cluster -> dispatcher.supply(() -> clusterManager.add(cluster.config())));
   }
 
   /**
    * Replaces a virtual cluster's generation with a new one of the same configuration. The cluster
    * keeps serving, and counts as reloading until the previous generation has no connections.
    *
-   * @param clients whether client connections are kept or closed
+   * @param mode whether client connections are kept or closed
    * @return the result of the switch or of the failed preparation, otherwise as for {@link #retry};
    *     rejected if the cluster is reloading or not serving
    */
-  public Optional<CompletionStage<TransitionResult>> restart(String name, RestartMode clients) {
-    return asked(
+  public Optional<CompletionStage<TransitionResult>> restart(String name, RestartMode mode) {
+    return submitCommand(
         name,
-        one -> control.compose(() -> new RestartOperation(one, clients, engine.clock()).begin()));
+        cluster ->
+            dispatcher.compose(() -> new RestartOperation(cluster, mode, network.clock()).start()));
   }
 
   /** Runs an operator command, or rejects it if a reload is changing the cluster. */
-  private Optional<CompletionStage<TransitionResult>> asked(
-      String name, Function<VirtualCluster, CompletionStage<TransitionResult>> what) {
-    return host.host(name)
+  private Optional<CompletionStage<TransitionResult>> submitCommand(
+      String name, Function<VirtualCluster, CompletionStage<TransitionResult>> command) {
+    return clusterManager
+        .cluster(name)
         .map(
-            one ->
-                control.compose(
+            cluster ->
+                dispatcher.compose(
                     () ->
-                        host.reloads().concerns(name)
-                            ? CompletableFuture.completedFuture(CommandRejections.underReload())
-                            : what.apply(one)));
+                        clusterManager.reloads().isReloading(name)
+                            ? CompletableFuture.completedFuture(
+                                CommandRejections.reloadInProgress())
+                            : command.apply(cluster)));
   }
 
   /**
@@ -187,13 +218,15 @@ public final class Proxy {
    * @return the report, completed on the control thread; fails if the proxy has shut down
    */
   public CompletionStage<ReloadReport> reload(ReloadRequest request) {
-    return control.compose(() -> host.reloads().reload(request));
+    return dispatcher.compose(() -> clusterManager.reloads().reload(request));
   }
 
   /** Returns what {@link #reload} would do, without making changes. */
   public CompletionStage<ReloadReport> planReload(ReloadRequest request) {
-    return control.supply(
-        () -> ReloadReport.planned(host.reloads().plan(request), request.policy().strategy()));
+    return dispatcher.supply(
+        () ->
+            ReloadReport.planned(
+                clusterManager.reloads().plan(request), request.policy().strategy()));
   }
 
   /** Returns low-level access to the individual steps of a reload. */
@@ -204,46 +237,50 @@ public final class Proxy {
   /**
    * Shuts down gracefully, waiting for in-flight requests up to the shutdown timeout. Idempotent.
    *
-   * @param why the reason to log
+   * @param reason the reason to log
    */
-  public CompletionStage<ShutdownResult> stop(String why) {
+  public CompletionStage<ShutdownResult> stop(String reason) {
     try {
-      engine.control().execute(() -> host.shutDown(new ShutdownResult(false, why)));
+      network
+          .controlExecutor()
+          .execute(() -> clusterManager.shutdown(new ShutdownResult(false, reason)));
     } catch (RejectedExecutionException _) {
       // The proxy has already shut down.
     }
-    return ended;
+    return terminationFuture;
   }
 
   /**
    * Returns a stage that completes when the proxy has shut down, by {@link #stop} or by failure
    * policy.
    */
-  public CompletionStage<ShutdownResult> ended() {
-    return ended;
+  public CompletionStage<ShutdownResult> terminationFuture() {
+    return terminationFuture;
   }
 
   /** Returns whether shutdown has started or completed. */
   public boolean isStopping() {
-    return host.ending().isPresent();
+    return clusterManager.shutdownResult().isPresent();
   }
 
-  private void end() {
-    if (endedAlready) {
+  private void terminate() {
+    if (terminating) {
       return;
     }
-    endedAlready = true;
-    loops
-        .shutdownGracefully(0, LOOP_END.toMillis(), TimeUnit.MILLISECONDS)
+    terminating = true;
+    workerGroup
+        .shutdownGracefully(0, EVENT_LOOP_SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
         .addListener(
             _ ->
-                controlLoop
-                    .shutdownGracefully(0, LOOP_END.toMillis(), TimeUnit.MILLISECONDS)
-                    .addListener(_ -> host.ending().ifPresent(this::ended)));
+                controlExecutor
+                    .shutdownGracefully(
+                        0, EVENT_LOOP_SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    .addListener(
+                        _ -> clusterManager.shutdownResult().ifPresent(this::onTerminated)));
   }
 
-  private void ended(ShutdownResult how) {
-    LOG.atInfo().addKeyValue("reason", how.why()).log("Ended");
-    ended.complete(how);
+  private void onTerminated(ShutdownResult result) {
+    LOG.atInfo().addKeyValue("reason", result.reason()).log("Ended");
+    terminationFuture.complete(result);
   }
 }

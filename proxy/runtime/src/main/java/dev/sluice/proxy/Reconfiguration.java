@@ -4,7 +4,12 @@ import dev.sluice.lifecycle.LifecycleEvent;
 import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
-import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.proxy.cluster.ConfigSubmission;
+import dev.sluice.proxy.cluster.VirtualClusterManager;
+import dev.sluice.proxy.cluster.VirtualClusterStatus;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.net.ControlDispatcher;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
@@ -13,10 +18,10 @@ import java.util.function.Predicate;
  * Exposes the individual steps of a reload. The caller compares configurations, chooses the switch
  * mode and waits for the results.
  *
- * <p>A typical caller invokes {@link #accept}, waits with {@link #until} for the generation to be
- * prepared, compares the {@link #upstreamClusterId} of both generations, invokes {@link #switchTo}
- * and waits for the reload to complete. {@link VirtualClusterStatus#lastDrain} then holds the
- * result.
+ * <p>A typical caller invokes {@link #submit}, waits with {@link #awaitState} for the generation to
+ * be prepared, compares the {@link #upstreamClusterId} of both generations, invokes {@link
+ * #switchTo} and waits for the reload to complete. {@link VirtualClusterStatus#lastDrain} then
+ * holds the result.
  *
  * <p>Thread-safe and non-blocking. Stages complete on the control thread, so dependent actions must
  * not block. They fail with {@link IllegalStateException} after shutdown. Results are empty for an
@@ -24,26 +29,32 @@ import java.util.function.Predicate;
  */
 public final class Reconfiguration {
 
-  private final VirtualClusterManager host;
-  private final Control control;
+  private final VirtualClusterManager clusterManager;
+  private final ControlDispatcher dispatcher;
 
-  Reconfiguration(VirtualClusterManager host, Control control) {
-    this.host = host;
-    this.control = control;
+  Reconfiguration(VirtualClusterManager clusterManager, ControlDispatcher dispatcher) {
+    this.clusterManager = clusterManager;
+    this.dispatcher = dispatcher;
   }
 
   /**
    * Submits a configuration to the virtual cluster that it names. A serving cluster prepares it in
    * the background. An initializing or failed cluster applies it directly, without a switch.
    */
-  public Optional<CompletionStage<ConfigSubmission>> accept(VirtualClusterConfig spec) {
-    return host.host(spec.name()).map(one -> control.supply(() -> one.accept(spec)));
+  public Optional<CompletionStage<ConfigSubmission>> submit(VirtualClusterConfig config) {
+    return clusterManager
+        .cluster(config.name())
+        .map(cluster -> dispatcher.supply(() -> cluster.submit(config)));
   }
 
   /** Discards a submitted generation that has not taken over. */
   public Optional<CompletionStage<TransitionResult>> cancel(String name, int generation) {
-    return host.host(name)
-        .map(one -> control.supply(() -> one.tell(new LifecycleEvent.ReloadCancelled(generation))));
+    return clusterManager
+        .cluster(name)
+        .map(
+            cluster ->
+                dispatcher.supply(
+                    () -> cluster.handle(new LifecycleEvent.ReloadCancelled(generation))));
   }
 
   /**
@@ -52,15 +63,19 @@ public final class Reconfiguration {
    * @param fallback what to do if the generation cannot be installed after a drain
    */
   public Optional<CompletionStage<TransitionResult>> switchTo(
-      String name, int generation, Way way, Fallback fallback) {
-    return host.host(name)
+      String name, int generation, SwitchMode mode, Fallback fallback) {
+    return clusterManager
+        .cluster(name)
         .map(
-            one ->
-                control.supply(
+            cluster ->
+                dispatcher.supply(
                     () ->
-                        one.tell(
-                            new LifecycleEvent.SwitchAsked(
-                                generation, way, fallback, host.deadline(one)))));
+                        cluster.handle(
+                            new LifecycleEvent.SwitchRequested(
+                                generation,
+                                mode,
+                                fallback,
+                                clusterManager.drainDeadline(cluster)))));
   }
 
   /**
@@ -68,24 +83,28 @@ public final class Reconfiguration {
    *
    * @return a rejection if the cluster exists and is not stopped
    */
-  public CompletionStage<TransitionResult> add(VirtualClusterConfig spec) {
-    return control.supply(() -> host.add(spec));
+  public CompletionStage<TransitionResult> add(VirtualClusterConfig config) {
+    return dispatcher.supply(() -> clusterManager.add(config));
   }
 
   /** Drains a virtual cluster and removes it once it has stopped. */
   public Optional<CompletionStage<TransitionResult>> remove(String name) {
-    return host.host(name).map(one -> control.supply(() -> host.remove(one)));
+    return clusterManager
+        .cluster(name)
+        .map(cluster -> dispatcher.supply(() -> clusterManager.remove(cluster)));
   }
 
   /**
    * Waits without a timeout for the lifecycle to satisfy a condition. The last state of a removed
    * cluster is stopped.
    *
-   * @param wanted evaluated on the control thread after every transition
+   * @param condition evaluated on the control thread after every transition
    */
-  public Optional<CompletionStage<LifecycleSnapshot>> until(
-      String name, Predicate<LifecycleSnapshot> wanted) {
-    return host.host(name).map(one -> control.compose(() -> one.until(wanted)));
+  public Optional<CompletionStage<LifecycleSnapshot>> awaitState(
+      String name, Predicate<LifecycleSnapshot> condition) {
+    return clusterManager
+        .cluster(name)
+        .map(cluster -> dispatcher.compose(() -> cluster.awaitState(condition)));
   }
 
   /**
@@ -93,6 +112,8 @@ public final class Reconfiguration {
    * requires authentication, or if the generation is not active.
    */
   public Optional<String> upstreamClusterId(String name, int generation) {
-    return host.host(name).flatMap(one -> one.generations().clusterId(generation));
+    return clusterManager
+        .cluster(name)
+        .flatMap(cluster -> cluster.generations().clusterId(generation));
   }
 }

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 public final class LeakRecorder<T> extends ResourceLeakDetector<T> {
 
   private static final Queue<String> LEAKS = new ConcurrentLinkedQueue<>();
-  private static final int COLLECTIONS = 3;
+  private static final int GC_RUNS = 3;
 
   public LeakRecorder(Class<?> resourceType, int samplingInterval) {
     super(resourceType, samplingInterval);
@@ -40,7 +40,7 @@ public final class LeakRecorder<T> extends ResourceLeakDetector<T> {
 
   /** Fails if a buffer was garbage-collected without being released. */
   static void assertNothingLeaked() {
-    for (int i = 0; i < COLLECTIONS; i++) {
+    for (int i = 0; i < GC_RUNS; i++) {
       System.gc();
       // Netty reports leaks on the next allocation.
       ByteBufAllocator.DEFAULT.buffer(1).release();

@@ -9,6 +9,8 @@ import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.ResponseFilterResult;
 import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
+import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -24,82 +26,84 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
 /** A filter factory whose filters run callbacks supplied by a test. */
-final class ScriptedFilter implements FilterFactory {
+public final class ScriptedFilter implements FilterFactory {
 
-  final AtomicInteger made = new AtomicInteger();
-  final AtomicInteger closed = new AtomicInteger();
+  public final AtomicInteger createCount = new AtomicInteger();
+  public final AtomicInteger closeCount = new AtomicInteger();
 
   /** The correlation IDs of the responses that the filters received. */
-  final Queue<Integer> responses = new ConcurrentLinkedQueue<>();
+  public final Queue<Integer> responseIds = new ConcurrentLinkedQueue<>();
 
-  private final ApiSelector wanted;
+  private final ApiSelector selector;
   private BiFunction<FilterContext, ApiMessage, CompletionStage<RequestFilterResult>> onRequest =
       (_, body) -> RequestFilterResult.forward(body);
   private BiFunction<FilterContext, ApiMessage, CompletionStage<ResponseFilterResult>> onResponse =
       (_, body) -> ResponseFilterResult.forward(body);
-  private Duration timeLimit = FilterConfig.DEFAULT_TIME_LIMIT;
+  private Duration timeout = FilterConfig.DEFAULT_TIMEOUT;
   private Callable<@Nullable Void> initialize = () -> null;
   private Runnable close = () -> {};
-  private volatile @Nullable FilterFactoryContext scope;
-  private boolean changesNames;
+  private volatile @Nullable FilterFactoryContext factoryContext;
+  private boolean rewritesNames;
 
-  ScriptedFilter(ApiSelector wanted) {
-    this.wanted = wanted;
+  public ScriptedFilter(ApiSelector selector) {
+    this.selector = selector;
   }
 
-  ScriptedFilter changingNames() {
-    changesNames = true;
+  public ScriptedFilter rewritingNames() {
+    rewritesNames = true;
     return this;
   }
 
-  ScriptedFilter onRequest(
+  public ScriptedFilter onRequest(
       BiFunction<FilterContext, ApiMessage, CompletionStage<RequestFilterResult>> script) {
     onRequest = script;
     return this;
   }
 
-  ScriptedFilter onResponse(
+  public ScriptedFilter onResponse(
       BiFunction<FilterContext, ApiMessage, CompletionStage<ResponseFilterResult>> script) {
     onResponse = script;
     return this;
   }
 
-  ScriptedFilter timeLimit(Duration limit) {
-    timeLimit = limit;
+  public ScriptedFilter timeout(Duration timeout) {
+    this.timeout = timeout;
     return this;
   }
 
-  ScriptedFilter initializeFails(String why) {
+  public ScriptedFilter failOnInitialize(String reason) {
     return onInitialize(
         () -> {
-          throw new IllegalStateException(why);
+          throw new IllegalStateException(reason);
         });
   }
 
-  ScriptedFilter onInitialize(Callable<@Nullable Void> script) {
+  public ScriptedFilter onInitialize(Callable<@Nullable Void> script) {
     initialize = script;
     return this;
   }
 
-  ScriptedFilter onClose(Runnable script) {
+  public ScriptedFilter onClose(Runnable script) {
     close = script;
     return this;
   }
 
   /** Returns the context of the most recently created filter. */
-  FilterFactoryContext scope() {
-    return Objects.requireNonNull(scope, "no filter was made");
+  public FilterFactoryContext factoryContext() {
+    return Objects.requireNonNull(factoryContext, "no filter was made");
   }
 
-  FilterConfig spec(String name) {
-    return new FilterConfig(name, this, Settings.of(settings(), Map.of()), timeLimit);
+  FilterConfig toConfig(String name) {
+    return new FilterConfig(name, this, Settings.of(settings(), Map.of()), timeout);
   }
 
   /** Returns a copy of the configuration with the given filters, named f0, f1 and so on. */
-  static VirtualClusterConfig on(VirtualClusterConfig spec, ScriptedFilter... filters) {
-    var number = new AtomicInteger();
-    return spec.withFilters(
-        Arrays.stream(filters).map(each -> each.spec("f" + number.getAndIncrement())).toList());
+  public static VirtualClusterConfig addTo(VirtualClusterConfig config, ScriptedFilter... filters) {
+    var index = new AtomicInteger();
+    return config.withFilters(
+        Arrays.stream(filters)
+            .map(filter -> filter.toConfig("f" + index.getAndIncrement()))
+            .toList());
   }
 
   @Override
@@ -108,8 +112,8 @@ final class ScriptedFilter implements FilterFactory {
   }
 
   @Override
-  public boolean changesNames() {
-    return changesNames;
+  public boolean rewritesNames() {
+    return rewritesNames;
   }
 
   @Override
@@ -118,13 +122,13 @@ final class ScriptedFilter implements FilterFactory {
   }
 
   @Override
-  public Filter create(Settings settings, FilterFactoryContext whom) {
-    scope = whom;
-    made.incrementAndGet();
+  public Filter create(Settings settings, FilterFactoryContext factoryContext) {
+    this.factoryContext = factoryContext;
+    createCount.incrementAndGet();
     return new Filter() {
       @Override
-      public ApiSelector wanted() {
-        return wanted;
+      public ApiSelector selector() {
+        return selector;
       }
 
       @Override
@@ -134,20 +138,20 @@ final class ScriptedFilter implements FilterFactory {
 
       @Override
       public CompletionStage<RequestFilterResult> onRequest(
-          FilterContext exchange, ApiMessage request) {
-        return onRequest.apply(exchange, request);
+          FilterContext context, ApiMessage request) {
+        return onRequest.apply(context, request);
       }
 
       @Override
       public CompletionStage<ResponseFilterResult> onResponse(
-          FilterContext exchange, ApiMessage response) {
-        responses.add(exchange.header().correlationId());
-        return onResponse.apply(exchange, response);
+          FilterContext context, ApiMessage response) {
+        responseIds.add(context.header().correlationId());
+        return onResponse.apply(context, response);
       }
 
       @Override
       public void close() {
-        closed.incrementAndGet();
+        closeCount.incrementAndGet();
         close.run();
       }
     };

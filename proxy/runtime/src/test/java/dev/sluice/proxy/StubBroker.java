@@ -23,30 +23,30 @@ import org.jspecify.annotations.Nullable;
  * A server on an ephemeral port that runs a script for each connection. Use it for byte-level
  * tests; tests of Kafka's behavior need real brokers.
  */
-final class StubBroker implements AutoCloseable {
+public final class StubBroker implements AutoCloseable {
 
   /** Serves one connection, which is closed when the script returns. */
   @FunctionalInterface
-  interface Script {
-    void serve(Peer client) throws IOException, InterruptedException;
+  public interface Script {
+    void serve(TestSocket client) throws IOException, InterruptedException;
   }
 
-  private final ServerSocket listening;
+  private final ServerSocket serverSocket;
   private final Script script;
-  private final Script whenAskedForBrokers;
-  private final Set<Peer> open = ConcurrentHashMap.newKeySet();
+  private final Script discoveryScript;
+  private final Set<TestSocket> connections = ConcurrentHashMap.newKeySet();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
-  private final AtomicInteger served = new AtomicInteger();
-  private final CountDownLatch ended = new CountDownLatch(1);
+  private final AtomicInteger connectionCount = new AtomicInteger();
+  private final CountDownLatch closed = new CountDownLatch(1);
 
   /** Advertises itself as every node, without a cluster ID. */
-  StubBroker(Script script) {
+  public StubBroker(Script script) {
     this(script, StubBroker::advertiseSelf);
   }
 
-  static void advertiseSelf(Peer client) throws IOException {
+  static void advertiseSelf(TestSocket client) throws IOException {
     var metadata = new MetadataResponseData();
-    for (int node = 1; node <= ProxyUnderTest.NODES; node++) {
+    for (int node = 1; node <= ProxyFixture.NODES; node++) {
       metadata
           .brokers()
           .add(
@@ -55,22 +55,22 @@ final class StubBroker implements AutoCloseable {
                   .setHost("127.0.0.1")
                   .setPort(client.socket().getLocalPort()));
     }
-    client.write(Frames.response(ApiKeys.METADATA, MetadataProbe.VERSION, 0, metadata));
+    client.write(KafkaFrames.response(ApiKeys.METADATA, MetadataProbe.VERSION, 0, metadata));
   }
 
-  StubBroker(Script script, Script whenAskedForBrokers) {
-    this(listening(), script, whenAskedForBrokers);
+  public StubBroker(Script script, Script discoveryScript) {
+    this(bind(), script, discoveryScript);
   }
 
   /** Takes ownership of the server socket. */
-  StubBroker(ServerSocket listening, Script script, Script whenAskedForBrokers) {
+  public StubBroker(ServerSocket serverSocket, Script script, Script discoveryScript) {
     this.script = script;
-    this.whenAskedForBrokers = whenAskedForBrokers;
-    this.listening = listening;
+    this.discoveryScript = discoveryScript;
+    this.serverSocket = serverSocket;
     Thread.ofPlatform().daemon().name("stub-broker").start(this::accept);
   }
 
-  private static ServerSocket listening() {
+  private static ServerSocket bind() {
     try {
       return new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
     } catch (IOException e) {
@@ -79,38 +79,38 @@ final class StubBroker implements AutoCloseable {
   }
 
   /** Returns a broker that responds to each request with its correlation ID and its bytes. */
-  static StubBroker echo() {
+  public static StubBroker echo() {
     return new StubBroker(StubBroker::echo);
   }
 
-  static void echo(Peer client) throws IOException {
-    for (var frame = client.tryFrame(); frame.isPresent(); frame = client.tryFrame()) {
-      client.write(Frames.echoed(frame.get()));
+  public static void echo(TestSocket client) throws IOException {
+    for (var frame = client.tryReadFrame(); frame.isPresent(); frame = client.tryReadFrame()) {
+      client.write(KafkaFrames.echoResponse(frame.get()));
     }
   }
 
-  Endpoint endpoint() {
-    return new Endpoint("127.0.0.1", listening.getLocalPort());
+  public Endpoint endpoint() {
+    return new Endpoint("127.0.0.1", serverSocket.getLocalPort());
   }
 
   /** Returns the number of connections served, excluding those for broker discovery. */
-  int served() {
-    return served.get();
+  public int connectionCount() {
+    return connectionCount.get();
   }
 
-  void takeNobodyNew() throws IOException {
-    listening.close();
+  public void stopAccepting() throws IOException {
+    serverSocket.close();
   }
 
   /** Returns the first exception thrown by a script, or null. */
-  @Nullable Throwable failure() {
+  public @Nullable Throwable failure() {
     return failures.peek();
   }
 
   private void accept() {
     while (true) {
       try {
-        var socket = listening.accept();
+        var socket = serverSocket.accept();
         Thread.ofVirtual().start(() -> serve(socket));
       } catch (IOException e) {
         return; // The server socket was closed.
@@ -119,44 +119,44 @@ final class StubBroker implements AutoCloseable {
   }
 
   private void serve(Socket socket) {
-    try (var client = new Peer(socket)) {
-      open.add(client);
+    try (var client = new TestSocket(socket)) {
+      connections.add(client);
       try {
         serve(client);
       } finally {
-        open.remove(client);
+        connections.remove(client);
       }
     } catch (IOException | InterruptedException | RuntimeException | AssertionError e) {
       failures.add(e);
     }
   }
 
-  private void serve(Peer client) throws IOException, InterruptedException {
-    if (client.skipIfNext(question())) {
-      whenAskedForBrokers.serve(client);
+  private void serve(TestSocket client) throws IOException, InterruptedException {
+    if (client.skipIfNext(discoveryRequest())) {
+      discoveryScript.serve(client);
     } else {
-      served.incrementAndGet();
+      connectionCount.incrementAndGet();
       script.serve(client);
     }
   }
 
-  private static byte[] question() {
-    var frame = MetadataProbe.frame(UnpooledByteBufAllocator.DEFAULT);
+  private static byte[] discoveryRequest() {
+    var frame = MetadataProbe.metadataRequest(UnpooledByteBufAllocator.DEFAULT);
     var bytes = new byte[frame.readableBytes()];
     frame.readBytes(bytes);
     frame.release();
     return bytes;
   }
 
-  void untilClosed() throws InterruptedException {
-    ended.await();
+  void awaitClose() throws InterruptedException {
+    closed.await();
   }
 
   @Override
   public void close() throws IOException {
-    ended.countDown();
-    listening.close();
-    for (var client : open) {
+    closed.countDown();
+    serverSocket.close();
+    for (var client : connections) {
       client.close();
     }
   }

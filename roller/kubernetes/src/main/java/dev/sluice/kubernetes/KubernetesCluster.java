@@ -1,5 +1,20 @@
 package dev.sluice.kubernetes;
 
+import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.client.RetryAfterInterceptor;
+import dev.sluice.kubernetes.coordination.ConfigMapJournal;
+import dev.sluice.kubernetes.coordination.LeaseAcquirer;
+import dev.sluice.kubernetes.coordination.LeaseGuard;
+import dev.sluice.kubernetes.coordination.RollLease;
+import dev.sluice.kubernetes.model.KubernetesSettings;
+import dev.sluice.kubernetes.model.OwnerInfo;
+import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.PodSelection;
+import dev.sluice.kubernetes.model.PodSetSnapshot;
+import dev.sluice.kubernetes.observe.KubernetesConfigSource;
+import dev.sluice.kubernetes.observe.PodSnapshotReader;
+import dev.sluice.kubernetes.observe.PodWatcher;
+import dev.sluice.kubernetes.restart.RestartEventPublisher;
 import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollListener;
@@ -25,18 +40,18 @@ import java.util.concurrent.atomic.AtomicReference;
 public final class KubernetesCluster implements AutoCloseable {
 
   /** The timeout of a single API request. */
-  public static final Duration REQUEST_LIMIT = Duration.ofSeconds(4);
+  public static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(4);
 
-  private static final int RETRIES = 2;
-  private static final int RETRY_MILLIS = 200;
+  private static final int MAX_RETRIES = 2;
+  private static final int RETRY_BACKOFF_MS = 200;
 
   private final KubernetesClient client;
   private final NamespacedApi api;
   private final KubernetesSettings settings;
-  private final SnapshotReader reader;
-  private final AtomicReference<LeaseGuard> right = new AtomicReference<>(() -> false);
+  private final PodSnapshotReader reader;
+  private final AtomicReference<LeaseGuard> leaseGuard = new AtomicReference<>(() -> false);
   private final Platform platform;
-  private final RestartEventPublisher scribe;
+  private final RestartEventPublisher eventPublisher;
 
   private KubernetesCluster(KubernetesClient client, KubernetesSettings settings) {
     this.client = client;
@@ -44,29 +59,30 @@ public final class KubernetesCluster implements AutoCloseable {
     String namespace =
         settings.namespace().or(() -> Optional.ofNullable(client.getNamespace())).orElse("default");
     this.api = new NamespacedApi(client, namespace);
-    this.reader = new SnapshotReader(api, settings);
+    this.reader = new PodSnapshotReader(api, settings);
     this.platform =
-        new KubernetesPlatform(api, reader, settings, () -> right.get().held(), Clock.systemUTC());
-    this.scribe = new RestartEventPublisher(api, reader, Clock.systemUTC());
+        new KubernetesPlatform(
+            api, reader, settings, () -> leaseGuard.get().isHeld(), Clock.systemUTC());
+    this.eventPublisher = new RestartEventPublisher(api, reader, Clock.systemUTC());
   }
 
   /** Creates the client without contacting the API server. */
   public static KubernetesCluster open(KubernetesSettings settings) {
     Config config =
         new ConfigBuilder(Config.autoConfigure(settings.context().orElse(null)))
-            .withConnectionTimeout((int) REQUEST_LIMIT.toMillis())
-            .withRequestTimeout((int) REQUEST_LIMIT.toMillis())
-            .withRequestRetryBackoffLimit(RETRIES)
-            .withRequestRetryBackoffInterval(RETRY_MILLIS)
+            .withConnectionTimeout((int) REQUEST_TIMEOUT.toMillis())
+            .withRequestTimeout((int) REQUEST_TIMEOUT.toMillis())
+            .withRequestRetryBackoffLimit(MAX_RETRIES)
+            .withRequestRetryBackoffInterval(RETRY_BACKOFF_MS)
             .build();
-    return new KubernetesCluster(client(config), settings);
+    return new KubernetesCluster(createClient(config), settings);
   }
 
   /**
    * Creates an HTTP/1.1 client, so that a request timeout discards a dead connection. With HTTP/2,
    * all requests would share that connection until TCP times out after about 15 minutes.
    */
-  static KubernetesClient client(Config config) {
+  static KubernetesClient createClient(Config config) {
     return new KubernetesClientBuilder()
         .withConfig(new ConfigBuilder(config).withHttp2Disable(true).build())
         .withHttpClientBuilderConsumer(
@@ -87,30 +103,30 @@ public final class KubernetesCluster implements AutoCloseable {
    *
    * @throws IOException if there are no nodes or the listing fails
    */
-  public List<NodeConfig> servers() throws IOException, InterruptedException {
-    List<NodeConfig> servers = reader.read().servers();
-    if (servers.isEmpty()) {
+  public List<NodeConfig> listNodes() throws IOException, InterruptedException {
+    List<NodeConfig> nodes = reader.read().nodes();
+    if (nodes.isEmpty()) {
       throw new IOException(
           "expected pods of servers in namespace %s with %s, found none; see platform.kubernetes"
               .formatted(
                   api.namespace(),
-                  settings.selections().stream().map(PodSelection::selector).toList()));
+                  settings.selections().stream().map(PodSelection::labelSelector).toList()));
     }
-    return servers;
+    return nodes;
   }
 
   /**
    * Returns the reason if the owners of all pods forbid restarts. Disruption budgets are not
    * considered because they block only temporarily.
    */
-  public Optional<String> refusal() throws IOException, InterruptedException {
-    PodSetSnapshot now = reader.read();
-    List<String> refusals =
-        now.pods().stream()
-            .flatMap(pod -> now.ownerOf(pod).flatMap(OwnerInfo::forbidden).stream())
+  public Optional<String> restartForbiddenReason() throws IOException, InterruptedException {
+    PodSetSnapshot snapshot = reader.read();
+    List<String> reasons =
+        snapshot.pods().stream()
+            .flatMap(pod -> snapshot.ownerOf(pod).flatMap(OwnerInfo::forbiddenReason).stream())
             .toList();
-    return !refusals.isEmpty() && refusals.size() == now.pods().size()
-        ? Optional.of(refusals.getFirst())
+    return !reasons.isEmpty() && reasons.size() == snapshot.pods().size()
+        ? Optional.of(reasons.getFirst())
         : Optional.empty();
   }
 
@@ -121,37 +137,37 @@ public final class KubernetesCluster implements AutoCloseable {
   /**
    * Returns the source of the nodes' desired configs.
    *
-   * @param ignored the keys to exclude from comparison
+   * @param ignoredKeys the keys to exclude from comparison
    */
-  public DesiredConfigSource desired(Set<String> ignored) {
-    return new KubernetesConfigSource(api, reader, settings, ignored);
+  public DesiredConfigSource desiredConfigSource(Set<String> ignoredKeys) {
+    return new KubernetesConfigSource(api, reader, settings, ignoredKeys);
   }
 
   /**
    * Returns a listener that publishes Kubernetes events and removes completed restart annotations.
    */
-  public RollListener scribe() {
-    return scribe;
+  public RollListener eventPublisher() {
+    return eventPublisher;
   }
 
   /** Creates an acquirer that competes for the cluster's lease under the given identity. */
-  public LeaseAcquirer lease(String clusterId, String identity) {
-    return new LeaseAcquirer(api, clusterId, identity, LeaseAcquirer.DURATION);
+  public LeaseAcquirer leaseAcquirer(String clusterId, String identity) {
+    return new LeaseAcquirer(api, clusterId, identity, LeaseAcquirer.LEASE_DURATION);
   }
 
   /** Sets the lease that must be held to evict or delete a pod. */
-  public void actUnder(RollLease lease) {
-    right.set(lease);
+  public void setLease(RollLease lease) {
+    leaseGuard.set(lease);
   }
 
-  public ConfigMapJournal journal(String clusterId) throws IOException {
+  public ConfigMapJournal openJournal(String clusterId) throws IOException {
     return ConfigMapJournal.open(api, clusterId);
   }
 
   /** Returns the values of address placeholders other than {@code {id}}. */
-  public Map<String, String> places(NodeConfig server) throws IOException {
+  public Map<String, String> templateVariables(NodeConfig node) throws IOException {
     try {
-      String pod = reader.read().podOf(server.id()).map(PodInfo::name).orElse("");
+      String pod = reader.read().podOf(node.id()).map(PodInfo::name).orElse("");
       return Map.of("pod", pod, "namespace", api.namespace());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -163,17 +179,17 @@ public final class KubernetesCluster implements AutoCloseable {
    * Runs a callback whenever a Kafka pod changes. A watch that closes, fails, expires or stalls is
    * restarted indefinitely. The next poll picks up any missed changes.
    */
-  public AutoCloseable watch(Runnable changed) {
-    return watch(changed, PodWatch.Pace.DEFAULT);
+  public AutoCloseable watch(Runnable onChange) {
+    return watch(onChange, PodWatcher.Timing.DEFAULT);
   }
 
-  AutoCloseable watch(Runnable changed, PodWatch.Pace pace) {
-    return PodWatch.begin(api, settings.selections(), changed, pace);
+  AutoCloseable watch(Runnable onChange, PodWatcher.Timing timing) {
+    return PodWatcher.start(api, settings.selections(), onChange, timing);
   }
 
   @Override
   public void close() {
-    scribe.close();
+    eventPublisher.close();
     client.close();
   }
 }

@@ -1,7 +1,18 @@
 package dev.sluice.kubernetes;
 
-import dev.sluice.kubernetes.KubernetesSettings.Action;
-import dev.sluice.kubernetes.NamespacedApi.Kind;
+import dev.sluice.kubernetes.client.KubernetesApiException;
+import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.client.NamespacedApi.ResourceType;
+import dev.sluice.kubernetes.coordination.LeaseGuard;
+import dev.sluice.kubernetes.model.KubernetesSettings;
+import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
+import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.PodSelection;
+import dev.sluice.kubernetes.model.PodSetSnapshot;
+import dev.sluice.kubernetes.observe.PodLogReader;
+import dev.sluice.kubernetes.observe.PodSnapshotReader;
+import dev.sluice.kubernetes.observe.PodStateMapper;
+import dev.sluice.kubernetes.restart.PodEvictor;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.roller.NodeConfig;
@@ -19,40 +30,40 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Observes and restarts Kafka nodes that run as pods. */
-final class KubernetesPlatform implements Platform {
+public final class KubernetesPlatform implements Platform {
 
   /**
    * How long a restart waits for the replacement pod. Graceful termination can take longer, in
    * which case later observations track it.
    */
-  static final Duration REPLACEMENT_WAIT = Duration.ofSeconds(25);
+  static final Duration REPLACEMENT_TIMEOUT = Duration.ofSeconds(25);
 
   /** Short, because a pod without a grace period is replaced immediately. */
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
+  private static final Duration INITIAL_BACKOFF = Duration.ofMillis(200);
 
-  private static final Duration PAUSE_MAX = Duration.ofSeconds(1);
+  private static final Duration MAX_BACKOFF = Duration.ofSeconds(1);
 
-  private final SnapshotReader reader;
+  private final PodSnapshotReader reader;
   private final NamespacedApi api;
   private final KubernetesSettings settings;
-  private final PodEvictor eviction;
-  private final PodLogReader words;
-  private final LeaseGuard right;
+  private final PodEvictor evictor;
+  private final PodLogReader logReader;
+  private final LeaseGuard leaseGuard;
   private final Clock clock;
-  private final Map<Integer, Instant> absent = new ConcurrentHashMap<>();
+  private final Map<Integer, Instant> absentSince = new ConcurrentHashMap<>();
 
   KubernetesPlatform(
       NamespacedApi api,
-      SnapshotReader reader,
+      PodSnapshotReader reader,
       KubernetesSettings settings,
-      LeaseGuard right,
+      LeaseGuard leaseGuard,
       Clock clock) {
     this.api = api;
     this.reader = reader;
     this.settings = settings;
-    this.eviction = new PodEvictor(api, right);
-    this.words = new PodLogReader(api, settings.container());
-    this.right = right;
+    this.evictor = new PodEvictor(api, leaseGuard);
+    this.logReader = new PodLogReader(api, settings.container());
+    this.leaseGuard = leaseGuard;
     this.clock = clock;
   }
 
@@ -62,92 +73,96 @@ final class KubernetesPlatform implements Platform {
         .formatted(
             api.namespace(),
             String.join(
-                " or ", settings.selections().stream().map(PodSelection::selector).toList()),
-            settings.action() == Action.EVICT
+                " or ", settings.selections().stream().map(PodSelection::labelSelector).toList()),
+            settings.action() == RestartMethod.EVICT
                 ? "evicted as disruption budgets allow"
                 : "deleted, whatever disruption budgets say");
   }
 
   @Override
-  public PlatformStatus look(NodeConfig server) throws IOException, InterruptedException {
-    return reading(server, reader.read());
+  public PlatformStatus status(NodeConfig node) throws IOException, InterruptedException {
+    return toStatus(node, reader.read());
   }
 
-  private PlatformStatus reading(NodeConfig server, PodSetSnapshot now) throws IOException {
-    Optional<PodInfo> pod = now.podOf(server.id());
+  private PlatformStatus toStatus(NodeConfig node, PodSetSnapshot snapshot) throws IOException {
+    Optional<PodInfo> pod = snapshot.podOf(node.id());
     if (pod.isEmpty()) {
-      Instant since = absent.computeIfAbsent(server.id(), _ -> clock.instant());
-      return PodStateMapper.absent(since, whyAbsent(server, now));
+      Instant since = absentSince.computeIfAbsent(node.id(), _ -> clock.instant());
+      return PodStateMapper.absent(since, absenceReason(node, snapshot));
     }
-    absent.remove(server.id());
-    return PodStateMapper.of(
+    absentSince.remove(node.id());
+    return PodStateMapper.toStatus(
         pod.get(),
-        now.ownerOf(pod.get()),
-        now.budgets(),
-        Optional.ofNullable(now.unwell().get(pod.get().node())),
+        snapshot.ownerOf(pod.get()),
+        snapshot.budgets(),
+        Optional.ofNullable(snapshot.notReadyNodes().get(pod.get().nodeName())),
         reader::firstSeen);
   }
 
-  private static String whyAbsent(NodeConfig server, PodSetSnapshot now) {
-    return now.ownerOf(server.id())
+  private static String absenceReason(NodeConfig node, PodSetSnapshot snapshot) {
+    return snapshot
+        .ownerOf(node.id())
         .map(owner -> "%s %s has not made its pod".formatted(owner.kind(), owner.name()))
         .orElse("it has no pod, and nothing says who would make one");
   }
 
   @Override
-  public void restart(NodeConfig server, Optional<Instant> process)
+  public void restart(NodeConfig node, Optional<Instant> expectedSince)
       throws IOException, InterruptedException {
-    PodSetSnapshot now = reader.read();
-    Optional<PodInfo> found = now.podOf(server.id());
-    if (found.isEmpty()) {
+    PodSetSnapshot snapshot = reader.read();
+    Optional<PodInfo> currentPod = snapshot.podOf(node.id());
+    if (currentPod.isEmpty()) {
       return; // The owner will recreate the pod.
     }
-    PodInfo pod = found.get();
-    PlatformStatus reading = reading(server, now);
-    if (process.isPresent() && isAnother(pod, reading, process.get())) {
+    PodInfo pod = currentPod.get();
+    PlatformStatus status = toStatus(node, snapshot);
+    if (expectedSince.isPresent() && wasRestarted(pod, status, expectedSince.get())) {
       return;
     }
-    if (pod.deletion().isEmpty()) {
-      end(pod, reading);
+    if (pod.deletionRequestedAt().isEmpty()) {
+      terminate(pod, status);
     }
-    awaitReplacement(server, pod);
+    awaitReplacement(node, pod);
   }
 
   /** Returns whether the pod or its container was restarted after the decision to restart it. */
-  private static boolean isAnother(PodInfo pod, PlatformStatus now, Instant process) {
-    boolean inPlace =
-        now.phase() == ProcessState.RUNNING
-            && now.since().isAfter(process)
-            && !process.equals(pod.created());
-    return pod.created().isAfter(process) || inPlace;
+  private static boolean wasRestarted(PodInfo pod, PlatformStatus status, Instant expectedSince) {
+    boolean containerRestarted =
+        status.processState() == ProcessState.RUNNING
+            && status.since().isAfter(expectedSince)
+            && !expectedSince.equals(pod.createdAt());
+    return pod.createdAt().isAfter(expectedSince) || containerRestarted;
   }
 
-  private void end(PodInfo pod, PlatformStatus reading) throws IOException, InterruptedException {
-    if (reading.forbidden().isPresent()) {
-      throw new IOException(reading.forbidden().get());
+  private void terminate(PodInfo pod, PlatformStatus status)
+      throws IOException, InterruptedException {
+    if (status.forbiddenReason().isPresent()) {
+      throw new IOException(status.forbiddenReason().get());
     }
-    if (!right.held()) {
+    if (!leaseGuard.isHeld()) {
       throw new IOException(
           "expected to hold the lease of this cluster, found that it is lost; nothing was done");
     }
     try {
-      if (settings.action() == Action.EVICT) {
-        eviction.of(pod);
+      if (settings.action() == RestartMethod.EVICT) {
+        evictor.evict(pod);
       } else {
-        api.delete(Kind.PODS, pod.name(), only(pod));
+        api.delete(ResourceType.PODS, pod.name(), uidPrecondition(pod));
       }
-    } catch (ApiException e) {
-      boolean gone = e.code() == ApiException.NOT_FOUND || e.code() == ApiException.CONFLICT;
+    } catch (KubernetesApiException e) {
+      boolean gone =
+          e.statusCode() == KubernetesApiException.NOT_FOUND
+              || e.statusCode() == KubernetesApiException.CONFLICT;
       if (!gone) {
         throw e; // A 404 or 409 means that the pod has already been removed.
       }
     } finally {
-      reader.changed();
+      reader.invalidate();
     }
   }
 
   /** Returns delete options that match this pod but not a replacement with the same name. */
-  static DeleteOptions only(PodInfo pod) {
+  public static DeleteOptions uidPrecondition(PodInfo pod) {
     return new DeleteOptionsBuilder()
         .withNewPreconditions()
         .withUid(pod.uid())
@@ -155,26 +170,26 @@ final class KubernetesPlatform implements Platform {
         .build();
   }
 
-  private void awaitReplacement(NodeConfig server, PodInfo old)
+  private void awaitReplacement(NodeConfig node, PodInfo oldPod)
       throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + REPLACEMENT_WAIT.toNanos();
-    Duration pause = FIRST_PAUSE;
-    while (System.nanoTime() < deadline) {
-      Optional<PodInfo> pod = reader.read().podOf(server.id());
-      if (pod.isPresent() && !pod.get().uid().equals(old.uid())) {
+    long deadlineNanos = System.nanoTime() + REPLACEMENT_TIMEOUT.toNanos();
+    Duration backoff = INITIAL_BACKOFF;
+    while (System.nanoTime() < deadlineNanos) {
+      Optional<PodInfo> pod = reader.read().podOf(node.id());
+      if (pod.isPresent() && !pod.get().uid().equals(oldPod.uid())) {
         return;
       }
-      Thread.sleep(pause);
-      Duration twice = pause.multipliedBy(2);
-      pause = twice.compareTo(PAUSE_MAX) < 0 ? twice : PAUSE_MAX;
+      Thread.sleep(backoff);
+      Duration doubled = backoff.multipliedBy(2);
+      backoff = doubled.compareTo(MAX_BACKOFF) < 0 ? doubled : MAX_BACKOFF;
     }
   }
 
   @Override
-  public List<String> lastWords(NodeConfig server, int most) {
+  public List<String> logTail(NodeConfig node, int maxLines) {
     try {
-      Optional<PodInfo> pod = reader.read().podOf(server.id());
-      return pod.isEmpty() ? List.of() : new ArrayList<>(words.of(pod.get(), most));
+      Optional<PodInfo> pod = reader.read().podOf(node.id());
+      return pod.isEmpty() ? List.of() : new ArrayList<>(logReader.logTail(pod.get(), maxLines));
     } catch (IOException e) {
       return List.of("(its pod could not be read: " + e.getMessage() + ")");
     } catch (InterruptedException _) {

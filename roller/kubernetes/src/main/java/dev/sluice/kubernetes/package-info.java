@@ -3,16 +3,17 @@
  * planner does.
  *
  * <ul>
- *   <li><em>Facts</em>: {@link dev.sluice.kubernetes.PodInfo}, {@link
- *       dev.sluice.kubernetes.OwnerInfo}, {@link dev.sluice.kubernetes.BudgetInfo} are plain
- *       records of what the API server says, and {@link dev.sluice.kubernetes.PodStateMapper} is
- *       the pure function from them to what the planner reads.
- *   <li><em>The API</em>: {@link dev.sluice.kubernetes.NamespacedApi} makes plain requests, old
- *       enough for every API server since 1.20, each within a bound; a refusal names the permission
- *       that is missing.
+ *   <li><em>Facts</em>: {@link dev.sluice.kubernetes.model.PodInfo}, {@link
+ *       dev.sluice.kubernetes.model.OwnerInfo}, {@link
+ *       dev.sluice.kubernetes.model.DisruptionBudgetInfo} are plain records of what the API server
+ *       says, and {@link dev.sluice.kubernetes.observe.PodStateMapper} is the pure function from
+ *       them to what the planner reads.
+ *   <li><em>The API</em>: {@link dev.sluice.kubernetes.client.NamespacedApi} makes plain requests,
+ *       old enough for every API server since 1.20, each within a bound; a refusal names the
+ *       permission that is missing.
  *   <li><em>Acting</em>: {@link dev.sluice.kubernetes.KubernetesPlatform} evicts or deletes one
- *       pod, named by its uid; {@link dev.sluice.kubernetes.RollLease} is the right to do so, one
- *       for each Kafka cluster.
+ *       pod, named by its uid; {@link dev.sluice.kubernetes.coordination.RollLease} is the right to
+ *       do so, one for each Kafka cluster.
  * </ul>
  *
  * <p>Every look lists pods, owners and budgets anew: a decision rests on what the API server says

@@ -25,84 +25,84 @@ import java.util.stream.Stream;
 /** Runs etcd and kube-apiserver as child processes, without a kubelet. */
 public final class RealApiServer implements AutoCloseable {
 
-  private static final Duration START_LIMIT = Duration.ofSeconds(90);
-  private static final Duration BETWEEN_ASKING = Duration.ofMillis(250);
-  private static final int ATTEMPTS = 5;
+  private static final Duration STARTUP_TIMEOUT = Duration.ofSeconds(90);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+  private static final int MAX_ATTEMPTS = 5;
 
   /** The etcd client port, the etcd peer port and the API server port. */
-  private static final int PORTS = 3;
+  private static final int PORT_COUNT = 3;
 
-  private static final String CERTIFICATES = "certificates";
+  private static final String CERT_DIR = "certificates";
   private static final int PEM_WIDTH = 64;
   private static final int RSA_BITS = 2_048;
 
   private final List<Process> processes = new ArrayList<>();
-  private final Path folder;
+  private final Path dir;
   private final int port;
 
-  private RealApiServer(Path folder, int port) {
-    this.folder = folder;
+  private RealApiServer(Path dir, int port) {
+    this.dir = dir;
     this.port = port;
   }
 
   /** Returns the directory in which {@code control-plane/build} installs the binaries. */
-  public static Path programs() {
-    String told = System.getenv("SLUICE_CONTROL_PLANE");
-    return told == null
+  public static Path binariesDir() {
+    String configuredDir = System.getenv("SLUICE_CONTROL_PLANE");
+    return configuredDir == null
         ? Path.of(System.getProperty("user.home"), ".cache", "sluice", "control-plane")
-        : Path.of(told);
+        : Path.of(configuredDir);
   }
 
-  public static boolean available() {
+  public static boolean isAvailable() {
     return Stream.of("etcd", "kube-apiserver", "kubectl")
-        .allMatch(program -> Files.isExecutable(programs().resolve(program)));
+        .allMatch(program -> Files.isExecutable(binariesDir().resolve(program)));
   }
 
   /**
    * Starts both processes and waits until they are ready.
    *
-   * @param folder the directory for data and logs
+   * @param dir the directory for data and logs
    */
-  public static RealApiServer start(Path folder) throws Exception {
-    return start(folder, RealApiServer::freePorts);
+  public static RealApiServer start(Path dir) throws Exception {
+    return start(dir, RealApiServer::freePorts);
   }
 
   /**
    * Starts both processes, retrying with new ports after a bind conflict.
    *
-   * @param ports supplies three free ports per attempt
+   * @param portSupplier supplies three free ports per attempt
    */
-  static RealApiServer start(Path folder, Callable<List<Integer>> ports) throws Exception {
+  static RealApiServer start(Path dir, Callable<List<Integer>> portSupplier) throws Exception {
     for (int attempt = 1; ; attempt++) {
-      Path mine = Files.createDirectories(folder.resolve("attempt-" + attempt));
-      List<Integer> three = ports.call();
-      var server = new RealApiServer(mine, three.get(2));
+      Path attemptDir = Files.createDirectories(dir.resolve("attempt-" + attempt));
+      List<Integer> chosenPorts = portSupplier.call();
+      var server = new RealApiServer(attemptDir, chosenPorts.get(2));
       try {
-        server.startEtcd(three.get(0), three.get(1));
-        server.startApiServer(three.get(0));
+        server.startEtcd(chosenPorts.get(0), chosenPorts.get(1));
+        server.startApiServer(chosenPorts.get(0));
         server.awaitReady();
         return server;
       } catch (Exception | AssertionError e) {
         server.close();
-        if (attempt == ATTEMPTS || !server.foundPortTaken()) {
+        if (attempt == MAX_ATTEMPTS || !server.hasPortConflict()) {
           throw e;
         }
       }
     }
   }
 
-  private boolean foundPortTaken() throws IOException {
+  private boolean hasPortConflict() throws IOException {
     for (String program : List.of("etcd", "kube-apiserver")) {
-      Path log = log(program);
-      if (Files.exists(log) && Files.readString(log).contains("address already in use")) {
+      Path logFile = logFile(program);
+      if (Files.exists(logFile) && Files.readString(logFile).contains("address already in use")) {
         return true;
       }
     }
     return false;
   }
 
-  private Path log(String program) {
-    return folder.resolve(program + ".log");
+  private Path logFile(String program) {
+    return dir.resolve(program + ".log");
   }
 
   /**
@@ -119,25 +119,25 @@ public final class RealApiServer implements AutoCloseable {
   }
 
   /** Requests a ServiceAccount token, as the kubelet does for a pod. */
-  public static String token(KubernetesClient admin, String account) {
-    var asked = new GenericKubernetesResource();
-    asked.setApiVersion("authentication.k8s.io/v1");
-    asked.setKind("TokenRequest");
-    asked.setAdditionalProperty("spec", Map.of());
-    String answer =
+  public static String createToken(KubernetesClient admin, String account) {
+    var request = new GenericKubernetesResource();
+    request.setApiVersion("authentication.k8s.io/v1");
+    request.setKind("TokenRequest");
+    request.setAdditionalProperty("spec", Map.of());
+    String response =
         admin.raw(
             "/api/v1/namespaces/%s/serviceaccounts/%s/token"
                 .formatted(SimKubelet.NAMESPACE, account),
             "POST",
-            asked);
+            request);
     GenericKubernetesResource granted =
-        admin.getKubernetesSerialization().unmarshal(answer, GenericKubernetesResource.class);
+        admin.getKubernetesSerialization().unmarshal(response, GenericKubernetesResource.class);
     return granted.get("status", "token");
   }
 
   /** Returns the path of the server's self-signed certificate. */
-  public Path certificates() {
-    return folder.resolve(CERTIFICATES).resolve("apiserver.crt");
+  public Path caCertificate() {
+    return dir.resolve(CERT_DIR).resolve("apiserver.crt");
   }
 
   /**
@@ -154,14 +154,14 @@ public final class RealApiServer implements AutoCloseable {
         users: [ { name: real, user: { token: %s } } ]
         contexts: [ { name: real, context: { cluster: real, user: real, namespace: %s } } ]
         """
-        .formatted(port, certificates().toAbsolutePath(), token, SimKubelet.NAMESPACE);
+        .formatted(port, caCertificate().toAbsolutePath(), token, SimKubelet.NAMESPACE);
   }
 
   /** Creates a client that connects through another local port. */
-  KubernetesClient client(String token, int at) {
+  KubernetesClient client(String token, int localPort) {
     Config config =
         new ConfigBuilder(Config.empty())
-            .withMasterUrl("https://127.0.0.1:" + at)
+            .withMasterUrl("https://127.0.0.1:" + localPort)
             .withTrustCerts(true)
             .withDisableHostnameVerification(true)
             .withOauthToken(token)
@@ -176,7 +176,7 @@ public final class RealApiServer implements AutoCloseable {
   static List<Integer> freePorts() throws IOException {
     List<ServerSocket> sockets = new ArrayList<>();
     List<Integer> ports = new ArrayList<>();
-    for (int i = 0; i < PORTS; i++) {
+    for (int i = 0; i < PORT_COUNT; i++) {
       ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
       sockets.add(socket);
       ports.add(socket.getLocalPort());
@@ -187,39 +187,39 @@ public final class RealApiServer implements AutoCloseable {
     return ports;
   }
 
-  private void startEtcd(int clients, int peers) throws IOException {
-    String at = "http://127.0.0.1:" + clients;
-    String peer = "http://127.0.0.1:" + peers;
+  private void startEtcd(int clientPort, int peerPort) throws IOException {
+    String clientUrl = "http://127.0.0.1:" + clientPort;
+    String peerUrl = "http://127.0.0.1:" + peerPort;
     start(
         "etcd",
-        "--data-dir=" + folder.resolve("etcd"),
-        "--listen-client-urls=" + at,
-        "--advertise-client-urls=" + at,
-        "--listen-peer-urls=" + peer,
-        "--initial-advertise-peer-urls=" + peer,
-        "--initial-cluster=default=" + peer,
+        "--data-dir=" + dir.resolve("etcd"),
+        "--listen-client-urls=" + clientUrl,
+        "--advertise-client-urls=" + clientUrl,
+        "--listen-peer-urls=" + peerUrl,
+        "--initial-advertise-peer-urls=" + peerUrl,
+        "--initial-cluster=default=" + peerUrl,
         "--unsafe-no-fsync");
   }
 
-  private void startApiServer(int etcd) throws IOException, GeneralSecurityException {
-    Path key = folder.resolve("account.key");
-    Path publicKey = folder.resolve("account.pub");
+  private void startApiServer(int etcdPort) throws IOException, GeneralSecurityException {
+    Path key = dir.resolve("account.key");
+    Path publicKey = dir.resolve("account.pub");
     var generator = KeyPairGenerator.getInstance("RSA");
     generator.initialize(RSA_BITS);
     var pair = generator.generateKeyPair();
-    pem(key, "PRIVATE KEY", pair.getPrivate().getEncoded());
-    pem(publicKey, "PUBLIC KEY", pair.getPublic().getEncoded());
-    Path tokens = folder.resolve("tokens.csv");
+    writePem(key, "PRIVATE KEY", pair.getPrivate().getEncoded());
+    writePem(publicKey, "PUBLIC KEY", pair.getPublic().getEncoded());
+    Path tokens = dir.resolve("tokens.csv");
     Files.writeString(
         tokens, "admin,admin,admin,\"system:masters\"\nroller,roller,roller,\"rollers\"\n");
     start(
         "kube-apiserver",
-        "--etcd-servers=http://127.0.0.1:" + etcd,
+        "--etcd-servers=http://127.0.0.1:" + etcdPort,
         "--bind-address=127.0.0.1",
         "--advertise-address=127.0.0.1",
         "--endpoint-reconciler-type=none",
         "--secure-port=" + port,
-        "--cert-dir=" + folder.resolve(CERTIFICATES),
+        "--cert-dir=" + dir.resolve(CERT_DIR),
         "--token-auth-file=" + tokens,
         "--authorization-mode=RBAC",
         "--disable-admission-plugins=ServiceAccount",
@@ -229,25 +229,25 @@ public final class RealApiServer implements AutoCloseable {
         "--service-account-signing-key-file=" + key);
   }
 
-  private static void pem(Path file, String what, byte[] der) throws IOException {
+  private static void writePem(Path file, String label, byte[] der) throws IOException {
     String text = Base64.getMimeEncoder(PEM_WIDTH, new byte[] {'\n'}).encodeToString(der);
     Files.writeString(
-        file, "-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(what, text, what));
+        file, "-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(label, text, label));
   }
 
   private void start(String program, String... arguments) throws IOException {
-    List<String> command = new ArrayList<>(List.of(programs().resolve(program).toString()));
+    List<String> command = new ArrayList<>(List.of(binariesDir().resolve(program).toString()));
     command.addAll(List.of(arguments));
     processes.add(
         new ProcessBuilder(command)
             .redirectErrorStream(true)
-            .redirectOutput(log(program).toFile())
+            .redirectOutput(logFile(program).toFile())
             .start());
   }
 
   private void awaitReady() throws Exception {
-    long deadline = System.nanoTime() + START_LIMIT.toNanos();
-    String last = "nothing yet";
+    long deadline = System.nanoTime() + STARTUP_TIMEOUT.toNanos();
+    String lastError = "nothing yet";
     try (KubernetesClient admin = client("admin")) {
       while (System.nanoTime() < deadline && processes.stream().allMatch(Process::isAlive)) {
         try {
@@ -264,13 +264,13 @@ public final class RealApiServer implements AutoCloseable {
             return;
           }
         } catch (RuntimeException e) {
-          last = String.valueOf(e.getMessage());
+          lastError = String.valueOf(e.getMessage());
         }
-        Thread.sleep(BETWEEN_ASKING);
+        Thread.sleep(POLL_INTERVAL);
       }
     }
     throw new AssertionError(
-        "Expected kube-apiserver to be ready, found " + last + "; see the logs in " + folder);
+        "Expected kube-apiserver to be ready, found " + lastError + "; see the logs in " + dir);
   }
 
   @Override

@@ -15,26 +15,26 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the API server fixture tolerates port conflicts. */
 @Tag("acceptance")
-@ExtendWith(SharedRealCluster.class)
+@ExtendWith(RealKubernetesExtension.class)
 class RealApiServerTest {
 
-  @TempDir private Path folder;
+  @TempDir private Path dir;
 
   @Test
-  void a_port_that_somebody_took_is_left_to_them() throws Exception {
-    try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+  void shouldRetryStartupWhenPortIsInUse() throws Exception {
+    try (var occupied = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       var attempts = new AtomicInteger();
-      var another =
+      var apiServer =
           RealApiServer.start(
-              folder,
+              dir,
               () -> {
                 List<Integer> ports = new ArrayList<>(RealApiServer.freePorts());
                 if (attempts.getAndIncrement() == 0) {
-                  ports.set(2, taken.getLocalPort());
+                  ports.set(2, occupied.getLocalPort());
                 }
                 return ports;
               });
-      another.close();
+      apiServer.close();
 
       assertThat(attempts).hasValueGreaterThan(1);
     }

@@ -1,6 +1,6 @@
 package dev.sluice.kubernetes;
 
-import static dev.sluice.kubernetes.RealCluster.PATIENCE;
+import static dev.sluice.kubernetes.RealKubernetesFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -16,75 +16,76 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Validates the manifests against a real API server. */
-@ExtendWith(SharedRealCluster.class)
-@ResourceLock(RealCluster.ALONE)
+@ExtendWith(RealKubernetesExtension.class)
+@ResourceLock(RealKubernetesFixture.RESOURCE_LOCK)
 class RealManifestsTest {
 
-  @TempDir private Path folder;
+  @TempDir private Path dir;
 
-  private final RealCluster cluster;
+  private final RealKubernetesFixture cluster;
 
-  RealManifestsTest(RealCluster cluster) {
+  RealManifestsTest(RealKubernetesFixture cluster) {
     this.cluster = cluster;
   }
 
   @Test
-  void the_manifests_are_what_the_schemas_of_the_server_say() throws Exception {
+  void shouldAcceptBaseManifests() throws Exception {
     for (String file : List.of("service-account", "role", "role-binding", "deployment")) {
       cluster.apply("base/" + file, "&dryRun=All");
     }
   }
 
   @Test
-  void a_pod_monitor_is_what_its_schema_says_and_a_field_that_there_is_not_is_refused()
-      throws Exception {
-    definePodMonitors();
+  void shouldAcceptPodMonitorAndRejectUnknownField() throws Exception {
+    installPodMonitorCrd();
     cluster.apply("prometheus/podmonitor", "&dryRun=All");
 
-    String mistaken =
-        Files.readString(RealCluster.MANIFESTS.resolve("prometheus/podmonitor.yaml"))
+    String invalid =
+        Files.readString(RealKubernetesFixture.MANIFESTS.resolve("prometheus/podmonitor.yaml"))
             .replace("interval:", "every:");
-    assertThatThrownBy(() -> cluster.apply(cluster.object(mistaken), "&dryRun=All"))
+    assertThatThrownBy(() -> cluster.apply(cluster.parseResource(invalid), "&dryRun=All"))
         .hasMessageContaining("unknown field \"spec.podMetricsEndpoints[0].every\"");
   }
 
   @ParameterizedTest
   @CsvSource({"base,5", "prometheus,1", "example,5"})
-  void what_kustomize_makes_of_them_is_what_the_server_takes(String of, int objects)
-      throws Exception {
-    definePodMonitors();
-    Path rendered = folder.resolve("rendered.yaml");
+  void shouldAcceptKustomizeOutput(String overlay, int expectedCount) throws Exception {
+    installPodMonitorCrd();
+    Path rendered = dir.resolve("rendered.yaml");
     Process process =
         new ProcessBuilder(
-                RealApiServer.programs().resolve("kubectl").toString(),
+                RealApiServer.binariesDir().resolve("kubectl").toString(),
                 "kustomize",
-                RealCluster.MANIFESTS.resolve(of).toString())
+                RealKubernetesFixture.MANIFESTS.resolve(overlay).toString())
             .redirectErrorStream(true)
             .redirectOutput(rendered.toFile())
             .start();
     int status = process.waitFor();
-    String said = Files.readString(rendered);
+    String output = Files.readString(rendered);
 
-    assertThat(status).as(said).isZero();
-    String[] documents = said.split("\n---\n");
-    assertThat(documents).as(said).hasSize(objects);
+    assertThat(status).as(output).isZero();
+    String[] documents = output.split("\n---\n");
+    assertThat(documents).as(output).hasSize(expectedCount);
     for (String document : documents) {
-      cluster.apply(cluster.object(document), "&dryRun=All");
+      cluster.apply(cluster.parseResource(document), "&dryRun=All");
     }
   }
 
-  private void definePodMonitors() throws Exception {
-    String kinds = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
-    if (cluster.admin().raw(kinds + "/podmonitors.monitoring.coreos.com") == null) {
+  private void installPodMonitorCrd() throws Exception {
+    String crdPath = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+    if (cluster.admin().raw(crdPath + "/podmonitors.monitoring.coreos.com") == null) {
       String definition = Files.readString(Path.of("src", "test", "resources", "podmonitors.yaml"));
       assertThat(
               cluster
                   .admin()
-                  .raw(kinds + "?fieldValidation=Strict", "POST", cluster.object(definition)))
+                  .raw(
+                      crdPath + "?fieldValidation=Strict",
+                      "POST",
+                      cluster.parseResource(definition)))
           .contains("PodMonitor");
     }
     await("it is served")
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(
             () ->
                 cluster.admin().raw("/apis/monitoring.coreos.com/v1/namespaces/kafka/podmonitors")

@@ -1,10 +1,11 @@
 package dev.sluice.kubernetes;
 
-import static dev.sluice.kubernetes.RealCluster.PATIENCE;
+import static dev.sluice.kubernetes.RealKubernetesFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.kubernetes.KubernetesSettings.Action;
+import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
+import dev.sluice.kubernetes.observe.PodWatcher;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -15,94 +16,97 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Tests pod watches against a real API server over connections that close or stall. */
-@ExtendWith(SharedRealCluster.class)
-@ResourceLock(RealCluster.ALONE)
+@ExtendWith(RealKubernetesExtension.class)
+@ResourceLock(RealKubernetesFixture.RESOURCE_LOCK)
 class RealWatchTest {
 
-  private static final PodWatch.Pace SOON =
-      new PodWatch.Pace(Duration.ofMillis(500), Duration.ofMillis(500));
+  private static final PodWatcher.Timing FAST_CHECKS =
+      new PodWatcher.Timing(Duration.ofMillis(500), Duration.ofMillis(500));
 
-  private final RealCluster cluster;
+  private final RealKubernetesFixture cluster;
 
-  RealWatchTest(RealCluster cluster) {
+  RealWatchTest(RealKubernetesFixture cluster) {
     this.cluster = cluster;
   }
 
   @BeforeEach
-  void two_brokers_run() {
-    cluster.twoBrokersRun();
+  void setUp() {
+    cluster.startTwoBrokers();
   }
 
   @AfterEach
-  void clear() {
-    cluster.clear();
+  void tearDown() {
+    cluster.deleteWorkloads();
   }
 
   @Test
-  void a_watch_whose_connection_ends_is_begun_again() throws Exception {
-    var wakings = new AtomicInteger();
-    try (var relay = new Relay(cluster.server().port());
-        var watching =
+  void shouldRestartWatchAfterDisconnect() throws Exception {
+    var notifications = new AtomicInteger();
+    try (var proxy = new FaultInjectingProxy(cluster.apiServer().port());
+        var watchedCluster =
             KubernetesCluster.of(
-                cluster.server().client("roller", relay.port()),
-                RealCluster.settings(Action.EVICT));
-        var _ = watching.watch(wakings::incrementAndGet)) {
-      await("both pods are seen").atMost(PATIENCE).until(() -> wakings.get() >= 2);
-      int listed = wakings.get();
-      cluster.kubelet().fate("kafka-1", new SimKubelet.Fate.NeverReady());
-      await("the watch stands").atMost(PATIENCE).until(() -> wakings.get() > listed);
-      int before = relay.accepted();
-      relay.sever();
-      await("another connection").atMost(PATIENCE).until(() -> relay.accepted() > before);
-      int seen = wakings.get();
+                cluster.apiServer().client("roller", proxy.port()),
+                RealKubernetesFixture.settings(RestartMethod.EVICT));
+        var _ = watchedCluster.watch(notifications::incrementAndGet)) {
+      await("both pods are seen").atMost(TIMEOUT).until(() -> notifications.get() >= 2);
+      int initialCount = notifications.get();
+      cluster.kubelet().setBehavior("kafka-1", new SimKubelet.PodBehavior.NeverReady());
+      await("the watch stands").atMost(TIMEOUT).until(() -> notifications.get() > initialCount);
+      int before = proxy.acceptedCount();
+      proxy.disconnectClients();
+      await("another connection").atMost(TIMEOUT).until(() -> proxy.acceptedCount() > before);
+      int previousCount = notifications.get();
 
-      cluster.kubelet().fate("kafka-0", new SimKubelet.Fate.NeverReady());
+      cluster.kubelet().setBehavior("kafka-0", new SimKubelet.PodBehavior.NeverReady());
 
-      await("its change is seen").atMost(PATIENCE).until(() -> wakings.get() > seen);
+      await("its change is seen").atMost(TIMEOUT).until(() -> notifications.get() > previousCount);
     }
   }
 
   @Test
-  void a_watch_that_is_cut_while_it_begins_is_begun_again() throws Exception {
-    var fates = List.of(new SimKubelet.Fate.NeverReady(), new SimKubelet.Fate.Runs());
+  void shouldRestartWatchAfterDisconnectDuringStartup() throws Exception {
+    var behaviors =
+        List.of(new SimKubelet.PodBehavior.NeverReady(), new SimKubelet.PodBehavior.Running());
     for (int round = 0; round < 5; round++) {
       String pod = "kafka-" + round % 2;
-      var wakings = new AtomicInteger();
-      try (var relay = new Relay(cluster.server().port());
-          var watching =
+      var notifications = new AtomicInteger();
+      try (var proxy = new FaultInjectingProxy(cluster.apiServer().port());
+          var watchedCluster =
               KubernetesCluster.of(
-                  cluster.server().client("roller", relay.port()),
-                  RealCluster.settings(Action.EVICT));
-          var _ = watching.watch(wakings::incrementAndGet, SOON)) {
-        await("a list, and a watch").atMost(PATIENCE).until(() -> relay.accepted() >= 2);
-        relay.sever();
-        await("both pods are seen").atMost(PATIENCE).until(() -> wakings.get() >= 2);
-        int seen = wakings.get();
+                  cluster.apiServer().client("roller", proxy.port()),
+                  RealKubernetesFixture.settings(RestartMethod.EVICT));
+          var _ = watchedCluster.watch(notifications::incrementAndGet, FAST_CHECKS)) {
+        await("a list, and a watch").atMost(TIMEOUT).until(() -> proxy.acceptedCount() >= 2);
+        proxy.disconnectClients();
+        await("both pods are seen").atMost(TIMEOUT).until(() -> notifications.get() >= 2);
+        int previousCount = notifications.get();
 
-        cluster.kubelet().fate(pod, fates.get(round / 2 % fates.size()));
+        cluster.kubelet().setBehavior(pod, behaviors.get(round / 2 % behaviors.size()));
 
-        await("its change is seen").atMost(PATIENCE).until(() -> wakings.get() > seen);
+        await("its change is seen")
+            .atMost(TIMEOUT)
+            .until(() -> notifications.get() > previousCount);
       }
     }
   }
 
   @Test
-  void connections_that_fall_silent_are_left_for_others() throws Exception {
-    var wakings = new AtomicInteger();
-    try (var relay = new Relay(cluster.server().port());
-        var watching =
+  void shouldReplaceStalledConnections() throws Exception {
+    var notifications = new AtomicInteger();
+    try (var proxy = new FaultInjectingProxy(cluster.apiServer().port());
+        var watchedCluster =
             KubernetesCluster.of(
-                cluster.server().client("roller", relay.port()),
-                RealCluster.settings(Action.EVICT));
-        var _ = watching.watch(wakings::incrementAndGet, SOON)) {
-      await("both pods are seen").atMost(PATIENCE).until(() -> wakings.get() >= 2);
-      relay.silence();
-      int seen = wakings.get();
+                cluster.apiServer().client("roller", proxy.port()),
+                RealKubernetesFixture.settings(RestartMethod.EVICT));
+        var _ = watchedCluster.watch(notifications::incrementAndGet, FAST_CHECKS)) {
+      await("both pods are seen").atMost(TIMEOUT).until(() -> notifications.get() >= 2);
+      proxy.blackholeConnections();
+      int previousCount = notifications.get();
 
-      cluster.kubelet().fate("kafka-0", new SimKubelet.Fate.NeverReady());
+      cluster.kubelet().setBehavior("kafka-0", new SimKubelet.PodBehavior.NeverReady());
 
-      await("its change is seen").atMost(PATIENCE).until(() -> wakings.get() > seen);
-      assertThat(watching.servers()).hasSize(2);
+      await("its change is seen").atMost(TIMEOUT).until(() -> notifications.get() > previousCount);
+      assertThat(watchedCluster.listNodes()).hasSize(2);
     }
   }
 }

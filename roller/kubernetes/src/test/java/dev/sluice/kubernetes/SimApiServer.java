@@ -1,5 +1,6 @@
 package dev.sluice.kubernetes;
 
+import dev.sluice.kubernetes.client.KubernetesApiException;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -30,36 +31,36 @@ import java.util.regex.Pattern;
  */
 public final class SimApiServer implements AutoCloseable {
 
-  private static final Pattern POD =
+  private static final Pattern POD_PATH =
       Pattern.compile("/api/v1/namespaces/[^/]+/pods/([^/?]+)(/eviction|/log)?(\\?.*)?");
-  private static final Pattern WANTED_UID = Pattern.compile("\"uid\"\\s*:\\s*\"([^\"]+)\"");
+  private static final Pattern UID_PRECONDITION = Pattern.compile("\"uid\"\\s*:\\s*\"([^\"]+)\"");
 
   /** Logs every request unless its level is raised. */
-  private static final Logger CHATTER = Logger.getLogger(MockWebServer.class.getName());
+  private static final Logger MOCK_SERVER_LOG = Logger.getLogger(MockWebServer.class.getName());
 
-  private final Queue<Asked> requests = new ConcurrentLinkedQueue<>();
-  private final Map<String, MockResponse> refusals = new ConcurrentHashMap<>();
-  private final Map<String, Queue<MockResponse>> next = new ConcurrentHashMap<>();
+  private final Queue<ReceivedRequest> requests = new ConcurrentLinkedQueue<>();
+  private final Map<String, MockResponse> rejections = new ConcurrentHashMap<>();
+  private final Map<String, Queue<MockResponse>> queuedResponses = new ConcurrentHashMap<>();
   private final Map<String, String> logs = new ConcurrentHashMap<>();
-  private final KubernetesMockServer server;
-  private volatile Optional<String> evictionForbidden = Optional.empty();
+  private final KubernetesMockServer mockServer;
+  private volatile Optional<String> evictionRejection = Optional.empty();
   private volatile String evictionVersion = "v1";
 
   /**
    * A recorded request.
    *
    * @param line {@code METHOD path}
-   * @param by the Authorization header
+   * @param authorization the Authorization header
    */
-  private record Asked(String line, String by) {}
+  private record ReceivedRequest(String line, String authorization) {}
 
   /** Starts on a free port. */
   public SimApiServer() {
-    CHATTER.setLevel(Level.WARNING);
-    server =
+    MOCK_SERVER_LOG.setLevel(Level.WARNING);
+    mockServer =
         new KubernetesMockServer(
-            new Context(), new MockWebServer(), new HashMap<>(), new Dispatching(), false);
-    server.init();
+            new Context(), new MockWebServer(), new HashMap<>(), new ApiDispatcher(), false);
+    mockServer.init();
   }
 
   /** Creates a client with minimal retries. */
@@ -69,7 +70,8 @@ public final class SimApiServer implements AutoCloseable {
 
   /** Creates a client whose requests can be identified by its token. */
   KubernetesClient client(String token) {
-    return KubernetesCluster.client(new ConfigBuilder(config()).withOauthToken(token).build());
+    return KubernetesCluster.createClient(
+        new ConfigBuilder(config()).withOauthToken(token).build());
   }
 
   private Config config() {
@@ -82,73 +84,74 @@ public final class SimApiServer implements AutoCloseable {
   }
 
   public String url() {
-    return "http://" + server.getHostName() + ":" + server.getPort();
+    return "http://" + mockServer.getHostName() + ":" + mockServer.getPort();
   }
 
   /** Returns all requests so far, as {@code METHOD path}. */
   public List<String> requests() {
-    return requests.stream().map(Asked::line).toList();
+    return requests.stream().map(ReceivedRequest::line).toList();
   }
 
   /** Returns the requests made with a token. */
   List<String> requestsOf(String token) {
     return requests.stream()
-        .filter(each -> each.by().equals("Bearer " + token))
-        .map(Asked::line)
+        .filter(request -> request.authorization().equals("Bearer " + token))
+        .map(ReceivedRequest::line)
         .toList();
   }
 
   /**
    * Fails requests whose {@code METHOD path} starts with the prefix until {@link #allow} is called.
    */
-  public void refuse(String beginning, int code, String message) {
-    refusals.put(beginning, status(code, message));
+  public void reject(String prefix, int code, String message) {
+    rejections.put(prefix, status(code, message));
   }
 
-  public void allow(String beginning) {
-    refusals.remove(beginning);
+  public void allow(String prefix) {
+    rejections.remove(prefix);
   }
 
   /** Queues a response for the next request whose {@code METHOD path} contains the substring. */
-  public void answerNext(String part, int code, Map<String, String> headers, String body) {
-    MockResponse answer =
+  public void enqueueResponse(
+      String substring, int code, Map<String, String> headers, String body) {
+    MockResponse response =
         new MockResponse()
             .setResponseCode(code)
             .setHeader("Content-Type", "application/json")
             .setBody(body);
-    headers.forEach(answer::setHeader);
-    next.computeIfAbsent(part, _ -> new ConcurrentLinkedQueue<>()).add(answer);
+    headers.forEach(response::setHeader);
+    queuedResponses.computeIfAbsent(substring, _ -> new ConcurrentLinkedQueue<>()).add(response);
   }
 
   /** Returns the JSON body of a failure Status. */
-  public static String failure(int code, String message) {
+  public static String failureBody(int code, String message) {
     return "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"status\":\"Failure\",\"code\":%d,\"message\":\"%s\"}"
         .formatted(code, message);
   }
 
-  private Optional<MockResponse> awaiting(String line) {
-    return next.entrySet().stream()
-        .filter(each -> line.contains(each.getKey()))
-        .map(each -> each.getValue().poll())
+  private Optional<MockResponse> pollQueuedResponse(String line) {
+    return queuedResponses.entrySet().stream()
+        .filter(entry -> line.contains(entry.getKey()))
+        .map(entry -> entry.getValue().poll())
         .filter(java.util.Objects::nonNull)
         .findFirst();
   }
 
   /** Rejects evictions with status 429. */
   public void forbidEvictions(String message) {
-    evictionForbidden = Optional.of(message);
+    evictionRejection = Optional.of(message);
   }
 
   public void allowEvictions() {
-    evictionForbidden = Optional.empty();
+    evictionRejection = Optional.empty();
   }
 
   /** Sets the supported Eviction API version, to simulate Kubernetes before 1.22. */
-  public void knowsEvictionsOf(String version) {
+  public void setEvictionVersion(String version) {
     evictionVersion = version;
   }
 
-  public void says(String pod, String log) {
+  public void setLog(String pod, String log) {
     logs.put(pod, log);
   }
 
@@ -159,7 +162,7 @@ public final class SimApiServer implements AutoCloseable {
   @Override
   public void close() {
     try {
-      server.destroy();
+      mockServer.destroy();
     } catch (IllegalStateException e) {
       System.err.println("A mock of an API server is still closing: " + e.getMessage());
     }
@@ -169,7 +172,7 @@ public final class SimApiServer implements AutoCloseable {
     return new MockResponse()
         .setResponseCode(code)
         .setHeader("Content-Type", "application/json")
-        .setBody(failure(code, message));
+        .setBody(failureBody(code, message));
   }
 
   private static MockResponse json(String body) {
@@ -179,9 +182,9 @@ public final class SimApiServer implements AutoCloseable {
         .setBody(body);
   }
 
-  private final class Dispatching extends KubernetesCrudDispatcher {
+  private final class ApiDispatcher extends KubernetesCrudDispatcher {
 
-    Dispatching() {
+    ApiDispatcher() {
       super(
           List.of(
               context("core.strimzi.io", "StrimziPodSet", "strimzipodsets"),
@@ -202,27 +205,27 @@ public final class SimApiServer implements AutoCloseable {
     @Override
     public MockResponse dispatch(RecordedRequest request) {
       String line = request.getMethod() + " " + request.getPath();
-      requests.add(new Asked(line, String.valueOf(request.getHeader("Authorization"))));
-      Optional<MockResponse> awaiting = awaiting(line);
-      if (awaiting.isPresent()) {
-        return awaiting.get();
+      requests.add(new ReceivedRequest(line, String.valueOf(request.getHeader("Authorization"))));
+      Optional<MockResponse> queued = pollQueuedResponse(line);
+      if (queued.isPresent()) {
+        return queued.get();
       }
-      for (var refusal : refusals.entrySet()) {
-        if (line.startsWith(refusal.getKey())) {
-          return refusal.getValue();
+      for (var rejection : rejections.entrySet()) {
+        if (line.startsWith(rejection.getKey())) {
+          return rejection.getValue();
         }
       }
-      return special(request, line).orElseGet(() -> super.dispatch(request));
+      return handleCustomRequest(request, line).orElseGet(() -> super.dispatch(request));
     }
 
-    private Optional<MockResponse> special(RecordedRequest request, String line) {
+    private Optional<MockResponse> handleCustomRequest(RecordedRequest request, String line) {
       if (line.equals("GET /api/v1")) {
         return Optional.of(
             json(
                 "{\"kind\":\"APIResourceList\",\"groupVersion\":\"v1\",\"resources\":[{\"name\":\"pods/eviction\",\"group\":\"policy\",\"version\":\"%s\",\"kind\":\"Eviction\",\"namespaced\":true,\"verbs\":[\"create\"]}]}"
                     .formatted(evictionVersion)));
       }
-      Matcher pod = POD.matcher(request.getPath());
+      Matcher pod = POD_PATH.matcher(request.getPath());
       if (!pod.matches()) {
         return Optional.empty();
       }
@@ -231,21 +234,21 @@ public final class SimApiServer implements AutoCloseable {
         return Optional.of(new MockResponse().setResponseCode(200).setBody(log));
       }
       return switch (request.getMethod()) {
-        case "POST" -> Optional.of(evicted(request, pod.group(1)));
-        case "DELETE" -> objection(request, pod.group(1));
+        case "POST" -> Optional.of(handleEviction(request, pod.group(1)));
+        case "DELETE" -> checkPreconditions(request, pod.group(1));
         default -> Optional.empty();
       };
     }
 
-    private MockResponse evicted(RecordedRequest request, String pod) {
+    private MockResponse handleEviction(RecordedRequest request, String pod) {
       if (!request.getUtf8Body().contains("policy/" + evictionVersion)) {
         return status(400, "no kind Eviction is registered for this version");
       }
-      Optional<MockResponse> objection =
-          evictionForbidden
-              .map(why -> status(ApiException.TOO_MANY_REQUESTS, why))
-              .or(() -> objection(request, pod));
-      return objection.orElseGet(
+      Optional<MockResponse> rejection =
+          evictionRejection
+              .map(reason -> status(KubernetesApiException.TOO_MANY_REQUESTS, reason))
+              .or(() -> checkPreconditions(request, pod));
+      return rejection.orElseGet(
           () -> {
             handleDelete(request.getPath().replace("/eviction", ""));
             return status(201, "evicted").setResponseCode(201);
@@ -253,17 +256,17 @@ public final class SimApiServer implements AutoCloseable {
     }
 
     /** Returns an error response if the pod is missing or its UID does not match. */
-    private Optional<MockResponse> objection(RecordedRequest request, String pod) {
-      Matcher wanted = WANTED_UID.matcher(request.getUtf8Body());
+    private Optional<MockResponse> checkPreconditions(RecordedRequest request, String pod) {
+      Matcher expectedUid = UID_PRECONDITION.matcher(request.getUtf8Body());
       String path = request.getPath().replace("/eviction", "");
-      MockResponse found = handleGet(path);
-      if (found.code() == ApiException.NOT_FOUND) {
-        return Optional.of(status(ApiException.NOT_FOUND, "pods " + pod + " not found"));
+      MockResponse existing = handleGet(path);
+      if (existing.code() == KubernetesApiException.NOT_FOUND) {
+        return Optional.of(status(KubernetesApiException.NOT_FOUND, "pods " + pod + " not found"));
       }
-      return wanted.find()
-              && !new String(found.getBody().getBytes(), StandardCharsets.UTF_8)
-                  .contains(wanted.group(1))
-          ? Optional.of(status(ApiException.CONFLICT, "the uid does not match"))
+      return expectedUid.find()
+              && !new String(existing.getBody().getBytes(), StandardCharsets.UTF_8)
+                  .contains(expectedUid.group(1))
+          ? Optional.of(status(KubernetesApiException.CONFLICT, "the uid does not match"))
           : Optional.empty();
     }
   }

@@ -1,5 +1,7 @@
 package dev.sluice.kubernetes;
 
+import dev.sluice.kubernetes.model.Annotations;
+import dev.sluice.kubernetes.model.OwnerKinds;
 import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStateBuilder;
 import io.fabric8.kubernetes.api.model.ContainerStatusBuilder;
@@ -28,18 +30,18 @@ public final class SimKubelet implements AutoCloseable {
   /** The namespace of all test resources. */
   public static final String NAMESPACE = "kafka";
 
-  private static final long PAUSE_NANOS = 50_000_000;
+  private static final long RECONCILE_INTERVAL_NANOS = 50_000_000;
   private static final String CONTAINER = "kafka";
   private static final String NODE = "node-1";
 
   private final KubernetesClient client;
   private final Processes processes;
-  private final Map<String, Fate> fates = new ConcurrentHashMap<>();
-  private final Map<String, Fate> later = new ConcurrentHashMap<>();
-  private final Map<String, Instant> started = new ConcurrentHashMap<>();
-  private final Map<String, Integer> made = new ConcurrentHashMap<>();
+  private final Map<String, PodBehavior> behaviors = new ConcurrentHashMap<>();
+  private final Map<String, PodBehavior> nextBehaviors = new ConcurrentHashMap<>();
+  private final Map<String, Instant> startTimes = new ConcurrentHashMap<>();
+  private final Map<String, Integer> creationCounts = new ConcurrentHashMap<>();
   private final Thread thread;
-  private volatile @Nullable RuntimeException problem;
+  private volatile @Nullable RuntimeException lastFailure;
   private volatile boolean closed;
 
   /** Controls the processes that back the pods. */
@@ -48,7 +50,7 @@ public final class SimKubelet implements AutoCloseable {
 
     void stop(String pod);
 
-    boolean ready(String pod);
+    boolean isReady(String pod);
 
     /** Runs no processes; pods are ready immediately. */
     Processes NONE =
@@ -60,26 +62,26 @@ public final class SimKubelet implements AutoCloseable {
           public void stop(String pod) {}
 
           @Override
-          public boolean ready(String pod) {
+          public boolean isReady(String pod) {
             return true;
           }
         };
   }
 
   /** The simulated behavior of a pod. */
-  public sealed interface Fate {
-    record Runs() implements Fate {}
+  public sealed interface PodBehavior {
+    record Running() implements PodBehavior {}
 
-    record NeverReady() implements Fate {}
+    record NeverReady() implements PodBehavior {}
 
-    record Unschedulable(String message) implements Fate {}
+    record Unschedulable(String message) implements PodBehavior {}
 
-    record Waits(String reason, String message) implements Fate {}
+    record Waiting(String reason, String message) implements PodBehavior {}
 
-    record Crashes(int exitCode, String message) implements Fate {}
+    record CrashLooping(int exitCode, String message) implements PodBehavior {}
 
     /** The pod is not recreated after deletion. */
-    record NotMade() implements Fate {}
+    record NotCreated() implements PodBehavior {}
   }
 
   public SimKubelet(KubernetesClient client, Processes processes) {
@@ -89,7 +91,7 @@ public final class SimKubelet implements AutoCloseable {
   }
 
   /** Creates a StatefulSet whose pods have the given {@code role} label. */
-  public void set(String name, int replicas, String role) {
+  public void createStatefulSet(String name, int replicas, String role) {
     Map<String, String> labels = Map.of("app", "kafka", "role", role);
     client
         .apps()
@@ -125,28 +127,28 @@ public final class SimKubelet implements AutoCloseable {
                 .endSpec()
                 .build())
         .create();
-    revise(name, "one");
+    setUpdateRevision(name, "one");
   }
 
   /** Sets the revision from which new pods are created. */
-  public void revise(String name, String revision) {
+  public void setUpdateRevision(String name, String revision) {
     client
         .apps()
         .statefulSets()
         .inNamespace(NAMESPACE)
         .withName(name)
         .editStatus(
-            set -> {
+            statefulSet -> {
               var status =
-                  set.getStatus() == null
+                  statefulSet.getStatus() == null
                       ? new StatefulSetStatusBuilder()
-                      : new StatefulSetStatusBuilder(set.getStatus());
-              int replicas = set.getSpec().getReplicas();
-              return new StatefulSetBuilder(set)
+                      : new StatefulSetStatusBuilder(statefulSet.getStatus());
+              int replicas = statefulSet.getSpec().getReplicas();
+              return new StatefulSetBuilder(statefulSet)
                   .withStatus(
                       status
                           .withReplicas(replicas)
-                          .withObservedGeneration(set.getMetadata().getGeneration())
+                          .withObservedGeneration(statefulSet.getMetadata().getGeneration())
                           .withUpdateRevision(name + "-" + revision)
                           .build())
                   .build();
@@ -154,23 +156,23 @@ public final class SimKubelet implements AutoCloseable {
   }
 
   /** Sets the behavior of the current pod and its replacements. */
-  public void fate(String pod, Fate fate) {
-    fates.put(pod, fate);
+  public void setBehavior(String pod, PodBehavior behavior) {
+    behaviors.put(pod, behavior);
   }
 
   /** Sets a behavior that takes effect when the pod is next created. */
-  public void fateOfNext(String pod, Fate fate) {
-    later.put(pod, fate);
+  public void setNextBehavior(String pod, PodBehavior behavior) {
+    nextBehaviors.put(pod, behavior);
   }
 
   /** Returns how many times a pod with this name was created. */
-  public int made(String pod) {
-    return made.getOrDefault(pod, 0);
+  public int creationCount(String pod) {
+    return creationCounts.getOrDefault(pod, 0);
   }
 
   /** Returns the last reconciliation failure, for diagnosing test timeouts. */
-  public Optional<RuntimeException> problem() {
-    return Optional.ofNullable(problem);
+  public Optional<RuntimeException> lastFailure() {
+    return Optional.ofNullable(lastFailure);
   }
 
   @Override
@@ -190,9 +192,9 @@ public final class SimKubelet implements AutoCloseable {
         reconcile();
       } catch (RuntimeException e) {
         // Conflicts, deleted pods and injected faults are expected. Retry in the next iteration.
-        problem = e;
+        lastFailure = e;
       }
-      LockSupport.parkNanos(PAUSE_NANOS);
+      LockSupport.parkNanos(RECONCILE_INTERVAL_NANOS);
     }
   }
 
@@ -204,45 +206,48 @@ public final class SimKubelet implements AutoCloseable {
         .list()
         .getItems()
         .forEach(pod -> pods.put(pod.getMetadata().getName(), pod));
-    for (StatefulSet set : client.apps().statefulSets().inNamespace(NAMESPACE).list().getItems()) {
-      for (int i = 0; i < set.getSpec().getReplicas() && revised(set); i++) {
-        String name = set.getMetadata().getName() + "-" + i;
+    for (StatefulSet statefulSet :
+        client.apps().statefulSets().inNamespace(NAMESPACE).list().getItems()) {
+      for (int i = 0;
+          i < statefulSet.getSpec().getReplicas() && hasUpdateRevision(statefulSet);
+          i++) {
+        String name = statefulSet.getMetadata().getName() + "-" + i;
         Pod pod = pods.get(name);
         if (pod == null) {
-          make(name, set);
+          createPod(name, statefulSet);
         } else if (pod.getMetadata().getDeletionTimestamp() != null) {
-          end(name);
+          deletePod(name);
         } else {
-          keep(pod);
+          updateStatus(pod);
         }
       }
     }
   }
 
-  private static boolean revised(StatefulSet set) {
-    return set.getStatus() != null && set.getStatus().getUpdateRevision() != null;
+  private static boolean hasUpdateRevision(StatefulSet statefulSet) {
+    return statefulSet.getStatus() != null && statefulSet.getStatus().getUpdateRevision() != null;
   }
 
-  private void end(String name) {
+  private void deletePod(String name) {
     processes.stop(name);
-    started.remove(name);
+    startTimes.remove(name);
     client.pods().inNamespace(NAMESPACE).withName(name).withGracePeriod(0).delete();
   }
 
-  private void make(String name, StatefulSet set) {
-    if (started.remove(name) != null) {
+  private void createPod(String name, StatefulSet statefulSet) {
+    if (startTimes.remove(name) != null) {
       processes.stop(name);
     }
-    Fate next = later.remove(name);
+    PodBehavior next = nextBehaviors.remove(name);
     if (next != null) {
-      fates.put(name, next);
+      behaviors.put(name, next);
     }
-    if (fates.getOrDefault(name, new Fate.Runs()) instanceof Fate.NotMade) {
+    if (behaviors.getOrDefault(name, new PodBehavior.Running()) instanceof PodBehavior.NotCreated) {
       return;
     }
     Map<String, String> labels =
-        new HashMap<>(set.getSpec().getTemplate().getMetadata().getLabels());
-    labels.put(Annotations.STATEFUL_SET_REVISION, set.getStatus().getUpdateRevision());
+        new HashMap<>(statefulSet.getSpec().getTemplate().getMetadata().getLabels());
+    labels.put(Annotations.STATEFUL_SET_REVISION, statefulSet.getStatus().getUpdateRevision());
     client
         .pods()
         .inNamespace(NAMESPACE)
@@ -255,32 +260,32 @@ public final class SimKubelet implements AutoCloseable {
                 .addNewOwnerReference()
                 .withApiVersion("apps/v1")
                 .withKind(OwnerKinds.STATEFUL_SET)
-                .withName(set.getMetadata().getName())
-                .withUid(set.getMetadata().getUid())
+                .withName(statefulSet.getMetadata().getName())
+                .withUid(statefulSet.getMetadata().getUid())
                 .withController(true)
                 .endOwnerReference()
                 .endMetadata()
-                .withSpec(set.getSpec().getTemplate().getSpec())
+                .withSpec(statefulSet.getSpec().getTemplate().getSpec())
                 .editSpec()
-                .withNodeName(placed(name))
+                .withNodeName(assignedNode(name))
                 .endSpec()
                 .build())
         .create();
-    made.merge(name, 1, Integer::sum);
+    creationCounts.merge(name, 1, Integer::sum);
   }
 
-  private @Nullable String placed(String name) {
-    return fates.get(name) instanceof Fate.Unschedulable ? null : NODE;
+  private @Nullable String assignedNode(String name) {
+    return behaviors.get(name) instanceof PodBehavior.Unschedulable ? null : NODE;
   }
 
-  private void keep(Pod pod) {
+  private void updateStatus(Pod pod) {
     String name = pod.getMetadata().getName();
-    PodStatus wanted =
-        switch (fates.getOrDefault(name, new Fate.Runs())) {
-          case Fate.Runs _ -> running(name, true);
-          case Fate.NeverReady _ -> running(name, false);
-          case Fate.NotMade _ -> running(name, true);
-          case Fate.Unschedulable(String message) ->
+    PodStatus desired =
+        switch (behaviors.getOrDefault(name, new PodBehavior.Running())) {
+          case PodBehavior.Running _ -> running(name, true);
+          case PodBehavior.NeverReady _ -> running(name, false);
+          case PodBehavior.NotCreated _ -> running(name, true);
+          case PodBehavior.Unschedulable(String message) ->
               new PodStatusBuilder()
                   .withPhase("Pending")
                   .addToConditions(
@@ -291,39 +296,39 @@ public final class SimKubelet implements AutoCloseable {
                           .withMessage(message)
                           .build())
                   .build();
-          case Fate.Waits(String reason, String message) ->
+          case PodBehavior.Waiting(String reason, String message) ->
               status("Pending", false, waiting(reason, message), new ContainerState(), 0);
-          case Fate.Crashes(int exitCode, String message) ->
+          case PodBehavior.CrashLooping(int exitCode, String message) ->
               status(
                   "Running",
                   false,
                   waiting("CrashLoopBackOff", "back-off 5m0s restarting failed container"),
-                  ended(pod, exitCode, message),
+                  terminated(pod, exitCode, message),
                   3);
         };
     boolean differs =
         pod.getStatus() == null
             || !java.util.Objects.equals(
-                pod.getStatus().getContainerStatuses(), wanted.getContainerStatuses())
-            || !pod.getStatus().getConditions().equals(wanted.getConditions());
+                pod.getStatus().getContainerStatuses(), desired.getContainerStatuses())
+            || !pod.getStatus().getConditions().equals(desired.getConditions());
     if (differs) {
       client
           .pods()
           .inNamespace(NAMESPACE)
           .withName(name)
-          .editStatus(each -> new PodBuilder(each).withStatus(wanted).build());
+          .editStatus(current -> new PodBuilder(current).withStatus(desired).build());
     }
   }
 
-  private PodStatus running(String name, boolean well) {
+  private PodStatus running(String name, boolean canBecomeReady) {
     Instant since =
-        started.computeIfAbsent(
+        startTimes.computeIfAbsent(
             name,
             _ -> {
               processes.start(name);
               return Instant.now();
             });
-    boolean ready = well && processes.ready(name);
+    boolean ready = canBecomeReady && processes.isReady(name);
     return status(
         "Running",
         ready,
@@ -345,7 +350,7 @@ public final class SimKubelet implements AutoCloseable {
         .build();
   }
 
-  private static ContainerState ended(Pod pod, int exitCode, String message) {
+  private static ContainerState terminated(Pod pod, int exitCode, String message) {
     return new ContainerStateBuilder()
         .withNewTerminated()
         .withExitCode(exitCode)
@@ -357,7 +362,7 @@ public final class SimKubelet implements AutoCloseable {
   }
 
   private static PodStatus status(
-      String phase, boolean ready, ContainerState now, ContainerState last, int restarts) {
+      String phase, boolean ready, ContainerState state, ContainerState lastState, int restarts) {
     return new PodStatusBuilder()
         .withPhase(phase)
         .addToConditions(
@@ -372,8 +377,8 @@ public final class SimKubelet implements AutoCloseable {
                 .withImageID("")
                 .withReady(ready)
                 .withRestartCount(restarts)
-                .withState(now)
-                .withLastState(last)
+                .withState(state)
+                .withLastState(lastState)
                 .build())
         .build();
   }

@@ -1,5 +1,6 @@
 package dev.sluice.kubernetes;
 
+import dev.sluice.kubernetes.model.OwnerKinds;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
@@ -7,27 +8,27 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.utils.Serialization;
 
 /** Creates the resources of a single-broker Strimzi cluster, without an operator. */
-final class SimStrimzi {
+public final class SimStrimzi {
 
-  static final String CLUSTER = "mine";
-  static final String POD = "mine-broker-7";
-  static final int SERVER = 7;
+  public static final String CLUSTER = "mine";
+  public static final String POD = "mine-broker-7";
+  static final int NODE_ID = 7;
 
   private final KubernetesClient admin;
 
-  SimStrimzi(KubernetesClient admin) {
+  public SimStrimzi(KubernetesClient admin) {
     this.admin = admin;
   }
 
   /** Writes the Kafka resource as either paused or ready. */
-  void kafka(boolean paused) {
-    kafka(paused, paused ? "ReconciliationPaused" : "Ready", "True");
+  public void applyKafka(boolean paused) {
+    applyKafka(paused, paused ? "ReconciliationPaused" : "Ready", "True");
   }
 
   /** Writes the Kafka resource with the pause annotation and one status condition. */
-  void kafka(boolean annotated, String conditionType, String conditionStatus) {
+  void applyKafka(boolean annotated, String conditionType, String conditionStatus) {
     var kafka =
-        object(
+        parseResource(
             """
             apiVersion: kafka.strimzi.io/v1beta2
             kind: Kafka
@@ -47,9 +48,9 @@ final class SimStrimzi {
   }
 
   /** Creates a StrimziPodSet at revision {@code two} and its pod at revision {@code one}. */
-  void brokers() {
-    var set =
-        object(
+  public void createBrokerPodSet() {
+    var podSet =
+        parseResource(
             """
             apiVersion: core.strimzi.io/v1beta2
             kind: StrimziPodSet
@@ -65,20 +66,20 @@ final class SimStrimzi {
                     labels: { strimzi.io/cluster: mine, strimzi.io/broker-role: "true" }
                     annotations: { strimzi.io/revision: two }
             """);
-    var made =
+    var created =
         admin
-            .genericKubernetesResources(set.getApiVersion(), set.getKind())
+            .genericKubernetesResources(podSet.getApiVersion(), podSet.getKind())
             .inNamespace(SimKubelet.NAMESPACE)
-            .resource(set)
+            .resource(podSet)
             .create();
     admin
         .pods()
         .inNamespace(SimKubelet.NAMESPACE)
-        .resource(pod(made.getMetadata().getUid()))
+        .resource(pod(created.getMetadata().getUid()))
         .create();
   }
 
-  private static Pod pod(String owner) {
+  private static Pod pod(String ownerUid) {
     var pod =
         Serialization.unmarshal(
             """
@@ -107,14 +108,14 @@ final class SimStrimzi {
         .withApiVersion("core.strimzi.io/v1beta2")
         .withKind(OwnerKinds.STRIMZI_POD_SET)
         .withName("mine-broker")
-        .withUid(owner)
+        .withUid(ownerUid)
         .withController(true)
         .endOwnerReference()
         .endMetadata()
         .build();
   }
 
-  private static GenericKubernetesResource object(String yaml) {
+  private static GenericKubernetesResource parseResource(String yaml) {
     return Serialization.unmarshal(yaml, GenericKubernetesResource.class);
   }
 }

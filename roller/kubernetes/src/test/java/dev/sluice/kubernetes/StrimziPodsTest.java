@@ -3,9 +3,15 @@ package dev.sluice.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.kubernetes.KubernetesSettings.Action;
+import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.coordination.LeaseGuard;
+import dev.sluice.kubernetes.model.KubernetesSettings;
+import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
+import dev.sluice.kubernetes.model.OwnerKinds;
+import dev.sluice.kubernetes.model.PodSelection;
+import dev.sluice.kubernetes.observe.PodSnapshotReader;
+import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.planner.snapshot.Role;
 import dev.sluice.roller.NodeConfig;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.time.Clock;
@@ -25,74 +31,75 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests that Strimzi pods are recognized however {@code roll.yaml} selects them. */
 class StrimziPodsTest {
 
-  private static final NodeConfig SERVER =
-      new NodeConfig(SimStrimzi.SERVER, Set.of(Role.BROKER), Optional.empty());
+  private static final NodeConfig NODE =
+      new NodeConfig(SimStrimzi.NODE_ID, Set.of(NodeRole.BROKER), Optional.empty());
 
-  private final SimApiServer server = new SimApiServer();
-  private final KubernetesClient admin = server.client();
+  private final SimApiServer apiServer = new SimApiServer();
+  private final KubernetesClient admin = apiServer.client();
   private final SimStrimzi strimzi = new SimStrimzi(admin);
 
   @BeforeEach
-  void a_broker_runs() {
-    strimzi.brokers();
+  void setUp() {
+    strimzi.createBrokerPodSet();
   }
 
   @AfterEach
-  void end() {
+  void tearDown() {
     admin.close();
-    server.close();
+    apiServer.close();
   }
 
-  static Stream<Arguments> waysToNameThem() {
+  static Stream<Arguments> selections() {
     return Stream.of(
         Arguments.of("as a cluster of Strimzi's", PodSelection.strimzi(SimStrimzi.CLUSTER)),
-        Arguments.of("as pods with labels", labelled("strimzi.io/cluster", SimStrimzi.CLUSTER)),
-        Arguments.of("as pods with other labels", labelled("strimzi.io/broker-role", "true")));
+        Arguments.of(
+            "as pods with labels", selectByLabel("strimzi.io/cluster", SimStrimzi.CLUSTER)),
+        Arguments.of("as pods with other labels", selectByLabel("strimzi.io/broker-role", "true")));
   }
 
   @ParameterizedTest(name = "{0}")
-  @MethodSource("waysToNameThem")
-  void are_left_alone_unless_its_operator_is_paused(String how, PodSelection pods)
+  @MethodSource("selections")
+  void shouldForbidRestartUnlessReconciliationIsPaused(String description, PodSelection selection)
       throws Exception {
-    strimzi.kafka(false);
-    for (Action action : Action.values()) {
-      assertThat(platform(pods, action).look(SERVER).forbidden().orElse(""))
+    strimzi.applyKafka(false);
+    for (RestartMethod action : RestartMethod.values()) {
+      assertThat(platform(selection, action).status(NODE).forbiddenReason().orElse(""))
           .contains("kubectl annotate kafka mine -n kafka strimzi.io/pause-reconciliation=true");
-      assertThatThrownBy(() -> platform(pods, action).restart(SERVER, Optional.empty()))
+      assertThatThrownBy(() -> platform(selection, action).restart(NODE, Optional.empty()))
           .hasMessageContaining("pause it");
     }
-    assertThat(server.requests())
-        .noneMatch(each -> each.startsWith("DELETE") || each.endsWith("/eviction"));
+    assertThat(apiServer.requests())
+        .noneMatch(request -> request.startsWith("DELETE") || request.endsWith("/eviction"));
 
-    strimzi.kafka(true);
+    strimzi.applyKafka(true);
 
-    assertThat(platform(pods, Action.EVICT).look(SERVER).forbidden()).isEmpty();
+    assertThat(platform(selection, RestartMethod.EVICT).status(NODE).forbiddenReason()).isEmpty();
   }
 
   @ParameterizedTest(name = "{0}")
-  @MethodSource("waysToNameThem")
-  void should_have_the_revision_that_their_pod_set_says(String how, PodSelection pods)
+  @MethodSource("selections")
+  void shouldReadDesiredRevisionFromPodSet(String description, PodSelection selection)
       throws Exception {
-    strimzi.kafka(true);
+    strimzi.applyKafka(true);
 
-    PlatformStatus reading = platform(pods, Action.EVICT).look(SERVER);
+    PlatformStatus status = platform(selection, RestartMethod.EVICT).status(NODE);
 
-    assertThat(reading.revisionRunning()).isEqualTo("one");
-    assertThat(reading.revisionDesired()).isEqualTo("two");
+    assertThat(status.runningRevision()).isEqualTo("one");
+    assertThat(status.desiredRevision()).isEqualTo("two");
   }
 
   @ParameterizedTest(name = "{0}")
-  @MethodSource("waysToNameThem")
-  void are_left_alone_when_nobody_tells_whose_they_are(String how, PodSelection pods)
+  @MethodSource("selections")
+  void shouldForbidRestartWhenPodSetIsMissing(String description, PodSelection selection)
       throws Exception {
-    strimzi.kafka(true);
+    strimzi.applyKafka(true);
     admin
         .genericKubernetesResources("core.strimzi.io/v1beta2", OwnerKinds.STRIMZI_POD_SET)
         .inNamespace(SimKubelet.NAMESPACE)
         .withName("mine-broker")
         .delete();
 
-    assertThat(platform(pods, Action.EVICT).look(SERVER).forbidden().orElse(""))
+    assertThat(platform(selection, RestartMethod.EVICT).status(NODE).forbiddenReason().orElse(""))
         .startsWith("expected the StrimziPodSet of pod mine-broker-7");
   }
 
@@ -104,25 +111,35 @@ class StrimziPodsTest {
   })
   void shouldRequireBothPauseAnnotationAndCondition(
       boolean annotated, String type, String status, String remedy) throws Exception {
-    strimzi.kafka(annotated, type, status);
-    var platform = platform(PodSelection.strimzi(SimStrimzi.CLUSTER), Action.DELETE);
+    strimzi.applyKafka(annotated, type, status);
+    var platform = platform(PodSelection.strimzi(SimStrimzi.CLUSTER), RestartMethod.DELETE);
 
-    assertThat(platform.look(SERVER).forbidden().orElse("")).contains(remedy);
-    assertThatThrownBy(() -> platform.restart(SERVER, Optional.empty()))
-        .hasMessageContaining(remedy);
+    assertThat(platform.status(NODE).forbiddenReason().orElse("")).contains(remedy);
+    assertThatThrownBy(() -> platform.restart(NODE, Optional.empty())).hasMessageContaining(remedy);
   }
 
-  private KubernetesPlatform platform(PodSelection pods, Action action) {
+  private KubernetesPlatform platform(PodSelection selection, RestartMethod action) {
     var settings =
         new KubernetesSettings(
-            Optional.empty(), Optional.empty(), List.of(pods), "kafka", action, Optional.empty());
+            Optional.empty(),
+            Optional.empty(),
+            List.of(selection),
+            "kafka",
+            action,
+            Optional.empty());
     var api = new NamespacedApi(admin, SimKubelet.NAMESPACE);
     return new KubernetesPlatform(
-        api, new SnapshotReader(api, settings), settings, LeaseGuard.ALWAYS, Clock.systemUTC());
+        api,
+        new PodSnapshotReader(api, settings),
+        settings,
+        LeaseGuard.ALWAYS_HELD,
+        Clock.systemUTC());
   }
 
-  private static PodSelection labelled(String key, String value) {
+  private static PodSelection selectByLabel(String key, String value) {
     return new PodSelection(
-        new TreeMap<>(Map.of(key, value)), Set.of(Role.BROKER), new PodSelection.NodeId.Ordinal(0));
+        new TreeMap<>(Map.of(key, value)),
+        Set.of(NodeRole.BROKER),
+        new PodSelection.NodeIdSource.Ordinal(0));
   }
 }

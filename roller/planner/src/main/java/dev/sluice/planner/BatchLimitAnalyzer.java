@@ -1,6 +1,7 @@
 package dev.sluice.planner;
 
-import dev.sluice.planner.RollPlan.Limiting;
+import dev.sluice.planner.model.RollPlan.BatchConflict;
+import dev.sluice.planner.safety.PartitionSafety;
 import dev.sluice.planner.snapshot.PartitionCursor;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,28 +17,28 @@ import java.util.stream.IntStream;
  */
 final class BatchLimitAnalyzer {
 
-  static final int SERVERS_MAX = 8;
+  static final int MAX_NODES_PER_BATCH = 8;
 
-  static final int PARTITIONS_MAX = 16;
+  static final int MAX_PARTITIONS_PER_NODE = 16;
 
   private final PartitionSafety safety;
-  private final List<Integer> servers;
-  private final int[] nodes;
+  private final List<Integer> nodeIds;
+  private final int[] candidateIndexes;
   private final int[] batchOf;
-  private final int[] sizes;
-  private final int sizeMax;
-  private final int[] together = new int[PartitionCursor.REPLICAS_MAX];
+  private final int[] batchSizes;
+  private final int maxBatchSize;
+  private final int[] isrCandidates = new int[PartitionCursor.MAX_REPLICAS];
 
   BatchLimitAnalyzer(
-      PartitionSafety safety, List<Integer> servers, List<int[]> batches, int sizeMax) {
+      PartitionSafety safety, List<Integer> nodeIds, List<int[]> batches, int maxBatchSize) {
     this.safety = safety;
-    this.servers = servers;
-    this.sizeMax = sizeMax;
-    this.nodes = safety.nodes(servers);
-    this.batchOf = new int[servers.size()];
-    this.sizes = new int[batches.size()];
+    this.nodeIds = nodeIds;
+    this.maxBatchSize = maxBatchSize;
+    this.candidateIndexes = safety.candidateIndexes(nodeIds);
+    this.batchOf = new int[nodeIds.size()];
+    this.batchSizes = new int[batches.size()];
     for (int batch = 0; batch < batches.size(); batch++) {
-      sizes[batch] = batches.get(batch).length;
+      batchSizes[batch] = batches.get(batch).length;
       for (int node : batches.get(batch)) {
         batchOf[node] = batch;
       }
@@ -47,97 +48,104 @@ final class BatchLimitAnalyzer {
   /**
    * Returns the excluded nodes of each batch, those with the fewest conflicting partitions first.
    */
-  List<List<Limiting>> find() {
-    int[][] counts = new int[sizes.length][];
-    Arrays.setAll(counts, batch -> sizes[batch] < sizeMax ? new int[servers.size()] : new int[0]);
-    forEachMiss((_, node, batch) -> counts[batch][node]++);
-    List<SortedMap<Integer, Miss>> near = new ArrayList<>();
+  List<List<BatchConflict>> analyze() {
+    int[][] counts = new int[batchSizes.length][];
+    Arrays.setAll(
+        counts, batch -> batchSizes[batch] < maxBatchSize ? new int[nodeIds.size()] : new int[0]);
+    forEachConflict((_, node, batch) -> counts[batch][node]++);
+    List<SortedMap<Integer, Conflict>> conflicts = new ArrayList<>();
     for (int[] count : counts) {
-      near.add(nearest(count));
+      conflicts.add(fewestConflicts(count));
     }
-    forEachMiss(
+    forEachConflict(
         (partition, node, batch) -> {
-          Miss miss = near.get(batch).get(node);
-          if (miss != null && miss.named < PARTITIONS_MAX) {
-            miss.named++;
-            miss.topics
+          Conflict conflict = conflicts.get(batch).get(node);
+          if (conflict != null && conflict.exampleCount < MAX_PARTITIONS_PER_NODE) {
+            conflict.exampleCount++;
+            conflict
+                .topics
                 .computeIfAbsent(partition.topic(), _ -> new ArrayList<>())
-                .add(partition.number());
+                .add(partition.partition());
           }
         });
-    return near.stream().map(this::limiting).toList();
+    return conflicts.stream().map(this::toBatchConflicts).toList();
   }
 
-  private interface Visitor {
-    void missed(PartitionCursor partition, int node, int batch);
+  private interface ConflictVisitor {
+    void onConflict(PartitionCursor partition, int node, int batch);
   }
 
   /** Visits every partition that prevents a node from joining an earlier batch. */
-  private void forEachMiss(Visitor visitor) {
+  private void forEachConflict(ConflictVisitor visitor) {
     safety
-        .read()
+        .table()
         .forEach(
             partition -> {
-              if (partition.constrains()) {
-                int count = safety.members(partition, nodes, together);
-                int slack = safety.present(partition) - safety.floor(partition);
+              if (partition.hasSpareReplica()) {
+                int count = safety.collectIsrCandidates(partition, candidateIndexes, isrCandidates);
+                int slack = safety.liveIsrSize(partition) - safety.requiredIsrSize(partition);
                 if (count > slack) {
-                  misses(partition, count, slack, visitor);
+                  visitConflicts(partition, count, slack, visitor);
                 }
               }
             });
   }
 
-  private void misses(PartitionCursor partition, int count, int slack, Visitor visitor) {
+  private void visitConflicts(
+      PartitionCursor partition, int count, int slack, ConflictVisitor visitor) {
     for (int i = 0; i < count; i++) {
-      int batch = batchOf[together[i]];
-      if (sizes[batch] == sizeMax || inBatch(batch, 0, i) > 0 || inBatch(batch, 0, count) < slack) {
+      int batch = batchOf[isrCandidates[i]];
+      if (batchSizes[batch] == maxBatchSize
+          || countInBatch(batch, 0, i) > 0
+          || countInBatch(batch, 0, count) < slack) {
         continue;
       }
       for (int j = 0; j < count; j++) {
-        if (batchOf[together[j]] > batch) {
-          visitor.missed(partition, together[j], batch);
+        if (batchOf[isrCandidates[j]] > batch) {
+          visitor.onConflict(partition, isrCandidates[j], batch);
         }
       }
     }
   }
 
-  private int inBatch(int batch, int from, int to) {
-    int found = 0;
+  private int countInBatch(int batch, int from, int to) {
+    int count = 0;
     for (int i = from; i < to; i++) {
-      found += batchOf[together[i]] == batch ? 1 : 0;
+      count += batchOf[isrCandidates[i]] == batch ? 1 : 0;
     }
-    return found;
+    return count;
   }
 
-  private static SortedMap<Integer, Miss> nearest(int[] counts) {
-    SortedMap<Integer, Miss> near = new TreeMap<>();
+  private static SortedMap<Integer, Conflict> fewestConflicts(int[] counts) {
+    SortedMap<Integer, Conflict> conflicts = new TreeMap<>();
     IntStream.range(0, counts.length)
         .filter(node -> counts[node] > 0)
         .boxed()
         .sorted(Comparator.comparingInt(node -> counts[node]))
-        .limit(SERVERS_MAX)
-        .forEach(node -> near.put(node, new Miss(counts[node])));
-    return near;
+        .limit(MAX_NODES_PER_BATCH)
+        .forEach(node -> conflicts.put(node, new Conflict(counts[node])));
+    return conflicts;
   }
 
-  private List<Limiting> limiting(SortedMap<Integer, Miss> misses) {
-    return misses.entrySet().stream()
-        .sorted(Comparator.comparingInt(each -> each.getValue().partitions))
+  private List<BatchConflict> toBatchConflicts(SortedMap<Integer, Conflict> conflicts) {
+    return conflicts.entrySet().stream()
+        .sorted(Comparator.comparingInt(entry -> entry.getValue().partitionCount))
         .map(
-            each ->
-                new Limiting(
-                    servers.get(each.getKey()), each.getValue().topics, each.getValue().partitions))
+            entry ->
+                new BatchConflict(
+                    nodeIds.get(entry.getKey()),
+                    entry.getValue().topics,
+                    entry.getValue().partitionCount))
         .toList();
   }
 
-  private static final class Miss {
-    private final int partitions;
+  private static final class Conflict {
+    private final int partitionCount;
     private final SortedMap<String, List<Integer>> topics = new TreeMap<>();
-    private int named;
+    private int exampleCount;
 
-    Miss(int partitions) {
-      this.partitions = partitions;
+    Conflict(int partitionCount) {
+      this.partitionCount = partitionCount;
     }
   }
 }

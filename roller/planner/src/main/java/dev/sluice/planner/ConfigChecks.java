@@ -1,11 +1,15 @@
 package dev.sluice.planner;
 
-import dev.sluice.planner.NodeAssessment.Awaited;
 import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.config.ConfigChange.Action;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeAssessment.RestartStatus;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.policy.RollPolicy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +19,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /** Rejects config changes that go beyond what the operator asked for. */
-final class ConfigChecks {
+public final class ConfigChecks {
 
   private final List<NodeAssessment> nodes;
   private final List<NodeAssessment> selected;
@@ -29,7 +33,7 @@ final class ConfigChecks {
     this.estimatedChanges = estimatedChanges;
     this.nodes = nodes;
     this.selected =
-        nodes.stream().filter(node -> !policy.frozen().contains(node.server())).toList();
+        nodes.stream().filter(node -> !policy.skippedNodes().contains(node.nodeId())).toList();
     this.policy = policy;
   }
 
@@ -57,7 +61,7 @@ final class ConfigChecks {
                     + " (not possible for secrets, plugin configs and placeholders)."));
   }
 
-  static List<String> keys(List<NodeAssessment> nodes, Action action) {
+  public static List<String> keys(List<NodeAssessment> nodes, Action action) {
     return nodes.stream()
         .flatMap(node -> node.configChanges().stream())
         .filter(change -> change.action() == action)
@@ -74,7 +78,7 @@ final class ConfigChecks {
       for (ConfigChange change : changesOf(node)) {
         boolean unresolved = change.action() == Action.UNRESOLVED;
         if (change.destructive()
-            && (!unresolved || node.need() instanceof RequiredAction.Restart)
+            && (!unresolved || node.requiredAction() instanceof RequiredAction.Restart)
             && !policy.configApprovals().allowsDestructive(change.key())
             && keys.add(change.key())) {
           String values =
@@ -88,7 +92,7 @@ final class ConfigChecks {
                                   ? change.desired()
                                   : change.resulting(),
                               "unset"));
-          examples.add("%s %s on node %d".formatted(change.key(), values, node.server()));
+          examples.add("%s %s on node %d".formatted(change.key(), values, node.nodeId()));
         }
       }
     }
@@ -100,18 +104,18 @@ final class ConfigChecks {
   }
 
   private List<ConfigChange> changesOf(NodeAssessment node) {
-    return node.configuration().isEmpty() && node.need() instanceof RequiredAction.Restart
-        ? estimatedChanges.getOrDefault(node.server(), List.of())
+    return node.configDiff().isEmpty() && node.requiredAction() instanceof RequiredAction.Restart
+        ? estimatedChanges.getOrDefault(node.nodeId(), List.of())
         : node.configChanges();
   }
 
   private Optional<String> restartDropsDynamicConfigs() {
     for (NodeAssessment node : selected) {
-      var keys = node.configuration().map(ConfigDiff::rejectedAtStartup).orElse(List.of());
-      if (node.need() instanceof RequiredAction.Restart && !keys.isEmpty()) {
+      var keys = node.configDiff().map(ConfigDiff::rejectedAtStartup).orElse(List.of());
+      if (node.requiredAction() instanceof RequiredAction.Restart && !keys.isEmpty()) {
         return Optional.of(
             "Cannot restart node "
-                + node.server()
+                + node.nodeId()
                 + ": the dynamic value of "
                 + String.join(", ", keys)
                 + " is less than half or more than double the value in its properties file."
@@ -125,9 +129,11 @@ final class ConfigChecks {
   /** A node that is down cannot be compared, so the unselected nodes are checked in its place. */
   private Optional<String> uncheckedStart() {
     return selected.stream()
-        .filter(node -> node.positivelyAway() && node.configuration().isEmpty())
+        .filter(node -> node.isConfirmedDown() && node.configDiff().isEmpty())
         .filter(
-            node -> node.need() instanceof RequiredAction.Restart && node.awaited() != Awaited.YES)
+            node ->
+                node.requiredAction() instanceof RequiredAction.Restart
+                    && node.restartStatus() != RestartStatus.IN_PROGRESS)
         .findFirst()
         .flatMap(
             node ->
@@ -135,7 +141,7 @@ final class ConfigChecks {
                     .map(
                         message ->
                             "Node %d is down and may start with a change that is pending on other nodes. %s"
-                                .formatted(node.server(), message)));
+                                .formatted(node.nodeId(), message)));
   }
 
   private Optional<String> clusterWideChange() {
@@ -148,15 +154,15 @@ final class ConfigChecks {
         if (selected.size() < nodes.size()) {
           return Optional.of(
               "Cannot change the cluster-wide config %s in a roll that excludes nodes %s."
-                  .formatted(key, policy.frozen()));
+                  .formatted(key, policy.skippedNodes()));
         }
         for (NodeAssessment other : nodes) {
-          if (other.broker()
-              && other.configuration().isPresent()
+          if (other.isBroker()
+              && other.configDiff().isPresent()
               && !desiredValue(other, key).equals(desiredValue(node, key))) {
             return Optional.of(
                 "Nodes %d and %d have different desired values for the cluster-wide config %s."
-                    .formatted(node.server(), other.server(), key));
+                    .formatted(node.nodeId(), other.nodeId(), key));
           }
         }
       }
@@ -165,6 +171,6 @@ final class ConfigChecks {
   }
 
   private static Optional<String> desiredValue(NodeAssessment node, String key) {
-    return node.configuration().map(config -> config.desiredClusterDefaults().get(key));
+    return node.configDiff().map(config -> config.desiredClusterDefaults().get(key));
   }
 }

@@ -1,8 +1,17 @@
 package dev.sluice.planner;
 
-import dev.sluice.planner.NodeAssessment.Awaited;
-import dev.sluice.planner.NodeHistory.Outstanding;
 import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.history.NodeHistory;
+import dev.sluice.planner.history.NodeHistory.PendingRestart;
+import dev.sluice.planner.history.RestartProgress;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeAssessment.RestartStatus;
+import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RestartReason;
+import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -13,99 +22,105 @@ import java.util.Optional;
 final class HaltDetector {
 
   private final Instant now;
-  private final List<NodeAssessment> servers;
-  private final RollHistory memory;
+  private final List<NodeAssessment> nodes;
+  private final RollHistory history;
   private final RollPolicy policy;
 
-  HaltDetector(Instant now, List<NodeAssessment> servers, RollHistory memory, RollPolicy policy) {
+  HaltDetector(Instant now, List<NodeAssessment> nodes, RollHistory history, RollPolicy policy) {
     this.now = now;
-    this.servers = servers;
-    this.memory = memory;
+    this.nodes = nodes;
+    this.history = history;
     this.policy = policy;
   }
 
-  Optional<HaltReason> first() {
-    return each(this::didNotComeBack)
-        .or(() -> each(this::loop))
-        .or(() -> each(this::tooManyRestarts))
-        .or(() -> each(this::downAndCurrent))
-        .or(() -> each(this::tooManyReconfigurations));
+  Optional<HaltReason> detect() {
+    return findFirst(this::checkRestartTimeout)
+        .or(() -> findFirst(this::checkRestartLoop))
+        .or(() -> findFirst(this::checkRestartLimit))
+        .or(() -> findFirst(this::checkNodeDown))
+        .or(() -> findFirst(this::checkReconfigurationLimit));
   }
 
-  private Optional<HaltReason> each(
-      java.util.function.Function<NodeAssessment, Optional<HaltReason>> look) {
-    return servers.stream().map(look).flatMap(Optional::stream).findFirst();
+  private Optional<HaltReason> findFirst(
+      java.util.function.Function<NodeAssessment, Optional<HaltReason>> check) {
+    return nodes.stream().map(check).flatMap(Optional::stream).findFirst();
   }
 
-  private Optional<HaltReason> didNotComeBack(NodeAssessment server) {
-    if (server.awaited() != Awaited.OVERDUE) {
+  private Optional<HaltReason> checkRestartTimeout(NodeAssessment node) {
+    if (node.restartStatus() != RestartStatus.TIMED_OUT) {
       return Optional.empty();
     }
-    Instant moved = memory.of(server.server()).progress().map(RestartProgress::at).orElse(now);
+    Instant lastProgressAt =
+        history.forNode(node.nodeId()).progress().map(RestartProgress::reachedAt).orElse(now);
     return Optional.of(
-        new HaltReason.DidNotComeBack(
-            server.server(), server.condition(), Duration.between(moved, now)));
+        new HaltReason.RestartTimedOut(
+            node.nodeId(), node.state(), Duration.between(lastProgressAt, now)));
   }
 
-  private Optional<HaltReason> loop(NodeAssessment server) {
-    NodeHistory known = memory.of(server.server());
-    List<RestartReason> cured =
-        server.awaited() == Awaited.RETURNED
-            ? known.outstanding().map(Outstanding::reasons).orElse(List.of())
-            : known.cured();
-    if (frozen(server)
-        || !(server.need() instanceof RequiredAction.Restart(List<RestartReason> reasons))) {
+  private Optional<HaltReason> checkRestartLoop(NodeAssessment node) {
+    NodeHistory nodeHistory = history.forNode(node.nodeId());
+    List<RestartReason> lastRestartReasons =
+        node.restartStatus() == RestartStatus.COMPLETED
+            ? nodeHistory.pendingRestart().map(PendingRestart::reasons).orElse(List.of())
+            : nodeHistory.lastRestartReasons();
+    if (isSkipped(node)
+        || !(node.requiredAction()
+            instanceof RequiredAction.Restart(List<RestartReason> reasons))) {
       return Optional.empty();
     }
     return reasons.stream()
         .filter(
-            reason -> server.awaited() != Awaited.YES && cured.stream().anyMatch(reason::repeats))
+            reason ->
+                node.restartStatus() != RestartStatus.IN_PROGRESS
+                    && lastRestartReasons.stream().anyMatch(reason::repeats))
         .findFirst()
-        .map(reason -> new HaltReason.Loop(server.server(), reason));
+        .map(reason -> new HaltReason.RestartLoop(node.nodeId(), reason));
   }
 
-  private Optional<HaltReason> tooManyRestarts(NodeAssessment server) {
-    if (frozen(server)
-        || server.awaited() == Awaited.YES
-        || !(server.need() instanceof RequiredAction.Restart(List<RestartReason> reasons))) {
+  private Optional<HaltReason> checkRestartLimit(NodeAssessment node) {
+    if (isSkipped(node)
+        || node.restartStatus() == RestartStatus.IN_PROGRESS
+        || !(node.requiredAction()
+            instanceof RequiredAction.Restart(List<RestartReason> reasons))) {
       return Optional.empty();
     }
-    Map<String, Integer> restarts = memory.of(server.server()).restarts();
+    Map<String, Integer> restarts = history.forNode(node.nodeId()).restarts();
     return reasons.stream()
         .filter(reason -> restarts.getOrDefault(reason.kind(), 0) >= policy.maxRestarts())
         .findFirst()
         .map(
             reason ->
                 new HaltReason.TooManyRestarts(
-                    server.server(), reason, restarts.getOrDefault(reason.kind(), 0)));
+                    node.nodeId(), reason, restarts.getOrDefault(reason.kind(), 0)));
   }
 
-  private Optional<HaltReason> downAndCurrent(NodeAssessment server) {
-    boolean down = server.condition() instanceof NodeState.NotRunning;
-    boolean halts =
+  private Optional<HaltReason> checkNodeDown(NodeAssessment node) {
+    boolean down = node.state() instanceof NodeState.NotRunning;
+    boolean shouldHalt =
         down
-            && !(server.need() instanceof RequiredAction.Restart)
-            && server.awaited() != Awaited.YES
-            && !frozen(server)
-            && !policy.curesDownServers();
-    return halts
-        ? Optional.of(new HaltReason.DownAndCurrent(server.server(), server.condition()))
+            && !(node.requiredAction() instanceof RequiredAction.Restart)
+            && node.restartStatus() != RestartStatus.IN_PROGRESS
+            && !isSkipped(node)
+            && !policy.continueWithNodesDown();
+    return shouldHalt
+        ? Optional.of(new HaltReason.UpToDateNodeDown(node.nodeId(), node.state()))
         : Optional.empty();
   }
 
-  private Optional<HaltReason> tooManyReconfigurations(NodeAssessment node) {
-    int attempts = memory.of(node.server()).reconfigurations();
-    if (frozen(node)
+  private Optional<HaltReason> checkReconfigurationLimit(NodeAssessment node) {
+    int attempts = history.forNode(node.nodeId()).reconfigurations();
+    if (isSkipped(node)
         || attempts < policy.maxReconfigurations()
-        || !(node.need() instanceof RequiredAction.Reconfigure(List<ConfigOperation> operations))) {
+        || !(node.requiredAction()
+            instanceof RequiredAction.Reconfigure(List<ConfigOperation> operations))) {
       return Optional.empty();
     }
     return Optional.of(
         new HaltReason.TooManyReconfigurations(
-            node.server(), operations.stream().map(ConfigOperation::key).toList(), attempts));
+            node.nodeId(), operations.stream().map(ConfigOperation::key).toList(), attempts));
   }
 
-  private boolean frozen(NodeAssessment server) {
-    return policy.frozen().contains(server.server());
+  private boolean isSkipped(NodeAssessment node) {
+    return policy.skippedNodes().contains(node.nodeId());
   }
 }

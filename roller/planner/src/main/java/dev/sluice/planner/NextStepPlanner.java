@@ -1,7 +1,24 @@
 package dev.sluice.planner;
 
-import dev.sluice.planner.NodeAssessment.Awaited;
 import dev.sluice.planner.batching.BatchSolver;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.AvailabilityWarning;
+import dev.sluice.planner.model.BlockReason;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeAssessment.RestartStatus;
+import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.model.SafetyRule;
+import dev.sluice.planner.model.WaitReason;
+import dev.sluice.planner.policy.MaintenanceWindow;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.safety.PartitionSafety;
+import dev.sluice.planner.safety.QuorumSafety;
+import dev.sluice.planner.safety.SafetyChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,52 +35,52 @@ import java.util.TreeSet;
 /** Makes one decision from one cluster snapshot. Instances are not reused. */
 final class NextStepPlanner {
 
-  private final ClusterSnapshot view;
-  private final RollHistory memory;
+  private final ClusterSnapshot snapshot;
+  private final RollHistory history;
   private final RollPolicy policy;
-  private final List<NodeAssessment> servers;
+  private final List<NodeAssessment> nodes;
   private final QuorumSafety quorum;
   private final SafetyChecks safety;
-  private final StageAssigner staging;
+  private final StageAssigner stages;
   private final ConfigChecks configChecks;
   private final List<BlockedNode> blocked = new ArrayList<>();
 
-  NextStepPlanner(ClusterSnapshot seen, RollHistory memory, RollPolicy policy) {
-    this.view = fresh(seen, memory, policy);
-    this.memory = memory;
+  NextStepPlanner(ClusterSnapshot observed, RollHistory history, RollPolicy policy) {
+    this.snapshot = discardStale(observed, history, policy);
+    this.history = history;
     this.policy = policy;
-    this.servers = new NodeClassifier(view, memory, policy).assess();
+    this.nodes = new NodeClassifier(snapshot, history, policy).assess();
     Map<Integer, NodeAssessment> byId = new HashMap<>();
-    servers.forEach(server -> byId.put(server.server(), server));
-    this.quorum = new QuorumSafety(view.quorum(), byId);
-    this.safety = new SafetyChecks(view, byId, quorum, policy.margin(), Set.of());
-    this.staging = new StageAssigner(view.now(), servers, memory, policy, quorum);
-    this.configChecks = new ConfigChecks(servers, view.estimatedChanges(), policy);
+    nodes.forEach(node -> byId.put(node.nodeId(), node));
+    this.quorum = new QuorumSafety(snapshot.quorum(), byId);
+    this.safety = new SafetyChecks(snapshot, byId, quorum, policy.minIsrMargin(), Set.of());
+    this.stages = new StageAssigner(snapshot.now(), nodes, history, policy, quorum);
+    this.configChecks = new ConfigChecks(nodes, snapshot.estimatedChanges(), policy);
   }
 
   /** Discards observations that are too old or that predate the last action. */
-  private static ClusterSnapshot fresh(
-      ClusterSnapshot seen, RollHistory memory, RollPolicy policy) {
-    Instant young = seen.now().minus(policy.patience().readingAgeMax());
-    Instant oldest =
-        memory
-            .lastActed()
-            .map(acted -> acted.plusNanos(1))
-            .filter(acted -> acted.isAfter(young))
-            .orElse(young);
-    return seen.withFactsNotBefore(oldest);
+  private static ClusterSnapshot discardStale(
+      ClusterSnapshot observed, RollHistory history, RollPolicy policy) {
+    Instant ageCutoff = observed.now().minus(policy.timeouts().maxObservationAge());
+    Instant cutoff =
+        history
+            .lastActionAt()
+            .map(lastActionAt -> lastActionAt.plusNanos(1))
+            .filter(lastActionAt -> lastActionAt.isAfter(ageCutoff))
+            .orElse(ageCutoff);
+    return observed.expireBefore(cutoff);
   }
 
-  ClusterSnapshot view() {
-    return view;
+  ClusterSnapshot snapshot() {
+    return snapshot;
   }
 
-  List<NodeAssessment> servers() {
-    return servers;
+  List<NodeAssessment> nodes() {
+    return nodes;
   }
 
-  StageAssigner staging() {
-    return staging;
+  StageAssigner stages() {
+    return stages;
   }
 
   SafetyChecks safety() {
@@ -74,177 +91,182 @@ final class NextStepPlanner {
     return quorum;
   }
 
-  boolean looksAtPartitions() {
-    return staging.restartsBrokers() || !awaited().isEmpty();
+  boolean needsPartitions() {
+    return stages.restartsBrokers() || !restartingNodes().isEmpty();
   }
 
-  RollDecision plan() {
-    Optional<HaltReason> halt = new HaltDetector(view.now(), servers, memory, policy).first();
+  RollDecision decide() {
+    Optional<HaltReason> halt = new HaltDetector(snapshot.now(), nodes, history, policy).detect();
     if (halt.isPresent()) {
       return halt(halt.get());
     }
-    List<NodeAssessment> awaited = awaited();
-    if (!awaited.isEmpty()) {
-      return hold(new WaitReason.AwaitingReturn(awaited));
+    List<NodeAssessment> restarting = restartingNodes();
+    if (!restarting.isEmpty()) {
+      return waitFor(new WaitReason.RestartInProgress(restarting));
     }
     Optional<HaltReason> rejected = configChecks.beforeAction();
     if (rejected.isPresent()) {
       return halt(rejected.get());
     }
-    if (staging.nothingToDo()) {
+    if (stages.isEmpty()) {
       return configChecks
           .beforeCompletion()
           .map(this::halt)
-          .orElseGet(() -> new RollDecision.Done(view.now(), servers, staging.frozen()));
+          .orElseGet(() -> new RollDecision.Done(snapshot.now(), nodes, stages.skippedNodes()));
     }
-    if (view.anotherRoll().isPresent()) {
-      return hold(new WaitReason.AnotherRoll(view.anotherRoll().get()));
+    if (snapshot.concurrentRoll().isPresent()) {
+      return waitFor(new WaitReason.ConcurrentRoll(snapshot.concurrentRoll().get()));
     }
     // Do not begin a roll that cannot finish, but start stopped nodes first: that is always safe.
-    if (staging.in(RollStage.NOT_RUNNING).isEmpty() && !aclsBlockingBrokers().isEmpty()) {
+    if (stages.candidatesFor(RollStage.NOT_RUNNING).isEmpty() && !aclsBlockingBrokers().isEmpty()) {
       return haltForMissingAcls();
     }
-    return act().map(this::inWindow).orElseGet(this::nothingAllowed);
+    return nextAction().map(this::applyMaintenanceWindows).orElseGet(this::waitOrHalt);
   }
 
   private List<String> aclsBlockingBrokers() {
     boolean exempt =
-        staging.brokersToStop().stream()
-            .allMatch(broker -> policy.exempts(broker.server(), SafetyRule.VISIBILITY));
+        stages.brokersToStop().stream()
+            .allMatch(broker -> policy.isExempt(broker.nodeId(), SafetyRule.VISIBILITY));
     return exempt
         ? List.of()
         : safety
             .partitions()
-            .map(known -> known.read().visibility().missingAcls())
+            .map(partitionSafety -> partitionSafety.table().visibility().missingAcls())
             .orElse(List.of());
   }
 
   private RollDecision haltForMissingAcls() {
-    Set<String> acls = new TreeSet<>(view.missingAcls());
+    Set<String> acls = new TreeSet<>(snapshot.missingAcls());
     acls.addAll(aclsBlockingBrokers());
     return halt(new HaltReason.MissingAcls(List.copyOf(acls)));
   }
 
-  List<BlockedNode> recheck(RollDecision.Act act) {
+  List<BlockedNode> recheck(RollDecision.Execute action) {
     List<NodeAssessment> candidates =
-        staging.in(act.stage()).stream()
-            .filter(server -> act.targets().containsKey(server.server()))
-            .filter(server -> hasPlannedOperations(server, act))
+        stages.candidatesFor(action.stage()).stream()
+            .filter(node -> action.targets().containsKey(node.nodeId()))
+            .filter(node -> hasPlannedOperations(node, action))
             .toList();
-    List<BlockedNode> objections = new ArrayList<>();
+    List<BlockedNode> staleTargets = new ArrayList<>();
     boolean rejected = configChecks.beforeAction().isPresent();
-    for (int id : act.targets().keySet()) {
-      if (rejected || candidates.stream().noneMatch(server -> server.server() == id)) {
-        objections.add(new BlockedNode(id, new BlockReason.SomethingElseNow(act.stage())));
+    for (int id : action.targets().keySet()) {
+      if (rejected || candidates.stream().noneMatch(node -> node.nodeId() == id)) {
+        staleTargets.add(new BlockedNode(id, new BlockReason.StaleDecision(action.stage())));
       }
     }
-    if (!objections.isEmpty() || act.stage() == RollStage.RECONFIGURE) {
-      return objections;
+    if (!staleTargets.isEmpty() || action.stage() == RollStage.RECONFIGURE) {
+      return staleTargets;
     }
-    List<NodeAssessment> allowed = allowed(act.stage(), candidates, new ArrayList<>());
-    boolean together =
-        act.stage() != RollStage.BROKER || brokers(allowed).size() == act.targets().size();
-    if (allowed.size() == candidates.size() && !together) {
-      blocked.add(new BlockedNode(act.targets().firstKey(), new BlockReason.NotTogether()));
+    List<NodeAssessment> allowed = filterAllowed(action.stage(), candidates, new ArrayList<>());
+    boolean batchSafe =
+        action.stage() != RollStage.BROKER
+            || selectBrokerBatch(allowed).size() == action.targets().size();
+    if (allowed.size() == candidates.size() && !batchSafe) {
+      blocked.add(new BlockedNode(action.targets().firstKey(), new BlockReason.UnsafeBatch()));
     }
     return List.copyOf(blocked);
   }
 
-  private static boolean hasPlannedOperations(NodeAssessment node, RollDecision.Act act) {
-    return !(act.need(node.server()) instanceof RequiredAction.Reconfigure(var planned))
+  private static boolean hasPlannedOperations(NodeAssessment node, RollDecision.Execute action) {
+    return !(action.actionFor(node.nodeId()) instanceof RequiredAction.Reconfigure(var planned))
         || node.operations().equals(Optional.of(planned));
   }
 
-  private List<NodeAssessment> awaited() {
-    return servers.stream().filter(server -> server.awaited() == Awaited.YES).toList();
+  private List<NodeAssessment> restartingNodes() {
+    return nodes.stream()
+        .filter(node -> node.restartStatus() == RestartStatus.IN_PROGRESS)
+        .toList();
   }
 
   /**
    * Returns the action of the first stage that has a safe one. A blocked stage does not delay later
    * stages.
    */
-  private Optional<RollDecision> act() {
-    blocked.addAll(staging.blocked());
+  private Optional<RollDecision> nextAction() {
+    blocked.addAll(stages.blocked());
     for (RollStage stage : RollStage.values()) {
-      Optional<RollDecision> act = act(stage, staging.in(stage));
-      if (act.isPresent()) {
-        return act;
+      Optional<RollDecision> action = actionForStage(stage, stages.candidatesFor(stage));
+      if (action.isPresent()) {
+        return action;
       }
     }
     return Optional.empty();
   }
 
-  private Optional<RollDecision> act(RollStage stage, List<NodeAssessment> candidates) {
+  private Optional<RollDecision> actionForStage(RollStage stage, List<NodeAssessment> candidates) {
     if (candidates.isEmpty()) {
       return Optional.empty();
     }
     if (stage == RollStage.RECONFIGURE) {
       NodeAssessment first = candidates.getFirst();
       RequiredAction change = new RequiredAction.Reconfigure(first.operations().orElseThrow());
-      return Optional.of(act(stage, new TreeMap<>(Map.of(first.server(), change)), List.of()));
+      return Optional.of(
+          createAction(stage, new TreeMap<>(Map.of(first.nodeId(), change)), List.of()));
     }
     List<BlockedNode> exempted = new ArrayList<>();
-    List<NodeAssessment> allowed = allowed(stage, candidates, exempted);
+    List<NodeAssessment> allowed = filterAllowed(stage, candidates, exempted);
     if (allowed.isEmpty()) {
       return Optional.empty();
     }
     SortedMap<Integer, RequiredAction> targets = new TreeMap<>();
-    batch(stage, allowed).forEach(server -> targets.put(server.server(), server.need()));
-    exempted.removeIf(skipped -> !targets.containsKey(skipped.server()));
-    return Optional.of(act(stage, targets, exempted));
+    selectBatch(stage, allowed).forEach(node -> targets.put(node.nodeId(), node.requiredAction()));
+    exempted.removeIf(exemption -> !targets.containsKey(exemption.nodeId()));
+    return Optional.of(createAction(stage, targets, exempted));
   }
 
-  private List<NodeAssessment> allowed(
+  private List<NodeAssessment> filterAllowed(
       RollStage stage, List<NodeAssessment> candidates, List<BlockedNode> exempted) {
-    SortedMap<Integer, List<BlockReason>> blocks = safety.blocks(candidates);
+    SortedMap<Integer, List<BlockReason>> blockReasons = safety.blockReasons(candidates);
     List<NodeAssessment> allowed = new ArrayList<>();
-    for (NodeAssessment server : candidates) {
-      List<BlockReason> own = new ArrayList<>(blocks.getOrDefault(server.server(), List.of()));
+    for (NodeAssessment node : candidates) {
+      List<BlockReason> reasons =
+          new ArrayList<>(blockReasons.getOrDefault(node.nodeId(), List.of()));
       if (stage == RollStage.ACTIVE_CONTROLLER) {
-        otherControllers().ifPresent(own::add);
+        checkOtherControllers().ifPresent(reasons::add);
       }
-      if (stage == RollStage.NOT_READY && !(server.condition() instanceof NodeState.NotReady)) {
+      if (stage == RollStage.NOT_READY && !(node.state() instanceof NodeState.NotReady)) {
         // Only an exemption puts the node in this stage, so record its use.
-        own.add(StageAssigner.blockOf(server));
+        reasons.add(StageAssigner.stateBlockReason(node));
       }
-      boolean free = true;
-      for (BlockReason block : own) {
-        boolean exempt = policy.exempts(server.server(), block.rule());
-        (exempt ? exempted : blocked).add(new BlockedNode(server.server(), block));
-        free &= exempt;
+      boolean unblocked = true;
+      for (BlockReason blockReason : reasons) {
+        boolean exempt = policy.isExempt(node.nodeId(), blockReason.rule());
+        (exempt ? exempted : blocked).add(new BlockedNode(node.nodeId(), blockReason));
+        unblocked &= exempt;
       }
-      if (free) {
-        allowed.add(server);
+      if (unblocked) {
+        allowed.add(node);
       }
     }
     return allowed;
   }
 
-  private Optional<BlockReason> otherControllers() {
-    List<Integer> others = new ArrayList<>();
-    staging.in(RollStage.CONTROLLER).forEach(server -> others.add(server.server()));
-    staging.in(RollStage.COMBINED).forEach(server -> others.add(server.server()));
-    return others.isEmpty()
+  private Optional<BlockReason> checkOtherControllers() {
+    List<Integer> controllerIds = new ArrayList<>();
+    stages.candidatesFor(RollStage.CONTROLLER).forEach(node -> controllerIds.add(node.nodeId()));
+    stages.candidatesFor(RollStage.COMBINED).forEach(node -> controllerIds.add(node.nodeId()));
+    return controllerIds.isEmpty()
         ? Optional.empty()
-        : Optional.of(new BlockReason.ActiveGoesLast(others));
+        : Optional.of(new BlockReason.OtherControllersPending(controllerIds));
   }
 
-  private List<NodeAssessment> batch(RollStage stage, List<NodeAssessment> allowed) {
+  private List<NodeAssessment> selectBatch(RollStage stage, List<NodeAssessment> allowed) {
     return switch (stage) {
-      case NOT_RUNNING -> startBatch(allowed);
+      case NOT_RUNNING -> selectStartBatch(allowed);
       case NOT_READY ->
-          quorum.lostByAllAccounts() ? votersOfNoQuorum(allowed) : List.of(allowed.getFirst());
-      case BROKER -> brokers(allowed);
+          quorum.isConfirmedLeaderless() ? selectAllVoters(allowed) : List.of(allowed.getFirst());
+      case BROKER -> selectBrokerBatch(allowed);
       case RECONFIGURE, CONTROLLER, COMBINED, ACTIVE_CONTROLLER -> List.of(allowed.getFirst());
     };
   }
 
-  private List<NodeAssessment> startBatch(List<NodeAssessment> allowed) {
-    if (!allowed.getFirst().controller()) {
+  private List<NodeAssessment> selectStartBatch(List<NodeAssessment> allowed) {
+    if (!allowed.getFirst().isController()) {
       return allowed.subList(0, Math.min(policy.maxParallel(), allowed.size()));
     }
-    return quorum.lost() || quorum.unseen()
-        ? votersOfNoQuorum(allowed)
+    return quorum.isLost() || quorum.isUnknown()
+        ? selectAllVoters(allowed)
         : List.of(allowed.getFirst());
   }
 
@@ -252,15 +274,15 @@ final class NextStepPlanner {
    * Selects all voters, because one alone may not restore the quorum and there is no quorum to
    * lose.
    */
-  private List<NodeAssessment> votersOfNoQuorum(List<NodeAssessment> allowed) {
+  private List<NodeAssessment> selectAllVoters(List<NodeAssessment> allowed) {
     List<NodeAssessment> voters =
         allowed.stream()
-            .filter(server -> server.controller() && quorum.votes(server.server()))
+            .filter(node -> node.isController() && quorum.mayBeVoter(node.nodeId()))
             .toList();
     return voters.isEmpty() ? List.of(allowed.getFirst()) : voters;
   }
 
-  private List<NodeAssessment> brokers(List<NodeAssessment> allowed) {
+  private List<NodeAssessment> selectBrokerBatch(List<NodeAssessment> allowed) {
     Optional<PartitionSafety> partitions = safety.partitions();
     if (allowed.isEmpty()) {
       return allowed;
@@ -268,75 +290,80 @@ final class NextStepPlanner {
     if (partitions.isEmpty()) {
       return List.of(allowed.getFirst()); // Each of these brokers has an exemption.
     }
-    List<Integer> ids = allowed.stream().map(NodeAssessment::server).toList();
-    int[] first = BatchSolver.of(partitions.get().puzzle(ids, policy.maxParallel())).getFirst();
+    List<Integer> ids = allowed.stream().map(NodeAssessment::nodeId).toList();
+    int[] firstBatch =
+        BatchSolver.solve(partitions.get().batchConstraints(ids, policy.maxParallel())).getFirst();
     List<NodeAssessment> batch = new ArrayList<>();
-    for (int node : first) {
-      batch.add(allowed.get(node));
+    for (int index : firstBatch) {
+      batch.add(allowed.get(index));
     }
     return batch;
   }
 
-  private RollDecision act(
+  private RollDecision createAction(
       RollStage stage, SortedMap<Integer, RequiredAction> targets, List<BlockedNode> exempted) {
-    List<AvailabilityWarning> notices =
-        stage == RollStage.RECONFIGURE ? List.of() : notices(targets.keySet());
-    return new RollDecision.Act(view.now(), servers, stage, targets, notices, exempted, blocked);
+    List<AvailabilityWarning> warnings =
+        stage == RollStage.RECONFIGURE ? List.of() : warnings(targets.keySet());
+    return new RollDecision.Execute(
+        snapshot.now(), nodes, stage, targets, warnings, exempted, blocked);
   }
 
-  private List<AvailabilityWarning> notices(Set<Integer> targets) {
-    List<AvailabilityWarning> notices = new ArrayList<>();
-    List<NodeAssessment> acted =
-        servers.stream().filter(server -> targets.contains(server.server())).toList();
-    Duration about = RollPlanBuilder.estimate(acted, memory, policy);
-    if (acted.stream().anyMatch(quorum::interrupts)) {
-      notices.add(new AvailabilityWarning.NoQuorum(about));
+  private List<AvailabilityWarning> warnings(Set<Integer> targets) {
+    List<AvailabilityWarning> warnings = new ArrayList<>();
+    List<NodeAssessment> targetNodes =
+        nodes.stream().filter(node -> targets.contains(node.nodeId())).toList();
+    Duration estimatedDuration = RollPlanBuilder.estimateRestartTime(targetNodes, history, policy);
+    if (targetNodes.stream().anyMatch(quorum::losesQuorumOnRestart)) {
+      warnings.add(new AvailabilityWarning.QuorumUnavailable(estimatedDuration));
     }
     safety
         .partitions()
         .ifPresent(
-            known -> {
-              var none = known.withNoneToSpare(targets);
-              if (none.count() > 0) {
-                notices.add(new AvailabilityWarning.Unavailable(none.named(), none.count(), about));
+            partitionSafety -> {
+              var unavailable = partitionSafety.unavailableDuringRestart(targets);
+              if (unavailable.count() > 0) {
+                warnings.add(
+                    new AvailabilityWarning.PartitionsUnavailable(
+                        unavailable.examples(), unavailable.count(), estimatedDuration));
               }
-              if (known.marginReduced() > 0) {
-                notices.add(
-                    new AvailabilityWarning.MarginReduced(known.marginReduced(), policy.margin()));
+              if (partitionSafety.reducedMarginCount() > 0) {
+                warnings.add(
+                    new AvailabilityWarning.MarginReduced(
+                        partitionSafety.reducedMarginCount(), policy.minIsrMargin()));
               }
             });
-    return notices;
+    return warnings;
   }
 
-  private RollDecision inWindow(RollDecision act) {
-    List<MaintenanceWindow> windows = policy.windows();
-    if (MaintenanceWindow.permits(windows, view.now())) {
-      return act;
+  private RollDecision applyMaintenanceWindows(RollDecision action) {
+    List<MaintenanceWindow> windows = policy.maintenanceWindows();
+    if (MaintenanceWindow.permits(windows, snapshot.now())) {
+      return action;
     }
     Instant opening =
         windows.stream()
-            .map(window -> window.nextOpening(view.now()))
+            .map(window -> window.nextOpening(snapshot.now()))
             .min(Instant::compareTo)
             .orElseThrow();
-    return hold(new WaitReason.OutOfWindow(opening));
+    return waitFor(new WaitReason.OutOfWindow(opening));
   }
 
-  private RollDecision nothingAllowed() {
-    if (!view.missingAcls().isEmpty() || !aclsBlockingBrokers().isEmpty()) {
+  private RollDecision waitOrHalt() {
+    if (!snapshot.missingAcls().isEmpty() || !aclsBlockingBrokers().isEmpty()) {
       return haltForMissingAcls();
     }
-    Optional<Instant> since = memory.blockedSince();
-    Duration waited = Duration.between(since.orElse(view.now()), view.now());
-    return waited.compareTo(policy.patience().holdMax()) >= 0
-        ? halt(new HaltReason.NothingMoved(waited, blocked))
-        : hold(new WaitReason.EverythingBlocked(blocked));
+    Optional<Instant> blockedSince = history.blockedSince();
+    Duration blockedFor = Duration.between(blockedSince.orElse(snapshot.now()), snapshot.now());
+    return blockedFor.compareTo(policy.timeouts().blockedTimeout()) >= 0
+        ? halt(new HaltReason.BlockedTimeout(blockedFor, blocked))
+        : waitFor(new WaitReason.AllBlocked(blocked));
   }
 
-  private RollDecision hold(WaitReason why) {
-    return new RollDecision.Hold(view.now(), servers, why);
+  private RollDecision waitFor(WaitReason reason) {
+    return new RollDecision.Wait(snapshot.now(), nodes, reason);
   }
 
-  private RollDecision halt(HaltReason why) {
-    return new RollDecision.Halt(view.now(), servers, why);
+  private RollDecision halt(HaltReason reason) {
+    return new RollDecision.Halt(snapshot.now(), nodes, reason);
   }
 }

@@ -1,9 +1,19 @@
 package dev.sluice.planner;
 
-import dev.sluice.planner.NodeAssessment.Awaited;
-import dev.sluice.planner.NodeHistory.Outstanding;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.history.NodeHistory;
+import dev.sluice.planner.history.NodeHistory.PendingRestart;
+import dev.sluice.planner.history.RestartProgress;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeAssessment.RestartStatus;
+import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.PlanFormat;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RestartReason;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
@@ -22,142 +32,151 @@ import java.util.Optional;
 final class NodeClassifier {
 
   /** With a larger skew, timestamps cannot be used to order events. */
-  private static final Duration CLOCKS_DIFFER = Duration.ofSeconds(10);
+  private static final Duration MAX_CLOCK_SKEW = Duration.ofSeconds(10);
 
   private final Instant now;
   private final Observed<PartitionTable> partitions;
-  private final ClusterSnapshot view;
-  private final RollHistory memory;
+  private final ClusterSnapshot snapshot;
+  private final RollHistory history;
   private final RollPolicy policy;
-  private final RollTimeouts patience;
+  private final RollTimeouts timeouts;
 
   /** Creates a classifier for a snapshot from which stale observations have been removed. */
-  NodeClassifier(ClusterSnapshot view, RollHistory memory, RollPolicy policy) {
-    this.now = view.now();
-    this.partitions = view.partitions();
-    this.view = view;
-    this.memory = memory;
+  NodeClassifier(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
+    this.now = snapshot.now();
+    this.partitions = snapshot.partitions();
+    this.snapshot = snapshot;
+    this.history = history;
     this.policy = policy;
-    this.patience = policy.patience();
+    this.timeouts = policy.timeouts();
   }
 
   List<NodeAssessment> assess() {
-    return view.servers().values().stream().map(this::assess).toList();
+    return snapshot.nodes().values().stream().map(this::assess).toList();
   }
 
-  private NodeAssessment assess(NodeStatus server) {
-    NodeHistory known = memory.of(server.id());
-    int lacking = lacking(server);
-    NodeState condition = condition(server, known, lacking);
-    Optional<Instant> process =
-        server.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)
+  private NodeAssessment assess(NodeStatus node) {
+    NodeHistory nodeHistory = history.forNode(node.id());
+    int outOfSyncCount = outOfSyncCount(node);
+    NodeState state = classify(node, nodeHistory, outOfSyncCount);
+    Optional<Instant> processStartedAt =
+        node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)
             ? Optional.of(platform.since())
             : Optional.empty();
     return new NodeAssessment(
-        server.id(),
-        server.roles(),
-        condition,
-        need(server, known, condition),
-        server.configuration() instanceof Known<ConfigDiff>(ConfigDiff differ, _)
-            ? Optional.of(policy.frozen().contains(server.id()) ? differ.skipped() : differ)
+        node.id(),
+        node.roles(),
+        state,
+        requiredAction(node, nodeHistory, state),
+        node.configDiff() instanceof Known<ConfigDiff>(ConfigDiff diff, _)
+            ? Optional.of(policy.skippedNodes().contains(node.id()) ? diff.skipped() : diff)
             : Optional.empty(),
-        process,
-        Math.max(0, lacking),
-        server.broker() && server.fenced() instanceof Known<Boolean>(Boolean fenced, _) && fenced,
-        known
-            .outstanding()
-            .map(outstanding -> awaited(outstanding, known, condition, process))
-            .orElse(Awaited.NO));
+        processStartedAt,
+        Math.max(0, outOfSyncCount),
+        node.isBroker() && node.fenced() instanceof Known<Boolean>(Boolean fenced, _) && fenced,
+        nodeHistory
+            .pendingRestart()
+            .map(
+                pendingRestart ->
+                    restartStatus(pendingRestart, nodeHistory, state, processStartedAt))
+            .orElse(RestartStatus.NONE));
   }
 
-  private NodeState condition(NodeStatus server, NodeHistory known, int lacking) {
-    return switch (server.platform()) {
-      case Missing<PlatformStatus>(String why) -> new NodeState.Unknown("its platform: " + why);
-      case Known<PlatformStatus>(PlatformStatus platform, _) when fromTheFuture(platform) ->
-          new NodeState.Unknown(clocksDiffer(platform));
-      case Known<PlatformStatus>(PlatformStatus platform, _) when platform.running() ->
-          running(server, platform, known, lacking);
-      case Known<PlatformStatus>(PlatformStatus platform, _) -> notRunning(platform);
+  private NodeState classify(NodeStatus node, NodeHistory nodeHistory, int outOfSyncCount) {
+    return switch (node.platform()) {
+      case Missing<PlatformStatus>(String reason) ->
+          new NodeState.Unknown("its platform: " + reason);
+      case Known<PlatformStatus>(PlatformStatus platform, _) when hasClockSkew(platform) ->
+          new NodeState.Unknown(clockSkewMessage(platform));
+      case Known<PlatformStatus>(PlatformStatus platform, _) when platform.isRunning() ->
+          classifyRunning(node, platform, nodeHistory, outOfSyncCount);
+      case Known<PlatformStatus>(PlatformStatus platform, _) -> classifyNotRunning(platform);
     };
   }
 
-  private boolean fromTheFuture(PlatformStatus platform) {
-    return platform.since().isAfter(now.plus(CLOCKS_DIFFER));
+  private boolean hasClockSkew(PlatformStatus platform) {
+    return platform.since().isAfter(now.plus(MAX_CLOCK_SKEW));
   }
 
-  private static String clocksDiffer(PlatformStatus platform) {
+  private static String clockSkewMessage(PlatformStatus platform) {
     return "by its clock it began at " + platform.since() + ", so the clocks differ";
   }
 
-  private NodeState notRunning(PlatformStatus platform) {
-    return switch (platform.phase()) {
-      case CANNOT_START -> new NodeState.NotRunning(said(platform.why()), platform.since());
+  private NodeState classifyNotRunning(PlatformStatus platform) {
+    return switch (platform.processState()) {
+      case CANNOT_START ->
+          new NodeState.NotRunning(reasonOrDefault(platform.reason()), platform.since());
       case ABSENT, PENDING ->
-          lasts(platform.since(), patience.startGrace())
+          hasElapsed(platform.since(), timeouts.startupTimeout())
               ? new NodeState.NotRunning(
                   "not started for "
-                      + PlanFormat.duration(patience.startGrace())
+                      + PlanFormat.duration(timeouts.startupTimeout())
                       + ": "
-                      + said(platform.why()),
+                      + reasonOrDefault(platform.reason()),
                   platform.since())
               : new NodeState.Starting(platform.since());
       case RUNNING -> throw new IllegalStateException("expected a phase without a process");
     };
   }
 
-  private static String said(String why) {
-    return why.isBlank() ? "the platform says no more" : why;
+  private static String reasonOrDefault(String reason) {
+    return reason.isBlank() ? "the platform says no more" : reason;
   }
 
-  private NodeState running(
-      NodeStatus server, PlatformStatus platform, NodeHistory known, int lacking) {
-    if (server.recovery() instanceof Known<RecoveryStatus>(RecoveryStatus recovery, _)
+  private NodeState classifyRunning(
+      NodeStatus node, PlatformStatus platform, NodeHistory nodeHistory, int outOfSyncCount) {
+    if (node.recovery() instanceof Known<RecoveryStatus>(RecoveryStatus recovery, _)
         && recovery.recovering()) {
-      return recovering(recovery, known);
+      return classifyRecovering(recovery, nodeHistory);
     }
     if (!platform.ready()) {
-      return notServing(server, platform, "the platform says that it is not ready");
+      return classifyNotServing(node, platform, "the platform says that it is not ready");
     }
-    return switch (server.answering()) {
-      case Missing<Boolean>(String why) -> new NodeState.Unknown("whether it answers: " + why);
-      case Known<Boolean>(Boolean answers, _) when !answers ->
-          notServing(server, platform, "it does not answer");
-      case Known<Boolean> _ -> serving(server, platform, known, lacking);
+    return switch (node.responsive()) {
+      case Missing<Boolean>(String reason) ->
+          new NodeState.Unknown("whether it answers: " + reason);
+      case Known<Boolean>(Boolean responsive, _) when !responsive ->
+          classifyNotServing(node, platform, "it does not answer");
+      case Known<Boolean> _ -> classifyServing(node, platform, nodeHistory, outOfSyncCount);
     };
   }
 
-  private NodeState recovering(RecoveryStatus recovery, NodeHistory known) {
-    NodeState seen =
-        new NodeState.Recovering(recovery.logs(), recovery.segments(), Optional.empty());
-    Instant moved =
-        RestartProgress.after(known.progress(), seen, now).map(RestartProgress::at).orElse(now);
-    Duration still = Duration.between(moved, now);
-    return still.compareTo(patience.recoveryStallMax()) < 0
-        ? seen
-        : new NodeState.Recovering(recovery.logs(), recovery.segments(), Optional.of(still));
+  private NodeState classifyRecovering(RecoveryStatus recovery, NodeHistory nodeHistory) {
+    NodeState state =
+        new NodeState.Recovering(
+            recovery.remainingLogs(), recovery.remainingSegments(), Optional.empty());
+    Instant lastProgressAt =
+        RestartProgress.after(nodeHistory.progress(), state, now)
+            .map(RestartProgress::reachedAt)
+            .orElse(now);
+    Duration stalledFor = Duration.between(lastProgressAt, now);
+    return stalledFor.compareTo(timeouts.recoveryStallTimeout()) < 0
+        ? state
+        : new NodeState.Recovering(
+            recovery.remainingLogs(), recovery.remainingSegments(), Optional.of(stalledFor));
   }
 
   /**
    * A node is not ready only if the probe rules out log recovery. If the probe fails, the state is
    * unknown.
    */
-  private NodeState notServing(NodeStatus server, PlatformStatus platform, String why) {
-    if (!lasts(platform.since(), patience.startGrace())) {
+  private NodeState classifyNotServing(NodeStatus node, PlatformStatus platform, String reason) {
+    if (!hasElapsed(platform.since(), timeouts.startupTimeout())) {
       return new NodeState.Starting(platform.since());
     }
-    return switch (server.recovery()) {
-      case Known<RecoveryStatus> _ -> new NodeState.NotReady(why, platform.since());
-      case Missing<RecoveryStatus>(String silence) ->
-          new NodeState.Unknown(why + ", and whether it recovers is not known: " + silence);
+    return switch (node.recovery()) {
+      case Known<RecoveryStatus> _ -> new NodeState.NotReady(reason, platform.since());
+      case Missing<RecoveryStatus>(String probeFailure) ->
+          new NodeState.Unknown(reason + ", and whether it recovers is not known: " + probeFailure);
     };
   }
 
-  private NodeState serving(
-      NodeStatus server, PlatformStatus platform, NodeHistory known, int lacking) {
-    if (server.broker()) {
-      switch (server.fenced()) {
-        case Missing<Boolean>(String why) -> {
-          return new NodeState.Unknown("whether it is fenced: " + why);
+  private NodeState classifyServing(
+      NodeStatus node, PlatformStatus platform, NodeHistory nodeHistory, int outOfSyncCount) {
+    if (node.isBroker()) {
+      switch (node.fenced()) {
+        case Missing<Boolean>(String reason) -> {
+          return new NodeState.Unknown("whether it is fenced: " + reason);
         }
         case Known<Boolean>(Boolean fenced, _) when fenced -> {
           return new NodeState.CatchingUp(true, 0, Optional.empty());
@@ -165,71 +184,73 @@ final class NodeClassifier {
         case Known<Boolean> _ -> {}
       }
     }
-    return settling(server, platform, known, lacking);
+    return classifyUnfenced(node, platform, nodeHistory, outOfSyncCount);
   }
 
-  private NodeState settling(
-      NodeStatus server, PlatformStatus platform, NodeHistory known, int lacking) {
-    if (known.outstanding().isPresent() && server.broker()) {
-      if (lacking < 0) {
+  private NodeState classifyUnfenced(
+      NodeStatus node, PlatformStatus platform, NodeHistory nodeHistory, int outOfSyncCount) {
+    if (nodeHistory.pendingRestart().isPresent() && node.isBroker()) {
+      if (outOfSyncCount < 0) {
         return new NodeState.CatchingUp(
-            false, NodeState.CatchingUp.LACKING_UNKNOWN, Optional.empty());
+            false, NodeState.CatchingUp.UNKNOWN_COUNT, Optional.empty());
       }
-      int more = lacking - known.outstanding().get().lacking();
-      if (more > 0) {
-        return new NodeState.CatchingUp(false, more, Optional.empty());
+      int newlyOutOfSync = outOfSyncCount - nodeHistory.pendingRestart().get().outOfSyncCount();
+      if (newlyOutOfSync > 0) {
+        return new NodeState.CatchingUp(false, newlyOutOfSync, Optional.empty());
       }
     }
     Instant since =
-        known.outstanding().isPresent() ? known.settledSince().orElse(now) : platform.since();
-    return lasts(since, patience.steadyHold())
-        ? new NodeState.Steady()
+        nodeHistory.pendingRestart().isPresent()
+            ? nodeHistory.healthySince().orElse(now)
+            : platform.since();
+    return hasElapsed(since, timeouts.minReadyTime())
+        ? new NodeState.Ready()
         : new NodeState.CatchingUp(false, 0, Optional.of(since));
   }
 
-  private int lacking(NodeStatus server) {
+  private int outOfSyncCount(NodeStatus node) {
     return switch (partitions) {
-      case Known<PartitionTable>(PartitionTable read, _) -> read.outOfSync(server.id());
-      case Missing<PartitionTable> _ -> NodeState.CatchingUp.LACKING_UNKNOWN;
+      case Known<PartitionTable>(PartitionTable table, _) -> table.outOfSyncCount(node.id());
+      case Missing<PartitionTable> _ -> NodeState.CatchingUp.UNKNOWN_COUNT;
     };
   }
 
-  private boolean lasts(Instant since, Duration atLeast) {
-    return Duration.between(since, now).compareTo(atLeast) >= 0;
+  private boolean hasElapsed(Instant since, Duration duration) {
+    return Duration.between(since, now).compareTo(duration) >= 0;
   }
 
-  private RequiredAction need(NodeStatus server, NodeHistory known, NodeState condition) {
+  private RequiredAction requiredAction(NodeStatus node, NodeHistory nodeHistory, NodeState state) {
     List<RestartReason> reasons = new ArrayList<>();
-    List<String> unknown = new ArrayList<>();
-    switch (server.platform()) {
+    List<String> unknownReasons = new ArrayList<>();
+    switch (node.platform()) {
       case Known<PlatformStatus>(PlatformStatus platform, _) -> {
-        platformReasons(platform, known, reasons);
-        if (fromTheFuture(platform) && !platform.asked().isEmpty()) {
+        addPlatformReasons(platform, nodeHistory, reasons);
+        if (hasClockSkew(platform) && !platform.restartRequests().isEmpty()) {
           // The node may already have restarted since the request.
-          unknown.add(clocksDiffer(platform));
+          unknownReasons.add(clockSkewMessage(platform));
         }
       }
-      case Missing<PlatformStatus>(String why) -> unknown.add("its platform: " + why);
+      case Missing<PlatformStatus>(String detail) -> unknownReasons.add("its platform: " + detail);
     }
     List<ConfigOperation> operations = List.of();
-    switch (server.configuration()) {
-      case Known<ConfigDiff>(ConfigDiff differ, _) -> {
-        operations = differ.operations();
-        if (!differ.readOnly().isEmpty()) {
-          reasons.add(new RestartReason.KeysDiffer(differ.readOnly()));
+    switch (node.configDiff()) {
+      case Known<ConfigDiff>(ConfigDiff diff, _) -> {
+        operations = diff.operations();
+        if (!diff.restartKeys().isEmpty()) {
+          reasons.add(new RestartReason.StaticConfigChanged(diff.restartKeys()));
         }
       }
-      case Missing<ConfigDiff>(String why) -> unknown.add("its configuration: " + why);
+      case Missing<ConfigDiff>(String detail) -> unknownReasons.add("its configuration: " + detail);
     }
     if (!operations.isEmpty()
-        && known.reconfiguredAt().isPresent()
-        && known.reconfigurations() >= policy.maxReconfigurations()) {
+        && nodeHistory.reconfiguredAt().isPresent()
+        && nodeHistory.reconfigurations() >= policy.maxReconfigurations()) {
       reasons.add(
-          new RestartReason.ChangeHadNoEffect(
+          new RestartReason.ReconfigurationFailed(
               operations.stream().map(ConfigOperation::key).distinct().toList()));
     }
-    if (condition instanceof NodeState.NotReady(String why, _)) {
-      reasons.add(new RestartReason.DoesNotServe(why));
+    if (state instanceof NodeState.NotReady(String detail, _)) {
+      reasons.add(new RestartReason.NotServing(detail));
     }
     if (!reasons.isEmpty()) {
       return new RequiredAction.Restart(reasons);
@@ -237,44 +258,53 @@ final class NodeClassifier {
     if (!operations.isEmpty()) {
       return new RequiredAction.Reconfigure(operations);
     }
-    return unknown.isEmpty()
-        ? new RequiredAction.Nothing()
-        : new RequiredAction.Undetermined(String.join("; ", unknown));
+    return unknownReasons.isEmpty()
+        ? new RequiredAction.None()
+        : new RequiredAction.Undetermined(String.join("; ", unknownReasons));
   }
 
-  private static void platformReasons(
-      PlatformStatus platform, NodeHistory known, List<RestartReason> reasons) {
-    if (!platform.revisionRunning().equals(platform.revisionDesired())) {
+  private static void addPlatformReasons(
+      PlatformStatus platform, NodeHistory nodeHistory, List<RestartReason> reasons) {
+    if (!platform.runningRevision().equals(platform.desiredRevision())) {
       reasons.add(
-          new RestartReason.RevisionDiffers(
-              platform.revisionRunning(), platform.revisionDesired()));
+          new RestartReason.RevisionChanged(
+              platform.runningRevision(), platform.desiredRevision()));
     }
-    for (PlatformStatus.Asked asked : platform.asked()) {
-      var reason = new RestartReason.Asked(asked.kind(), asked.detail(), asked.at());
-      boolean done =
-          platform.running()
-              && (platform.since().isAfter(asked.at()) || known.restartedFor(reason, platform));
-      if (!done) {
+    for (PlatformStatus.RestartRequest request : platform.restartRequests()) {
+      var reason =
+          new RestartReason.Requested(request.trigger(), request.detail(), request.requestedAt());
+      boolean fulfilled =
+          platform.isRunning()
+              && (platform.since().isAfter(request.requestedAt())
+                  || nodeHistory.wasRestartedFor(reason, platform));
+      if (!fulfilled) {
         reasons.add(reason);
       }
     }
   }
 
-  private Awaited awaited(
-      Outstanding outstanding, NodeHistory known, NodeState condition, Optional<Instant> process) {
-    boolean same = process.isPresent() && process.equals(outstanding.process());
-    boolean sameState =
-        condition instanceof NodeState.Steady || condition instanceof NodeState.NotRunning;
-    if (same && sameState) {
-      return lasts(outstanding.at(), patience.actionGrace()) ? Awaited.NOT_BEGUN : Awaited.YES;
+  private RestartStatus restartStatus(
+      PendingRestart pendingRestart,
+      NodeHistory nodeHistory,
+      NodeState state,
+      Optional<Instant> processStartedAt) {
+    boolean sameProcess =
+        processStartedAt.isPresent() && processStartedAt.equals(pendingRestart.processStartedAt());
+    boolean sameState = state instanceof NodeState.Ready || state instanceof NodeState.NotRunning;
+    if (sameProcess && sameState) {
+      return hasElapsed(pendingRestart.startedAt(), timeouts.actionStartTimeout())
+          ? RestartStatus.NOT_STARTED
+          : RestartStatus.IN_PROGRESS;
     }
-    if (!same && condition instanceof NodeState.Steady) {
-      return Awaited.RETURNED;
+    if (!sameProcess && state instanceof NodeState.Ready) {
+      return RestartStatus.COMPLETED;
     }
-    Instant moved =
-        RestartProgress.after(known.progress(), condition, now)
-            .map(RestartProgress::at)
-            .orElse(outstanding.at());
-    return lasts(moved, patience.returnBudget()) ? Awaited.OVERDUE : Awaited.YES;
+    Instant lastProgressAt =
+        RestartProgress.after(nodeHistory.progress(), state, now)
+            .map(RestartProgress::reachedAt)
+            .orElse(pendingRestart.startedAt());
+    return hasElapsed(lastProgressAt, timeouts.restartProgressTimeout())
+        ? RestartStatus.TIMED_OUT
+        : RestartStatus.IN_PROGRESS;
   }
 }

@@ -1,5 +1,11 @@
 package dev.sluice.planner;
 
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.util.List;
 
@@ -12,42 +18,46 @@ public final class Planner {
    * Decides the next step. The caller must take a new snapshot before each call; observations that
    * predate the last action are ignored.
    *
-   * @param view the observed cluster state, which may be incomplete
-   * @param memory the result of applying {@link RollHistory#after} to all previous decisions
+   * @param snapshot the observed cluster state, which may be incomplete
+   * @param history the result of applying {@link RollHistory#after} to all previous decisions
    */
-  public static RollDecision next(ClusterSnapshot view, RollHistory memory, RollPolicy policy) {
-    return new NextStepPlanner(view, memory, policy).plan();
+  public static RollDecision decide(
+      ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
+    return new NextStepPlanner(snapshot, history, policy).decide();
   }
 
   /**
    * Returns whether a decision needs the partitions, which are by far the most expensive
    * observation.
    */
-  public static boolean looksAtPartitions(
-      ClusterSnapshot view, RollHistory memory, RollPolicy policy) {
-    return new NextStepPlanner(view, memory, policy).looksAtPartitions();
+  public static boolean needsPartitions(
+      ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
+    return new NextStepPlanner(snapshot, history, policy).needsPartitions();
   }
 
   /**
    * Verifies a batch against a new snapshot, immediately before it is journaled and executed.
    *
-   * @param memory the history from which the decision was made
+   * @param history the history from which the decision was made
    * @return the blocked nodes of the batch; empty if the whole batch is still safe
    */
   public static List<BlockedNode> recheck(
-      RollDecision.Act act, ClusterSnapshot fresh, RollHistory memory, RollPolicy policy) {
-    return new NextStepPlanner(fresh, memory, policy).recheck(act);
+      RollDecision.Execute action,
+      ClusterSnapshot snapshot,
+      RollHistory history,
+      RollPolicy policy) {
+    return new NextStepPlanner(snapshot, history, policy).recheck(action);
   }
 
   /** Returns the state and required action of each node. */
   public static List<NodeAssessment> assess(
-      ClusterSnapshot view, RollHistory memory, RollPolicy policy) {
-    return new NextStepPlanner(view, memory, policy).servers();
+      ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
+    return new NextStepPlanner(snapshot, history, policy).nodes();
   }
 
   /** Plans all remaining steps, assuming that nothing else changes in the cluster. */
-  public static RollPlan forecast(ClusterSnapshot view, RollHistory memory, RollPolicy policy) {
-    return new RollPlanBuilder(new NextStepPlanner(view, memory, policy), memory, policy)
-        .forecast();
+  public static RollPlan plan(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
+    return new RollPlanBuilder(new NextStepPlanner(snapshot, history, policy), history, policy)
+        .build();
   }
 }

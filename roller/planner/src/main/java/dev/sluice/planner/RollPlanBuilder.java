@@ -1,8 +1,20 @@
 package dev.sluice.planner;
 
-import dev.sluice.planner.RollPlan.Limiting;
-import dev.sluice.planner.RollPlan.Step;
 import dev.sluice.planner.batching.BatchSolver;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.BlockReason;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.model.RollPlan.BatchConflict;
+import dev.sluice.planner.model.RollPlan.Step;
+import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.safety.PartitionSafety;
+import dev.sluice.planner.safety.SafetyChecks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -20,144 +32,151 @@ import java.util.TreeSet;
  */
 final class RollPlanBuilder {
 
-  private final NextStepPlanner now;
-  private final RollHistory memory;
+  private final NextStepPlanner planner;
+  private final RollHistory history;
   private final RollPolicy policy;
   private final List<Step> steps = new ArrayList<>();
   private final List<BlockedNode> blocked = new ArrayList<>();
 
-  RollPlanBuilder(NextStepPlanner now, RollHistory memory, RollPolicy policy) {
-    this.now = now;
-    this.memory = memory;
+  RollPlanBuilder(NextStepPlanner planner, RollHistory history, RollPolicy policy) {
+    this.planner = planner;
+    this.history = history;
     this.policy = policy;
   }
 
-  RollPlan forecast() {
-    RollDecision next = now.plan();
-    StageAssigner staging = now.staging();
-    blocked.addAll(staging.frozen());
-    blocked.addAll(staging.blocked());
-    SafetyChecks safety = ahead();
-    together(RollStage.NOT_RUNNING);
-    alone(RollStage.NOT_READY, safety);
-    staging
-        .in(RollStage.RECONFIGURE)
-        .forEach(server -> step(RollStage.RECONFIGURE, List.of(server)));
-    alone(RollStage.CONTROLLER, safety);
-    alone(RollStage.COMBINED, safety);
-    alone(RollStage.ACTIVE_CONTROLLER, safety);
-    brokers(safety);
-    Duration estimate = steps.stream().map(Step::estimate).reduce(Duration.ZERO, Duration::plus);
-    return new RollPlan(next, steps, estimate, blocked);
+  RollPlan build() {
+    RollDecision nextDecision = planner.decide();
+    StageAssigner stages = planner.stages();
+    blocked.addAll(stages.skippedNodes());
+    blocked.addAll(stages.blocked());
+    SafetyChecks safety = projectedSafetyChecks();
+    addStartSteps(RollStage.NOT_RUNNING);
+    addSingleNodeSteps(RollStage.NOT_READY, safety);
+    stages
+        .candidatesFor(RollStage.RECONFIGURE)
+        .forEach(node -> addStep(RollStage.RECONFIGURE, List.of(node)));
+    addSingleNodeSteps(RollStage.CONTROLLER, safety);
+    addSingleNodeSteps(RollStage.COMBINED, safety);
+    addSingleNodeSteps(RollStage.ACTIVE_CONTROLLER, safety);
+    addBrokerSteps(safety);
+    Duration estimate =
+        steps.stream().map(Step::estimatedDuration).reduce(Duration.ZERO, Duration::plus);
+    return new RollPlan(nextDecision, steps, estimate, blocked);
   }
 
   /** Estimates the time until the slowest of the nodes is ready. */
-  static Duration estimate(List<NodeAssessment> servers, RollHistory memory, RollPolicy policy) {
-    return servers.stream()
+  static Duration estimateRestartTime(
+      List<NodeAssessment> nodes, RollHistory history, RollPolicy policy) {
+    return nodes.stream()
         .map(
-            server ->
-                memory
-                    .seen(server.server())
+            node ->
+                history
+                    .averageRestartTime(node.nodeId())
                     .orElseGet(
-                        () -> policy.durations().of(server).plus(policy.patience().steadyHold())))
+                        () ->
+                            policy
+                                .estimates()
+                                .forNode(node)
+                                .plus(policy.timeouts().minReadyTime())))
         .max(Duration::compareTo)
         .orElse(Duration.ZERO);
   }
 
-  private SafetyChecks ahead() {
-    Set<Integer> back = new TreeSet<>();
-    Map<Integer, NodeAssessment> servers = new HashMap<>();
-    for (NodeAssessment server : now.servers()) {
-      servers.put(server.server(), server);
-      boolean returns =
-          switch (server.condition()) {
+  private SafetyChecks projectedSafetyChecks() {
+    Set<Integer> assumedInSync = new TreeSet<>();
+    Map<Integer, NodeAssessment> nodes = new HashMap<>();
+    for (NodeAssessment node : planner.nodes()) {
+      nodes.put(node.nodeId(), node);
+      boolean expectedToRecover =
+          switch (node.state()) {
             case NodeState.NotRunning _, NodeState.NotReady _ ->
-                server.need() instanceof RequiredAction.Restart;
+                node.requiredAction() instanceof RequiredAction.Restart;
             case NodeState.Starting _, NodeState.CatchingUp _ -> true;
             case NodeState.Recovering(_, _, Optional<Duration> stalled) -> stalled.isEmpty();
-            case NodeState.Unknown _, NodeState.Steady _ -> false;
+            case NodeState.Unknown _, NodeState.Ready _ -> false;
           };
-      if (returns) {
-        back.add(server.server());
+      if (expectedToRecover) {
+        assumedInSync.add(node.nodeId());
       }
     }
-    if (back.isEmpty()) {
-      return now.safety();
+    if (assumedInSync.isEmpty()) {
+      return planner.safety();
     }
-    return new SafetyChecks(now.view(), servers, now.quorum(), policy.margin(), back);
+    return new SafetyChecks(
+        planner.snapshot(), nodes, planner.quorum(), policy.minIsrMargin(), assumedInSync);
   }
 
-  private void together(RollStage stage) {
-    List<NodeAssessment> down = now.staging().in(stage);
-    List<NodeAssessment> controllers = down.stream().filter(NodeAssessment::controller).toList();
-    List<NodeAssessment> brokers = down.stream().filter(server -> !server.controller()).toList();
-    if (now.quorum().lost() && !controllers.isEmpty()) {
-      step(stage, controllers);
+  private void addStartSteps(RollStage stage) {
+    List<NodeAssessment> down = planner.stages().candidatesFor(stage);
+    List<NodeAssessment> controllers = down.stream().filter(NodeAssessment::isController).toList();
+    List<NodeAssessment> brokers = down.stream().filter(node -> !node.isController()).toList();
+    if (planner.quorum().isLost() && !controllers.isEmpty()) {
+      addStep(stage, controllers);
     } else {
-      controllers.forEach(server -> step(stage, List.of(server)));
+      controllers.forEach(node -> addStep(stage, List.of(node)));
     }
     for (int from = 0; from < brokers.size(); from += policy.maxParallel()) {
-      step(stage, brokers.subList(from, Math.min(from + policy.maxParallel(), brokers.size())));
+      addStep(stage, brokers.subList(from, Math.min(from + policy.maxParallel(), brokers.size())));
     }
   }
 
-  private void alone(RollStage stage, SafetyChecks safety) {
-    allowed(stage, safety).forEach(server -> step(stage, List.of(server)));
+  private void addSingleNodeSteps(RollStage stage, SafetyChecks safety) {
+    filterAllowed(stage, safety).forEach(node -> addStep(stage, List.of(node)));
   }
 
-  private void brokers(SafetyChecks safety) {
-    List<NodeAssessment> allowed = allowed(RollStage.BROKER, safety);
+  private void addBrokerSteps(SafetyChecks safety) {
+    List<NodeAssessment> allowed = filterAllowed(RollStage.BROKER, safety);
     if (allowed.isEmpty() || safety.partitions().isEmpty()) {
       return;
     }
     PartitionSafety partitions = safety.partitions().get();
-    List<Integer> ids = allowed.stream().map(NodeAssessment::server).toList();
-    List<int[]> batches = BatchSolver.of(partitions.puzzle(ids, policy.maxParallel()));
-    List<List<Limiting>> limiting =
-        new BatchLimitAnalyzer(partitions, ids, batches, policy.maxParallel()).find();
+    List<Integer> ids = allowed.stream().map(NodeAssessment::nodeId).toList();
+    List<int[]> batches = BatchSolver.solve(partitions.batchConstraints(ids, policy.maxParallel()));
+    List<List<BatchConflict>> conflicts =
+        new BatchLimitAnalyzer(partitions, ids, batches, policy.maxParallel()).analyze();
     for (int i = 0; i < batches.size(); i++) {
       List<NodeAssessment> batch = new ArrayList<>();
-      for (int node : batches.get(i)) {
-        batch.add(allowed.get(node));
+      for (int index : batches.get(i)) {
+        batch.add(allowed.get(index));
       }
-      step(RollStage.BROKER, batch, limiting.get(i));
+      addStep(RollStage.BROKER, batch, conflicts.get(i));
     }
   }
 
-  private List<NodeAssessment> allowed(RollStage stage, SafetyChecks safety) {
-    List<NodeAssessment> candidates = now.staging().in(stage);
-    SortedMap<Integer, List<BlockReason>> blocks = safety.blocks(candidates);
+  private List<NodeAssessment> filterAllowed(RollStage stage, SafetyChecks safety) {
+    List<NodeAssessment> candidates = planner.stages().candidatesFor(stage);
+    SortedMap<Integer, List<BlockReason>> blockReasons = safety.blockReasons(candidates);
     List<NodeAssessment> allowed = new ArrayList<>();
-    for (NodeAssessment server : candidates) {
-      List<BlockReason> own =
-          blocks.getOrDefault(server.server(), List.of()).stream()
-              .filter(block -> !policy.exempts(server.server(), block.rule()))
+    for (NodeAssessment node : candidates) {
+      List<BlockReason> reasons =
+          blockReasons.getOrDefault(node.nodeId(), List.of()).stream()
+              .filter(blockReason -> !policy.isExempt(node.nodeId(), blockReason.rule()))
               .toList();
-      own.forEach(block -> blocked.add(new BlockedNode(server.server(), block)));
-      if (own.isEmpty()) {
-        allowed.add(server);
+      reasons.forEach(blockReason -> blocked.add(new BlockedNode(node.nodeId(), blockReason)));
+      if (reasons.isEmpty()) {
+        allowed.add(node);
       }
     }
     return allowed;
   }
 
-  private void step(RollStage stage, List<NodeAssessment> servers) {
-    step(stage, servers, List.of());
+  private void addStep(RollStage stage, List<NodeAssessment> nodes) {
+    addStep(stage, nodes, List.of());
   }
 
-  private void step(RollStage stage, List<NodeAssessment> servers, List<Limiting> limiting) {
+  private void addStep(RollStage stage, List<NodeAssessment> nodes, List<BatchConflict> conflicts) {
     SortedMap<Integer, RequiredAction> targets = new TreeMap<>();
-    for (NodeAssessment server : servers) {
+    for (NodeAssessment node : nodes) {
       targets.put(
-          server.server(),
+          node.nodeId(),
           stage == RollStage.RECONFIGURE
-              ? new RequiredAction.Reconfigure(server.operations().orElseThrow())
-              : server.need());
+              ? new RequiredAction.Reconfigure(node.operations().orElseThrow())
+              : node.requiredAction());
     }
     Duration estimate =
         stage == RollStage.RECONFIGURE
-            ? policy.durations().reconfiguration()
-            : estimate(servers, memory, policy);
-    steps.add(new Step(stage, targets, estimate, limiting));
+            ? policy.estimates().reconfiguration()
+            : estimateRestartTime(nodes, history, policy);
+    steps.add(new Step(stage, targets, estimate, conflicts));
   }
 }

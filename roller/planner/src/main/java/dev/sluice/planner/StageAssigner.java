@@ -2,6 +2,15 @@ package dev.sluice.planner;
 
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.BlockReason;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.safety.QuorumSafety;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -15,40 +24,38 @@ import java.util.Optional;
 final class StageAssigner {
 
   private final Instant now;
-  private final RollHistory memory;
+  private final RollHistory history;
   private final RollPolicy policy;
   private final QuorumSafety quorum;
   private final Optional<NodeAssessment> uncheckedBroker;
   private final Map<RollStage, List<NodeAssessment>> candidates = new EnumMap<>(RollStage.class);
   private final List<BlockedNode> blocked = new ArrayList<>();
-  private final List<BlockedNode> frozen = new ArrayList<>();
+  private final List<BlockedNode> skippedNodes = new ArrayList<>();
 
   StageAssigner(
       Instant now,
-      List<NodeAssessment> servers,
-      RollHistory memory,
+      List<NodeAssessment> nodes,
+      RollHistory history,
       RollPolicy policy,
       QuorumSafety quorum) {
     this.now = now;
-    this.memory = memory;
+    this.history = history;
     this.policy = policy;
     this.quorum = quorum;
     this.uncheckedBroker =
-        servers.stream()
-            .filter(node -> node.broker() && node.configuration().isEmpty())
-            .findFirst();
-    servers.forEach(this::stage);
+        nodes.stream().filter(node -> node.isBroker() && node.configDiff().isEmpty()).findFirst();
+    nodes.forEach(this::assign);
     candidates
         .values()
         .forEach(
             list ->
                 list.sort(
-                    Comparator.comparingInt(StageAssigner::weight)
-                        .thenComparingInt(NodeAssessment::server)));
+                    Comparator.comparingInt(StageAssigner::roleOrder)
+                        .thenComparingInt(NodeAssessment::nodeId)));
   }
 
   /** Returns the nodes of a stage whose own state allows the action. */
-  List<NodeAssessment> in(RollStage stage) {
+  List<NodeAssessment> candidatesFor(RollStage stage) {
     return candidates.getOrDefault(stage, List.of());
   }
 
@@ -57,11 +64,11 @@ final class StageAssigner {
     return blocked;
   }
 
-  List<BlockedNode> frozen() {
-    return frozen;
+  List<BlockedNode> skippedNodes() {
+    return skippedNodes;
   }
 
-  boolean nothingToDo() {
+  boolean isEmpty() {
     return candidates.isEmpty() && blocked.isEmpty();
   }
 
@@ -76,106 +83,106 @@ final class StageAssigner {
   List<NodeAssessment> brokersToStop() {
     return candidates.entrySet().stream()
         .filter(
-            each ->
-                each.getKey() != RollStage.RECONFIGURE && each.getKey() != RollStage.NOT_RUNNING)
-        .flatMap(each -> each.getValue().stream())
-        .filter(NodeAssessment::broker)
+            entry ->
+                entry.getKey() != RollStage.RECONFIGURE && entry.getKey() != RollStage.NOT_RUNNING)
+        .flatMap(entry -> entry.getValue().stream())
+        .filter(NodeAssessment::isBroker)
         .toList();
   }
 
-  private void stage(NodeAssessment server) {
-    boolean changes = changesWhileRunning(server);
-    if (server.need() instanceof RequiredAction.Nothing && !changes) {
+  private void assign(NodeAssessment node) {
+    boolean reconfigurable = canReconfigure(node);
+    if (node.requiredAction() instanceof RequiredAction.None && !reconfigurable) {
       return;
     }
-    if (policy.frozen().contains(server.server())) {
-      frozen.add(new BlockedNode(server.server(), new BlockReason.Frozen()));
+    if (policy.skippedNodes().contains(node.nodeId())) {
+      skippedNodes.add(new BlockedNode(node.nodeId(), new BlockReason.Skipped()));
       return;
     }
-    if (changes) {
-      stageChange(server);
+    if (reconfigurable) {
+      assignReconfiguration(node);
     }
-    switch (server.need()) {
-      case RequiredAction.Restart _ -> stageRestart(server);
-      case RequiredAction.Undetermined(String why) ->
-          block(server, new BlockReason.NeedUnknown(why));
-      case RequiredAction.Reconfigure _ when !changes -> stageChange(server);
-      case RequiredAction.Reconfigure _, RequiredAction.Nothing _ -> {}
+    switch (node.requiredAction()) {
+      case RequiredAction.Restart _ -> assignRestart(node);
+      case RequiredAction.Undetermined(String reason) ->
+          block(node, new BlockReason.RequiredActionUnknown(reason));
+      case RequiredAction.Reconfigure _ when !reconfigurable -> assignReconfiguration(node);
+      case RequiredAction.Reconfigure _, RequiredAction.None _ -> {}
     }
   }
 
-  private boolean changesWhileRunning(NodeAssessment server) {
-    List<ConfigOperation> operations = server.operations().orElse(List.of());
+  private boolean canReconfigure(NodeAssessment node) {
+    List<ConfigOperation> operations = node.operations().orElse(List.of());
     return !operations.isEmpty()
-        && server.condition().counts()
-        && memory.of(server.server()).reconfigurations() < policy.maxReconfigurations();
+        && node.state().isServing()
+        && history.forNode(node.nodeId()).reconfigurations() < policy.maxReconfigurations();
   }
 
-  private void stageChange(NodeAssessment server) {
-    Optional<Instant> changed = memory.of(server.server()).reconfiguredAt();
-    Duration settles = policy.patience().changeSettles();
-    if (!server.condition().counts()) {
-      block(server, blockOf(server));
-    } else if (changed.isPresent() && now.isBefore(changed.get().plus(settles))) {
-      block(server, new BlockReason.ChangeUnderWay());
+  private void assignReconfiguration(NodeAssessment node) {
+    Optional<Instant> reconfiguredAt = history.forNode(node.nodeId()).reconfiguredAt();
+    Duration timeout = policy.timeouts().reconfigurationTimeout();
+    if (!node.state().isServing()) {
+      block(node, stateBlockReason(node));
+    } else if (reconfiguredAt.isPresent() && now.isBefore(reconfiguredAt.get().plus(timeout))) {
+      block(node, new BlockReason.ReconfigurationInProgress());
     } else if (uncheckedBroker.isPresent()
-        && server.operations().orElseThrow().stream()
+        && node.operations().orElseThrow().stream()
             .anyMatch(operation -> operation.scope() == ConfigUpdateMode.CLUSTER_WIDE)) {
       block(
-          server,
+          node,
           new BlockReason.ConfigUnknown(
-              uncheckedBroker.get().server(), "a cluster-wide change affects every broker"));
+              uncheckedBroker.get().nodeId(), "a cluster-wide change affects every broker"));
     } else {
-      add(RollStage.RECONFIGURE, server);
+      add(RollStage.RECONFIGURE, node);
     }
   }
 
-  private void stageRestart(NodeAssessment server) {
-    switch (server.condition()) {
-      case NodeState.NotRunning _ -> add(RollStage.NOT_RUNNING, server);
-      case NodeState.NotReady _ -> add(RollStage.NOT_READY, server);
-      case NodeState.Steady _ -> add(steadyStage(server), server);
+  private void assignRestart(NodeAssessment node) {
+    switch (node.state()) {
+      case NodeState.NotRunning _ -> add(RollStage.NOT_RUNNING, node);
+      case NodeState.NotReady _ -> add(RollStage.NOT_READY, node);
+      case NodeState.Ready _ -> add(stageForReadyNode(node), node);
       case NodeState.Unknown _,
           NodeState.Starting _,
           NodeState.Recovering _,
           NodeState.CatchingUp _ -> {
-        BlockReason block = blockOf(server);
-        if (policy.exempts(server.server(), block.rule())) {
-          add(RollStage.NOT_READY, server);
+        BlockReason blockReason = stateBlockReason(node);
+        if (policy.isExempt(node.nodeId(), blockReason.rule())) {
+          add(RollStage.NOT_READY, node);
         } else {
-          block(server, block);
+          block(node, blockReason);
         }
       }
     }
   }
 
-  static BlockReason blockOf(NodeAssessment server) {
-    return new BlockReason.InCondition(server.condition());
+  static BlockReason stateBlockReason(NodeAssessment node) {
+    return new BlockReason.UnsafeState(node.state());
   }
 
-  private RollStage steadyStage(NodeAssessment server) {
-    if (!server.controller()) {
+  private RollStage stageForReadyNode(NodeAssessment node) {
+    if (!node.isController()) {
       return RollStage.BROKER;
     }
-    if (quorum.leader().isPresent() && quorum.leader().getAsInt() == server.server()) {
+    if (quorum.leader().isPresent() && quorum.leader().getAsInt() == node.nodeId()) {
       return RollStage.ACTIVE_CONTROLLER;
     }
-    return server.broker() ? RollStage.COMBINED : RollStage.CONTROLLER;
+    return node.isBroker() ? RollStage.COMBINED : RollStage.CONTROLLER;
   }
 
-  private void add(RollStage stage, NodeAssessment server) {
-    candidates.computeIfAbsent(stage, _ -> new ArrayList<>()).add(server);
+  private void add(RollStage stage, NodeAssessment node) {
+    candidates.computeIfAbsent(stage, _ -> new ArrayList<>()).add(node);
   }
 
-  private void block(NodeAssessment server, BlockReason why) {
-    blocked.add(new BlockedNode(server.server(), why));
+  private void block(NodeAssessment node, BlockReason reason) {
+    blocked.add(new BlockedNode(node.nodeId(), reason));
   }
 
   /** Orders the nodes of a stage: dedicated controllers, combined nodes, then brokers. */
-  private static int weight(NodeAssessment server) {
-    if (!server.controller()) {
+  private static int roleOrder(NodeAssessment node) {
+    if (!node.isController()) {
       return 2;
     }
-    return server.broker() ? 1 : 0;
+    return node.isBroker() ? 1 : 0;
   }
 }

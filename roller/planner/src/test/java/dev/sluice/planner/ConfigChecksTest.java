@@ -13,6 +13,11 @@ import dev.sluice.planner.config.CurrentConfig;
 import dev.sluice.planner.config.CurrentConfigEntry;
 import dev.sluice.planner.config.CurrentConfigEntry.Source;
 import dev.sluice.planner.config.DesiredConfig;
+import dev.sluice.planner.history.HaltSnapshot;
+import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.policy.RollPolicy;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -22,13 +27,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ConfigChecksTest {
-  private static final ConfigKeyCatalog KEYS = ParityConfigurationTest.table();
+  private static final ConfigKeyCatalog KEYS = ConfigParityTest.loadCatalog();
   private static final String RETENTION = "log.retention.ms";
   private static final String HOURS = "log.retention.hours";
   private static final String MIN_ISR = "min.insync.replicas";
   private static final String THREADS = "num.io.threads";
 
-  private final SimCluster cluster = SimCluster.of().brokers(1, 2);
+  private final MockCluster cluster = MockCluster.create().brokers(1, 2);
   private final Map<String, String> file = new TreeMap<>();
   private final Map<String, CurrentConfigEntry> actual = new TreeMap<>();
   private RollPolicy policy = RollPolicy.DEFAULT;
@@ -61,9 +66,10 @@ class ConfigChecksTest {
     actual.put(oldKey, new CurrentConfigEntry(oldValue, Source.STATIC));
     file.put(newKey, newValue);
     approve(Set.of(oldKey), Set.of(THREADS));
-    assertThat(plan()).isInstanceOf(destructive ? RollDecision.Halt.class : RollDecision.Act.class);
+    assertThat(decide())
+        .isInstanceOf(destructive ? RollDecision.Halt.class : RollDecision.Execute.class);
     approve(Set.of(), Set.of(oldKey));
-    assertThat(plan()).isInstanceOf(RollDecision.Act.class);
+    assertThat(decide()).isInstanceOf(RollDecision.Execute.class);
   }
 
   @Test
@@ -84,14 +90,14 @@ class ConfigChecksTest {
                 "86400000",
                 "-1",
                 false));
-    assertThat(plan().sentence()).startsWith("done").contains("drift", RETENTION);
+    assertThat(decide().message()).startsWith("done").contains("drift", RETENTION);
   }
 
   @Test
   void shouldNotSucceedWhenClusterDefaultHidesEditedValue() {
     actual.put(THREADS, new CurrentConfigEntry("12", Source.DYNAMIC_CLUSTER));
     file.put(THREADS, "16");
-    assertThat(plan().sentence())
+    assertThat(decide().message())
         .startsWith("halt")
         .contains("--overwrite-dynamic-config " + THREADS);
   }
@@ -100,7 +106,7 @@ class ConfigChecksTest {
   void shouldNotShadowOperatorValueWithListenerConfig() {
     actual.put("num.network.threads", new CurrentConfigEntry("4", Source.DYNAMIC_CLUSTER));
     file.put("listener.name.client.num.network.threads", "6");
-    assertThat(plan()).isInstanceOf(RollDecision.Halt.class);
+    assertThat(decide()).isInstanceOf(RollDecision.Halt.class);
   }
 
   @Test
@@ -109,19 +115,19 @@ class ConfigChecksTest {
     approve(Set.of(HOURS), Set.of());
     assertThat(compare().operations())
         .containsExactly(new ConfigOperation.Delete(RETENTION, ConfigUpdateMode.PER_BROKER));
-    assertThat(plan().sentence()).contains("from -1 to 604800000", "--allow-destructive-config");
+    assertThat(decide().message()).contains("from -1 to 604800000", "--allow-destructive-config");
   }
 
   @Test
   void shouldUpdateOwnValueUntilOperatorChangesIt() {
     for (String value : new String[] {"12", "16"}) {
       file.put(THREADS, value);
-      assertThat(plan()).isInstanceOf(RollDecision.Act.class);
+      assertThat(decide()).isInstanceOf(RollDecision.Execute.class);
       actual.put(THREADS, new CurrentConfigEntry(value, Source.DYNAMIC_BROKER));
-      assertThat(plan()).isInstanceOf(RollDecision.Done.class);
+      assertThat(decide()).isInstanceOf(RollDecision.Done.class);
     }
     actual.put(THREADS, new CurrentConfigEntry("12", Source.DYNAMIC_BROKER));
-    assertThat(plan()).isInstanceOf(RollDecision.Halt.class);
+    assertThat(decide()).isInstanceOf(RollDecision.Halt.class);
     assertThat(managed).isEqualTo(ManagedConfigs.NONE);
   }
 
@@ -130,58 +136,59 @@ class ConfigChecksTest {
     actual.put(MIN_ISR, new CurrentConfigEntry("1", Source.DYNAMIC_CLUSTER));
     approve(Set.of(MIN_ISR), Set.of());
     file.put(MIN_ISR, "1");
-    cluster.differs(2, compare());
+    cluster.configDiff(2, compare());
     file.put(MIN_ISR, "2");
-    assertThat(plan().sentence()).contains("different desired values");
-    cluster.differs(2, compare()).configurationUnreadable(true, 2);
-    assertThat(plan()).isInstanceOf(RollDecision.Hold.class);
-    cluster.configurationUnreadable(false, 2);
-    assertThat(plan().sentence()).contains("set min.insync.replicas for the cluster");
-    policy = policy.withFrozen(Set.of(2));
-    assertThat(plan().sentence()).contains("excludes nodes [2]");
+    assertThat(decide().message()).contains("different desired values");
+    cluster.configDiff(2, compare()).configUnreadable(true, 2);
+    assertThat(decide()).isInstanceOf(RollDecision.Wait.class);
+    cluster.configUnreadable(false, 2);
+    assertThat(decide().message()).contains("set min.insync.replicas for the cluster");
+    policy = policy.withSkippedNodes(Set.of(2));
+    assertThat(decide().message()).contains("excludes nodes [2]");
   }
 
   @Test
   void shouldRequireApprovalToRestartWithPlaceholderForRetention() {
     file.put(HOURS, "${env:HOURS}");
     actual.put(HOURS, new CurrentConfigEntry("1", Source.STATIC));
-    assertThat(plan()).isInstanceOf(RollDecision.Done.class);
+    assertThat(decide()).isInstanceOf(RollDecision.Done.class);
     assertThat(compare().toString()).doesNotContain("3600000");
     cluster.allOutdated();
-    assertThat(plan()).isInstanceOf(RollDecision.Halt.class);
+    assertThat(decide()).isInstanceOf(RollDecision.Halt.class);
   }
 
   @Test
   void shouldDropRestartWhenDestructiveChangeAppearsBeforeIt() {
     cluster.allOutdated();
-    var act = (RollDecision.Act) plan();
+    var action = (RollDecision.Execute) decide();
     file.put(HOURS, "1");
     assertThat(
-            Planner.recheck(act, cluster.differs(1, compare()).view(), RollHistory.EMPTY, policy))
+            Planner.recheck(
+                action, cluster.configDiff(1, compare()).snapshot(), RollHistory.EMPTY, policy))
         .isNotEmpty();
   }
 
   @Test
   void shouldCheckUnselectedNodesOnlyBeforeStartingNodeThatIsDown() {
     file.put(HOURS, "1");
-    policy = policy.withFrozen(Set.of(1));
+    policy = policy.withSkippedNodes(Set.of(1));
     cluster.allOutdated();
-    assertThat(plan()).isInstanceOf(RollDecision.Act.class);
-    assertThat(plan().servers().getFirst().configChanges())
+    assertThat(decide()).isInstanceOf(RollDecision.Execute.class);
+    assertThat(decide().nodes().getFirst().configChanges())
         .extracting(ConfigChange::resulting)
         .containsExactly("604800000");
-    cluster.notRunning("crashed", 2).configurationUnreadable(true, 2);
-    assertThat(plan().sentence()).contains("Node 2 is down", "to 3600000");
+    cluster.notRunning("crashed", 2).configUnreadable(true, 2);
+    assertThat(decide().message()).contains("Node 2 is down", "to 3600000");
   }
 
   @Test
   void shouldEndHaltOnceChangeIsApproved() {
     file.put(HOURS, "1");
-    var halt = (RollDecision.Halt) plan();
-    HaltSnapshot mark = HaltSnapshot.of(halt.why(), halt);
-    assertThat(mark.isOver(plan())).isFalse();
+    var halt = (RollDecision.Halt) decide();
+    HaltSnapshot haltSnapshot = HaltSnapshot.of(halt.reason(), halt);
+    assertThat(haltSnapshot.isResolved(decide())).isFalse();
     approve(Set.of(), Set.of(HOURS));
-    assertThat(mark.isOver(plan())).isTrue();
+    assertThat(haltSnapshot.isResolved(decide())).isTrue();
   }
 
   @ParameterizedTest
@@ -189,9 +196,9 @@ class ConfigChecksTest {
   void shouldNotRestartNodeThatWouldRejectItsDynamicConfigs(
       Source source, String threads, boolean halts) {
     actual.put(THREADS, new CurrentConfigEntry(threads, source));
-    assertThat(plan()).isInstanceOf(RollDecision.Done.class);
+    assertThat(decide()).isInstanceOf(RollDecision.Done.class);
     cluster.allOutdated();
-    assertThat(plan()).isInstanceOf(halts ? RollDecision.Halt.class : RollDecision.Act.class);
+    assertThat(decide()).isInstanceOf(halts ? RollDecision.Halt.class : RollDecision.Execute.class);
   }
 
   @Test
@@ -225,15 +232,15 @@ class ConfigChecksTest {
         DesiredConfig.of(file),
         CurrentConfig.of(actual, true, false),
         KEYS,
-        managed.of(1),
+        managed.forNode(1),
         policy.configApprovals());
   }
 
   /** Returns the first decision of a new roll in which node 1 has the configuration under test. */
-  private RollDecision plan() {
-    RollDecision plan =
-        Planner.next(cluster.differs(1, compare()).view(), RollHistory.EMPTY, policy);
-    managed = managed.after(plan);
-    return plan;
+  private RollDecision decide() {
+    RollDecision decision =
+        Planner.decide(cluster.configDiff(1, compare()).snapshot(), RollHistory.EMPTY, policy);
+    managed = managed.after(decision);
+    return decision;
   }
 }

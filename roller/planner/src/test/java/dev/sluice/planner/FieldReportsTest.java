@@ -2,6 +2,9 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.policy.RollPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,76 +19,79 @@ import org.junit.jupiter.api.Test;
 @DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
 class FieldReportsTest {
 
-  private static final Path MODULES = Path.of("../..");
-  private static final Pattern TEST = Pattern.compile("`([A-Z]\\w*)\\.([a-z]\\w*)`");
+  private static final Path PROJECT_ROOT = Path.of("../..");
+  private static final Pattern TEST_REFERENCE = Pattern.compile("`([A-Z]\\w*)\\.([a-z]\\w*)`");
 
   @Test
-  void a_cluster_that_is_starting_is_not_restarted_by_force() {
-    SimCluster cluster =
-        SimCluster.of().brokers(0, 1, 2).notReady(0, 1, 2).startedNow(0, 1, 2).allOutdated();
+  void shouldWaitWhenClusterIsStarting() {
+    MockCluster cluster =
+        MockCluster.create().brokers(0, 1, 2).notReady(0, 1, 2).startedNow(0, 1, 2).allOutdated();
 
-    RollDecision plan = Planner.next(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    RollDecision decision =
+        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
 
-    assertThat(plan).isInstanceOf(RollDecision.Hold.class);
-    assertThat(plan.sentence()).contains("server 0 is starting");
+    assertThat(decision).isInstanceOf(RollDecision.Wait.class);
+    assertThat(decision.message()).contains("server 0 is starting");
   }
 
   @Test
-  void nobody_describes_partitions_when_there_is_nothing_to_do() {
-    SimCluster cluster = SimCluster.of().brokers(0, 1, 2).topic("t", 2, SimCluster.on(0, 1, 2));
+  void shouldNotNeedPartitionsWhenNoActionIsRequired() {
+    MockCluster cluster =
+        MockCluster.create().brokers(0, 1, 2).topic("t", 2, MockCluster.replicas(0, 1, 2));
 
-    assertThat(Planner.looksAtPartitions(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT))
+    assertThat(Planner.needsPartitions(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT))
         .isFalse();
     cluster.outdated(1);
-    assertThat(Planner.looksAtPartitions(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT))
+    assertThat(Planner.needsPartitions(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT))
         .isTrue();
   }
 
   @Test
-  void a_check_that_its_own_restart_makes_false_stops_nothing() {
-    SimCluster cluster =
-        SimCluster.of()
+  void shouldCompleteRollWhenOwnRestartsShrinkIsr() {
+    MockCluster cluster =
+        MockCluster.create()
             .brokers(0, 1, 2)
-            .topic("t", 2, SimCluster.on(0, 1, 2), 0, 1, 2)
+            .topic("t", 2, MockCluster.replicas(0, 1, 2), 0, 1, 2)
             .allOutdated();
-    List<Integer> away = new ArrayList<>();
+    List<Integer> restarting = new ArrayList<>();
 
-    Roll roll =
-        Roll.of(
+    RollTestDriver roll =
+        RollTestDriver.run(
             cluster,
             RollPolicy.DEFAULT,
             RollHistory.EMPTY,
-            (seen, plan) -> {
-              away.forEach(each -> seen.inSyncAgain("t", each));
-              away.clear();
-              if (plan instanceof RollDecision.Act act) {
-                away.addAll(act.targets().keySet());
-                away.forEach(each -> seen.leavesSync("t", each));
+            (liveCluster, decision) -> {
+              restarting.forEach(nodeId -> liveCluster.expandIsr("t", nodeId));
+              restarting.clear();
+              if (decision instanceof RollDecision.Execute action) {
+                restarting.addAll(action.targets().keySet());
+                restarting.forEach(nodeId -> liveCluster.shrinkIsr("t", nodeId));
               }
             });
 
-    assertThat(roll.done()).as(roll.said()).isTrue();
-    assertThat(roll.order()).containsExactly(0, 1, 2);
+    assertThat(roll.isDone()).as(roll.lastMessage()).isTrue();
+    assertThat(roll.restartOrder()).containsExactly(0, 1, 2);
   }
 
   @Test
-  void every_test_that_the_page_names_exists() throws IOException {
-    String page = Files.readString(MODULES.resolve("docs/roller-field-reports.md"));
-    List<String> named =
-        TEST.matcher(page)
+  void shouldReferenceOnlyExistingTests() throws IOException {
+    String page = Files.readString(PROJECT_ROOT.resolve("docs/roller-field-reports.md"));
+    List<String> testNames =
+        TEST_REFERENCE
+            .matcher(page)
             .results()
             .map(match -> match.group(1) + " " + match.group(2))
             .distinct()
             .toList();
-    assertThat(named).hasSizeGreaterThan(30);
-    assertThat(named).allSatisfy(FieldReportsTest::exists);
+    assertThat(testNames).hasSizeGreaterThan(30);
+    assertThat(testNames).allSatisfy(FieldReportsTest::assertTestExists);
   }
 
-  private static void exists(String named) throws IOException {
-    String[] parts = named.split(" ", 2);
+  private static void assertTestExists(String testName) throws IOException {
+    String[] parts = testName.split(" ", 2);
     try (var files =
         Files.find(
-            MODULES,
+            PROJECT_ROOT,
             14,
             (path, _) ->
                 path.endsWith(parts[0] + ".java") && path.toString().contains("src/test/java"))) {
@@ -93,7 +99,9 @@ class FieldReportsTest {
       for (Path file : files.toList()) {
         sources.add(Files.readString(file));
       }
-      assertThat(sources).as(named).anyMatch(source -> source.contains("void " + parts[1] + "("));
+      assertThat(sources)
+          .as(testName)
+          .anyMatch(source -> source.contains("void " + parts[1] + "("));
     }
   }
 }

@@ -2,6 +2,11 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.BlockReason;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.PlatformStatus;
@@ -12,76 +17,81 @@ import org.junit.jupiter.api.Test;
 /** Tests planning when the platform forbids a restart. */
 class ForbiddenByPlatformTest {
 
-  private static final String WHY = "the disruption budget allows nothing now";
+  private static final String REASON = "the disruption budget allows nothing now";
 
   @Test
-  void a_server_that_its_platform_would_not_let_go_waits_and_says_why() {
-    ClusterSnapshot view = forbidden(outdated(), 0, 1);
+  void shouldWaitWithReasonWhenPlatformForbidsAllRestarts() {
+    ClusterSnapshot snapshot = withRestartForbidden(outdatedCluster(), 0, 1);
 
-    assertThat(Planner.next(view, RollHistory.EMPTY, RollPolicy.DEFAULT).sentence())
+    assertThat(Planner.decide(snapshot, RollHistory.EMPTY, RollPolicy.DEFAULT).message())
         .startsWith("hold: nothing may be done now")
-        .contains("server 0 may not be restarted: " + WHY);
+        .contains("server 0 may not be restarted: " + REASON);
   }
 
   @Test
-  void another_that_may_go_goes() {
-    RollDecision plan =
-        Planner.next(forbidden(outdated(), 0), RollHistory.EMPTY, RollPolicy.DEFAULT);
+  void shouldRestartAnotherNodeWhenOneIsForbidden() {
+    RollDecision decision =
+        Planner.decide(
+            withRestartForbidden(outdatedCluster(), 0), RollHistory.EMPTY, RollPolicy.DEFAULT);
 
-    assertThat(plan).isInstanceOf(RollDecision.Act.class);
-    assertThat(((RollDecision.Act) plan).targets()).containsOnlyKeys(1);
-    assertThat(((RollDecision.Act) plan).blocked())
-        .contains(new BlockedNode(0, new BlockReason.ForbiddenByPlatform(WHY)));
+    assertThat(decision).isInstanceOf(RollDecision.Execute.class);
+    assertThat(((RollDecision.Execute) decision).targets()).containsOnlyKeys(1);
+    assertThat(((RollDecision.Execute) decision).blocked())
+        .contains(new BlockedNode(0, new BlockReason.ForbiddenByPlatform(REASON)));
   }
 
   @Test
-  void a_platform_that_changed_its_mind_is_heard_before_the_action() {
-    RollDecision.Act act =
-        (RollDecision.Act) Planner.next(outdated(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+  void shouldFailRecheckWhenPlatformForbidsPlannedRestart() {
+    RollDecision.Execute action =
+        (RollDecision.Execute)
+            Planner.decide(outdatedCluster(), RollHistory.EMPTY, RollPolicy.DEFAULT);
 
     assertThat(
             Planner.recheck(
-                act, forbidden(outdated(), 0, 1), RollHistory.EMPTY, RollPolicy.DEFAULT))
-        .contains(new BlockedNode(0, new BlockReason.ForbiddenByPlatform(WHY)));
+                action,
+                withRestartForbidden(outdatedCluster(), 0, 1),
+                RollHistory.EMPTY,
+                RollPolicy.DEFAULT))
+        .contains(new BlockedNode(0, new BlockReason.ForbiddenByPlatform(REASON)));
   }
 
-  private static ClusterSnapshot outdated() {
-    return SimCluster.of().brokers(0, 1).outdated(0, 1).view();
+  private static ClusterSnapshot outdatedCluster() {
+    return MockCluster.create().brokers(0, 1).outdated(0, 1).snapshot();
   }
 
-  private static ClusterSnapshot forbidden(ClusterSnapshot view, int... servers) {
-    TreeMap<Integer, NodeStatus> readings = new TreeMap<>(view.servers());
-    for (int id : servers) {
-      readings.computeIfPresent(
+  private static ClusterSnapshot withRestartForbidden(ClusterSnapshot snapshot, int... nodeIds) {
+    TreeMap<Integer, NodeStatus> statuses = new TreeMap<>(snapshot.nodes());
+    for (int id : nodeIds) {
+      statuses.computeIfPresent(
           id,
-          (_, server) ->
+          (_, node) ->
               new NodeStatus(
                   id,
-                  server.roles(),
-                  server.platform().map(ForbiddenByPlatformTest::forbidden),
-                  server.recovery(),
-                  server.answering(),
-                  server.fenced(),
-                  server.configuration()));
+                  node.roles(),
+                  node.platform().map(ForbiddenByPlatformTest::withRestartForbidden),
+                  node.recovery(),
+                  node.responsive(),
+                  node.fenced(),
+                  node.configDiff()));
     }
     return new ClusterSnapshot(
-        view.now(),
-        readings,
-        view.quorum(),
-        view.partitions(),
-        view.reassignments(),
-        view.anotherRoll());
+        snapshot.now(),
+        statuses,
+        snapshot.quorum(),
+        snapshot.partitions(),
+        snapshot.reassignments(),
+        snapshot.concurrentRoll());
   }
 
-  private static PlatformStatus forbidden(PlatformStatus reading) {
+  private static PlatformStatus withRestartForbidden(PlatformStatus status) {
     return new PlatformStatus(
-        reading.phase(),
-        reading.since(),
-        reading.ready(),
-        reading.why(),
-        reading.revisionRunning(),
-        reading.revisionDesired(),
-        reading.asked(),
-        Optional.of(WHY));
+        status.processState(),
+        status.since(),
+        status.ready(),
+        status.reason(),
+        status.runningRevision(),
+        status.desiredRevision(),
+        status.restartRequests(),
+        Optional.of(REASON));
   }
 }

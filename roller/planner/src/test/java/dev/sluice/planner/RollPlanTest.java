@@ -1,11 +1,18 @@
 package dev.sluice.planner;
 
-import static dev.sluice.planner.SimCluster.on;
+import static dev.sluice.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.RollPlan.Step;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.BlockReason;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.model.RollPlan.Step;
+import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -16,67 +23,68 @@ class RollPlanTest {
 
   private static final RollPolicy PARALLEL = RollPolicy.DEFAULT.withMaxParallel(4);
 
-  private static SimCluster cluster() {
-    SimCluster cluster =
-        SimCluster.of()
+  private static MockCluster cluster() {
+    MockCluster cluster =
+        MockCluster.create()
             .controllers(0, 1, 2)
-            .active(1)
+            .activeController(1)
             .combined(3)
             .brokers(4, 5, 6, 7, 8)
             .allOutdated();
-    cluster.topic("a", 1, on(4, 5), 4, 5).topic("b", 1, on(5, 6, 7), 5, 6, 7);
-    return cluster.topic("c", 1, on(3, 8), 3, 8);
+    cluster.topic("a", 1, replicas(4, 5), 4, 5).topic("b", 1, replicas(5, 6, 7), 5, 6, 7);
+    return cluster.topic("c", 1, replicas(3, 8), 3, 8);
   }
 
-  private static List<List<Integer>> steps(RollPlan forecast) {
-    return forecast.steps().stream().map(step -> List.copyOf(step.targets().keySet())).toList();
-  }
-
-  @Test
-  void what_is_forecast_is_what_happens() {
-    RollPlan forecast = Planner.forecast(cluster().view(), RollHistory.EMPTY, PARALLEL);
-    assertThat(steps(forecast)).isEqualTo(Roll.of(cluster(), PARALLEL).batches);
-    assertThat(forecast.blocked()).isEmpty();
+  private static List<List<Integer>> batches(RollPlan plan) {
+    return plan.steps().stream().map(step -> List.copyOf(step.targets().keySet())).toList();
   }
 
   @Test
-  void what_is_down_or_changes_while_running_is_forecast_in_its_stage() {
+  void shouldMatchExecutedBatches() {
+    RollPlan plan = Planner.plan(cluster().snapshot(), RollHistory.EMPTY, PARALLEL);
+    assertThat(batches(plan)).isEqualTo(RollTestDriver.run(cluster(), PARALLEL).batches);
+    assertThat(plan.blocked()).isEmpty();
+  }
+
+  @Test
+  void shouldPlanUnhealthyNodesAndReconfigurationsFirst() {
     ConfigOperation change =
         new ConfigOperation.Set("compression.type", ConfigUpdateMode.PER_BROKER, "gzip", false);
-    SimCluster cluster = cluster().notRunning("bad option", 6).notReady(7).changes(4, change);
-    RollPlan forecast = Planner.forecast(cluster.view(), RollHistory.EMPTY, PARALLEL);
-    assertThat(forecast.steps())
+    MockCluster cluster =
+        cluster().notRunning("bad option", 6).notReady(7).pendingUpdates(4, change);
+    RollPlan plan = Planner.plan(cluster.snapshot(), RollHistory.EMPTY, PARALLEL);
+    assertThat(plan.steps())
         .extracting(Step::stage)
         .startsWith(
             RollStage.NOT_RUNNING,
             RollStage.NOT_READY,
             RollStage.RECONFIGURE,
             RollStage.CONTROLLER);
-    assertThat(forecast.next()).isInstanceOf(RollDecision.Act.class);
+    assertThat(plan.nextDecision()).isInstanceOf(RollDecision.Execute.class);
   }
 
   @Test
-  void steps_are_estimated_by_the_policy_until_restarts_were_seen() {
-    SimCluster cluster = SimCluster.of().brokers(0, 1, 2).allOutdated();
-    RollPlan guessed = Planner.forecast(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT);
-    assertThat(guessed.estimate()).isEqualTo(Duration.ofSeconds(3 * 130));
-    Roll roll = Roll.of(cluster);
+  void shouldUsePolicyEstimatesUntilRestartsAreMeasured() {
+    MockCluster cluster = MockCluster.create().brokers(0, 1, 2).allOutdated();
+    RollPlan estimated = Planner.plan(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(estimated.estimatedDuration()).isEqualTo(Duration.ofSeconds(3 * 130));
+    RollTestDriver roll = RollTestDriver.run(cluster);
     RollPlan measured =
-        Planner.forecast(cluster.desired("3").view(), roll.memory, RollPolicy.DEFAULT);
-    assertThat(measured.estimate()).isEqualTo(Duration.ofSeconds(3 * 18));
+        Planner.plan(cluster.desiredRevision("3").snapshot(), roll.history, RollPolicy.DEFAULT);
+    assertThat(measured.estimatedDuration()).isEqualTo(Duration.ofSeconds(3 * 18));
   }
 
   @Test
-  void what_blocks_is_named_with_the_partition_and_with_who_is_missing() {
-    SimCluster cluster = SimCluster.of().brokers(0, 1, 2).allOutdated().recovering(2, 4, 40);
-    RollPlan forecast =
-        Planner.forecast(
-            cluster.topic("a", 2, on(0, 1, 9), 0, 1).view(),
+  void shouldReportBlockingPartitionAndUnavailableReplicas() {
+    MockCluster cluster = MockCluster.create().brokers(0, 1, 2).allOutdated().recovering(2, 4, 40);
+    RollPlan plan =
+        Planner.plan(
+            cluster.topic("a", 2, replicas(0, 1, 9), 0, 1).snapshot(),
             RollHistory.EMPTY,
-            RollPolicy.DEFAULT.withFrozen(Set.of(1)));
-    assertThat(forecast.steps()).isEmpty();
-    assertThat(forecast.blocked())
-        .extracting(BlockedNode::sentence)
+            RollPolicy.DEFAULT.withSkippedNodes(Set.of(1)));
+    assertThat(plan.steps()).isEmpty();
+    assertThat(plan.blocked())
+        .extracting(BlockedNode::message)
         .containsExactlyInAnyOrder(
             "server 1 is frozen by policy",
             "server 2 is recovering: 4 logs and 40 segments left",
@@ -85,28 +93,34 @@ class RollPlanTest {
   }
 
   @Test
-  void a_halt_is_not_hidden_by_what_could_follow() {
-    SimCluster cluster = SimCluster.of().brokers(0, 1, 2).outdated(0).notRunning("no image", 2);
-    assertThat(Planner.forecast(cluster.view(), RollHistory.EMPTY, RollPolicy.DEFAULT).next())
+  void shouldReportHaltAsNextDecision() {
+    MockCluster cluster =
+        MockCluster.create().brokers(0, 1, 2).outdated(0).notRunning("no image", 2);
+    assertThat(
+            Planner.plan(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT).nextDecision())
         .isInstanceOf(RollDecision.Halt.class);
   }
 
   @Test
-  void a_second_look_speaks_against_a_plan_that_has_become_unsafe() {
-    SimCluster cluster = SimCluster.of().brokers(0, 1, 2, 3).allOutdated();
-    cluster.topic("a", 2, on(0, 1, 2, 3), 0, 1, 2, 3);
-    RollDecision.Act act =
-        (RollDecision.Act) Planner.next(cluster.view(), RollHistory.EMPTY, PARALLEL);
-    assertThat(act.targets()).containsOnlyKeys(0, 1);
-    assertThat(Planner.recheck(act, cluster.view(), RollHistory.EMPTY, PARALLEL)).isEmpty();
-    assertThat(Planner.recheck(act, cluster.leavesSync("a", 3).view(), RollHistory.EMPTY, PARALLEL))
-        .extracting(BlockedNode::sentence)
+  void shouldFailRecheckWhenBatchBecomesUnsafe() {
+    MockCluster cluster = MockCluster.create().brokers(0, 1, 2, 3).allOutdated();
+    cluster.topic("a", 2, replicas(0, 1, 2, 3), 0, 1, 2, 3);
+    RollDecision.Execute action =
+        (RollDecision.Execute) Planner.decide(cluster.snapshot(), RollHistory.EMPTY, PARALLEL);
+    assertThat(action.targets()).containsOnlyKeys(0, 1);
+    assertThat(Planner.recheck(action, cluster.snapshot(), RollHistory.EMPTY, PARALLEL)).isEmpty();
+    assertThat(
+            Planner.recheck(
+                action, cluster.shrinkIsr("a", 3).snapshot(), RollHistory.EMPTY, PARALLEL))
+        .extracting(BlockedNode::message)
         .containsExactly("server 0 may no longer go together with the others of its batch");
-    assertThat(Planner.recheck(act, cluster.leavesSync("a", 2).view(), RollHistory.EMPTY, PARALLEL))
+    assertThat(
+            Planner.recheck(
+                action, cluster.shrinkIsr("a", 2).snapshot(), RollHistory.EMPTY, PARALLEL))
         .hasSize(2)
-        .allMatch(blocked -> blocked.why() instanceof BlockReason.PartitionsTooThin);
-    assertThat(Planner.recheck(act, cluster.notReady(0).view(), RollHistory.EMPTY, PARALLEL))
-        .extracting(BlockedNode::sentence)
+        .allMatch(blocked -> blocked.reason() instanceof BlockReason.InsufficientIsr);
+    assertThat(Planner.recheck(action, cluster.notReady(0).snapshot(), RollHistory.EMPTY, PARALLEL))
+        .extracting(BlockedNode::message)
         .containsExactly("server 0 has changed since it was planned to restart brokers");
   }
 }

@@ -1,6 +1,6 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.Observed.Known;
 import dev.sluice.planner.snapshot.PlatformStatus;
@@ -13,45 +13,47 @@ import java.util.Optional;
 /** Detects node restarts that this roll did not initiate. Use only on the roll thread. */
 final class ExternalRestartDetector {
 
-  private final Duration quiet;
-  private final Map<Integer, Instant> processes = new HashMap<>();
-  private Optional<String> seen = Optional.empty();
-  private Instant lastSeen = Instant.MIN;
+  private final Duration cooldown;
+  private final Map<Integer, Instant> startTimes = new HashMap<>();
+  private Optional<String> lastRestartMessage = Optional.empty();
+  private Instant lastDetectedAt = Instant.MIN;
 
-  ExternalRestartDetector(Duration quiet) {
-    this.quiet = quiet;
+  ExternalRestartDetector(Duration cooldown) {
+    this.cooldown = cooldown;
   }
 
   /**
    * Returns a copy of the snapshot that reports any external restart within the cooldown period.
    */
-  ClusterSnapshot look(ClusterSnapshot view, RollHistory memory) {
-    view.servers()
+  ClusterSnapshot detect(ClusterSnapshot snapshot, RollHistory history) {
+    snapshot
+        .nodes()
         .forEach(
-            (id, server) -> {
-              if (server.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)
-                  && platform.running()) {
-                started(id, platform.since(), view.now(), memory);
+            (id, node) -> {
+              if (node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)
+                  && platform.isRunning()) {
+                recordStartTime(id, platform.since(), snapshot.now(), history);
               }
             });
-    boolean recent = Duration.between(lastSeen, view.now()).compareTo(quiet) < 0;
+    boolean recent = Duration.between(lastDetectedAt, snapshot.now()).compareTo(cooldown) < 0;
     return new ClusterSnapshot(
-        view.now(),
-        view.servers(),
-        view.quorum(),
-        view.partitions(),
-        view.reassignments(),
-        recent ? seen : Optional.empty(),
-        view.missingAcls(),
-        view.estimatedChanges());
+        snapshot.now(),
+        snapshot.nodes(),
+        snapshot.quorum(),
+        snapshot.partitions(),
+        snapshot.reassignments(),
+        recent ? lastRestartMessage : Optional.empty(),
+        snapshot.missingAcls(),
+        snapshot.estimatedChanges());
   }
 
-  private void started(int server, Instant since, Instant now, RollHistory memory) {
-    Instant before = processes.put(server, since);
-    boolean ours = memory.of(server).outstanding().isPresent();
-    if (before != null && !before.equals(since) && !ours) {
-      seen = Optional.of("server " + server + " was started at " + since + ", not by this roll");
-      lastSeen = now;
+  private void recordStartTime(int nodeId, Instant startedAt, Instant now, RollHistory history) {
+    Instant previous = startTimes.put(nodeId, startedAt);
+    boolean expected = history.forNode(nodeId).pendingRestart().isPresent();
+    if (previous != null && !previous.equals(startedAt) && !expected) {
+      lastRestartMessage =
+          Optional.of("server " + nodeId + " was started at " + startedAt + ", not by this roll");
+      lastDetectedAt = now;
     }
   }
 }

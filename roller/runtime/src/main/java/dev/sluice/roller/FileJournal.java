@@ -4,9 +4,9 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.sluice.planner.ManagedConfigs;
-import dev.sluice.planner.RollDecision;
-import dev.sluice.planner.RollHistory;
+import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollDecision;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -28,13 +28,13 @@ import java.util.function.Consumer;
  *
  * <p>Not thread-safe; use only while holding the cluster's {@link RollLock}.
  */
-public final class FileJournal implements Journal {
+public final class FileJournal implements RollJournal {
 
   /** A larger journal is rotated when the next roll starts. One old file is kept. */
-  public static final long BYTES_MAX = 64L << 20;
+  public static final long MAX_BYTES = 64L << 20;
 
   private final ObjectMapper mapper = new ObjectMapper();
-  private final JournalCodec lines = new JournalCodec();
+  private final JournalCodec codec = new JournalCodec();
   private final Path file;
   private FileChannel channel;
   private ManagedConfigs managedConfigs;
@@ -42,11 +42,11 @@ public final class FileJournal implements Journal {
   private FileJournal(Path file) throws IOException {
     this.file = file;
     managedConfigs = readManagedConfigs(file);
-    channel = open();
-    channel.truncate(wholeLines());
+    channel = openChannel();
+    channel.truncate(endOfLastCompleteLine());
     channel.position(channel.size());
     try {
-      readLines(file, lines::read, true);
+      readEntries(file, codec::replay, true);
     } catch (DateTimeException | IllegalArgumentException e) {
       throw new IOException(
           "expected lines of a roll in the journal at %s, found one that tells something else (%s); move the file away to begin anew"
@@ -57,9 +57,9 @@ public final class FileJournal implements Journal {
 
   /** Opens a journal, creating the file and its directory if necessary. */
   public static FileJournal open(Path file) throws IOException {
-    Path folder = file.toAbsolutePath().getParent();
-    if (folder != null) {
-      Files.createDirectories(folder);
+    Path dir = file.toAbsolutePath().getParent();
+    if (dir != null) {
+      Files.createDirectories(dir);
     }
     return new FileJournal(file);
   }
@@ -67,22 +67,22 @@ public final class FileJournal implements Journal {
   /**
    * Reads all entries, oldest first, skipping a partial last line that may still be being written.
    */
-  public static void readLines(Path file, Consumer<JsonNode> reader) throws IOException {
-    readLines(file, reader, false);
+  public static void readEntries(Path file, Consumer<JsonNode> consumer) throws IOException {
+    readEntries(file, consumer, false);
   }
 
-  private static void readLines(Path file, Consumer<JsonNode> reader, boolean allWhole)
+  private static void readEntries(Path file, Consumer<JsonNode> consumer, boolean strict)
       throws IOException {
     if (!Files.exists(file)) {
       return;
     }
     ObjectMapper mapper = new ObjectMapper();
-    try (var reading = Files.newBufferedReader(file)) {
-      for (String line = reading.readLine(); line != null; line = reading.readLine()) {
-        Optional<JsonNode> node = parsed(mapper, line);
-        if (node.isPresent()) {
-          reader.accept(node.get());
-        } else if (allWhole || reading.readLine() != null) {
+    try (var reader = Files.newBufferedReader(file)) {
+      for (String line = reader.readLine(); line != null; line = reader.readLine()) {
+        Optional<JsonNode> entry = tryParse(mapper, line);
+        if (entry.isPresent()) {
+          consumer.accept(entry.get());
+        } else if (strict || reader.readLine() != null) {
           throw new IOException(
               "expected a line of JSON in the journal at %s, found '%s'; move the file away to begin anew"
                   .formatted(file, line));
@@ -92,8 +92,8 @@ public final class FileJournal implements Journal {
   }
 
   @Override
-  public Optional<Unfinished> unfinished() {
-    return lines.unfinished();
+  public Optional<UnfinishedRoll> unfinishedRoll() {
+    return codec.unfinishedRoll();
   }
 
   /** Reads the managed configs that are stored next to a journal. Requires no lock. */
@@ -128,19 +128,19 @@ public final class FileJournal implements Journal {
   }
 
   @Override
-  public void asked(RollRequest request) {
-    setAsideWhenLarge();
-    append(JournalCodec.asked(request));
+  public void appendRequest(RollRequest request) {
+    maybeRotate();
+    append(JournalCodec.encodeRequest(request));
   }
 
   @Override
-  public void intends(RollDecision.Act act, RollHistory before, RollHistory after) {
-    append(JournalCodec.acts(act, before, after));
+  public void appendBatch(RollDecision.Execute batch, RollHistory before, RollHistory after) {
+    append(JournalCodec.encodeBatch(batch, before, after));
   }
 
   @Override
-  public void ended(RollOutcome outcome, Instant at) {
-    append(JournalCodec.ended(outcome, at));
+  public void appendOutcome(RollOutcome outcome, Instant at) {
+    append(JournalCodec.encodeOutcome(outcome, at));
   }
 
   @Override
@@ -148,9 +148,9 @@ public final class FileJournal implements Journal {
     channel.close();
   }
 
-  private void append(ObjectNode line) {
+  private void append(ObjectNode entry) {
     try {
-      byte[] bytes = (mapper.writeValueAsString(line) + "\n").getBytes(StandardCharsets.UTF_8);
+      byte[] bytes = (mapper.writeValueAsString(entry) + "\n").getBytes(StandardCharsets.UTF_8);
       ByteBuffer buffer = ByteBuffer.wrap(bytes);
       while (buffer.hasRemaining()) {
         channel.write(buffer);
@@ -160,34 +160,34 @@ public final class FileJournal implements Journal {
       throw new UncheckedIOException(
           "Expected to write to the journal at " + file + "; nothing is done that is not in it", e);
     }
-    lines.read(line);
+    codec.replay(entry);
   }
 
-  private void setAsideWhenLarge() {
+  private void maybeRotate() {
     try {
-      if (channel.size() > BYTES_MAX) {
+      if (channel.size() > MAX_BYTES) {
         channel.close();
         Files.move(
             file,
             file.resolveSibling(file.getFileName() + ".1"),
             StandardCopyOption.REPLACE_EXISTING);
-        channel = open();
+        channel = openChannel();
       }
     } catch (IOException e) {
       throw new UncheckedIOException("Expected to set aside the journal at " + file, e);
     }
   }
 
-  private FileChannel open() throws IOException {
+  private FileChannel openChannel() throws IOException {
     return FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
   }
 
-  private long wholeLines() throws IOException {
-    try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "r")) {
-      long end = bytes.length();
+  private long endOfLastCompleteLine() throws IOException {
+    try (RandomAccessFile input = new RandomAccessFile(file.toFile(), "r")) {
+      long end = input.length();
       while (end > 0) {
-        bytes.seek(end - 1);
-        if (bytes.read() == '\n') {
+        input.seek(end - 1);
+        if (input.read() == '\n') {
           break;
         }
         end--;
@@ -196,7 +196,7 @@ public final class FileJournal implements Journal {
     }
   }
 
-  private static Optional<JsonNode> parsed(ObjectMapper mapper, String line) {
+  private static Optional<JsonNode> tryParse(ObjectMapper mapper, String line) {
     try {
       return Optional.of(mapper.readTree(line));
     } catch (JsonProcessingException _) {

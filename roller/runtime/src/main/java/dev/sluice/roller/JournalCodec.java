@@ -4,9 +4,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.sluice.planner.RollDecision;
-import dev.sluice.planner.RollHistory;
-import dev.sluice.roller.Journal.Unfinished;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.Optional;
@@ -20,20 +20,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JournalCodec {
 
-  private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
-  private static final String KIND = "kind";
+  private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
+  private static final String KIND_FIELD = "kind";
 
-  private @Nullable Unfinished last;
+  private @Nullable UnfinishedRoll unfinishedRoll;
 
-  public static ObjectNode asked(RollRequest request) {
-    ObjectNode line = NODES.objectNode();
-    line.put(KIND, "asked").put("at", request.requestedAt().toString());
-    request.reason().ifPresent(reason -> line.put("reason", reason));
-    if (!request.servers().isEmpty()) {
-      ArrayNode servers = line.putArray("servers");
-      request.servers().forEach(servers::add);
+  public static ObjectNode encodeRequest(RollRequest request) {
+    ObjectNode entry = JSON.objectNode();
+    entry.put(KIND_FIELD, "asked").put("at", request.requestedAt().toString());
+    request.reason().ifPresent(reason -> entry.put("reason", reason));
+    if (!request.nodeIds().isEmpty()) {
+      ArrayNode nodeIds = entry.putArray("servers");
+      request.nodeIds().forEach(nodeIds::add);
     }
-    return line;
+    return entry;
   }
 
   /**
@@ -42,48 +42,55 @@ public final class JournalCodec {
    * @param before the history stored in earlier entries; {@link RollHistory#EMPTY} to store the
    *     complete history
    */
-  public static ObjectNode acts(RollDecision.Act act, RollHistory before, RollHistory after) {
-    ObjectNode line = NODES.objectNode();
-    line.put(KIND, "acts").put("at", act.at().toString()).put("stage", act.stage().name());
-    ObjectNode targets = line.putObject("targets");
-    act.targets().forEach((id, need) -> targets.put(Integer.toString(id), need.sentence()));
-    ArrayNode exempted = line.putArray("exempted");
-    act.exempted().forEach(skipped -> exempted.add(skipped.sentence()));
-    line.set("remembered", MemoryJson.changes(before, after));
-    return line;
+  public static ObjectNode encodeBatch(
+      RollDecision.Execute batch, RollHistory before, RollHistory after) {
+    ObjectNode entry = JSON.objectNode();
+    entry
+        .put(KIND_FIELD, "acts")
+        .put("at", batch.time().toString())
+        .put("stage", batch.stage().name());
+    ObjectNode targets = entry.putObject("targets");
+    batch.targets().forEach((id, action) -> targets.put(Integer.toString(id), action.message()));
+    ArrayNode exempted = entry.putArray("exempted");
+    batch.exempted().forEach(skipped -> exempted.add(skipped.message()));
+    entry.set("remembered", RollHistoryCodec.encodeDelta(before, after));
+    return entry;
   }
 
-  public static ObjectNode ended(RollOutcome outcome, Instant at) {
-    return NODES
-        .objectNode()
-        .put(KIND, "ended")
+  public static ObjectNode encodeOutcome(RollOutcome outcome, Instant at) {
+    return JSON.objectNode()
+        .put(KIND_FIELD, "ended")
         .put("at", at.toString())
         .put("how", outcome.label())
-        .put("sentence", outcome.sentence());
+        .put("sentence", outcome.message());
   }
 
   /** Returns the latest roll unless it finished. */
-  public Optional<Unfinished> unfinished() {
-    return Optional.ofNullable(last);
+  public Optional<UnfinishedRoll> unfinishedRoll() {
+    return Optional.ofNullable(unfinishedRoll);
   }
 
   /** Applies the next journal entry. */
-  public void read(JsonNode line) {
-    Unfinished before = last;
-    switch (line.path(KIND).asText()) {
-      case "asked" -> last = new Unfinished(request(line), RollHistory.EMPTY);
+  public void replay(JsonNode entry) {
+    UnfinishedRoll previous = unfinishedRoll;
+    switch (entry.path(KIND_FIELD).asText()) {
+      case "asked" -> unfinishedRoll = new UnfinishedRoll(decodeRequest(entry), RollHistory.EMPTY);
       case "acts" -> {
-        if (before != null) {
-          last =
-              new Unfinished(
-                  before.request(), MemoryJson.laidOver(before.memory(), line.path("remembered")));
+        if (previous != null) {
+          unfinishedRoll =
+              new UnfinishedRoll(
+                  previous.request(),
+                  RollHistoryCodec.applyDelta(previous.history(), entry.path("remembered")));
         }
       }
       case "ended" -> {
-        switch (line.path("how").asText()) {
-          case "finished" -> last = null;
+        switch (entry.path("how").asText()) {
+          case "finished" -> unfinishedRoll = null;
           case "halted" ->
-              last = before == null ? null : new Unfinished(before.request(), RollHistory.EMPTY);
+              unfinishedRoll =
+                  previous == null
+                      ? null
+                      : new UnfinishedRoll(previous.request(), RollHistory.EMPTY);
           default -> {} // A stopped roll keeps its history.
         }
       }
@@ -91,12 +98,12 @@ public final class JournalCodec {
     }
   }
 
-  private static RollRequest request(JsonNode line) {
-    Set<Integer> servers = new HashSet<>();
-    line.path("servers").forEach(server -> servers.add(server.asInt()));
+  private static RollRequest decodeRequest(JsonNode entry) {
+    Set<Integer> nodeIds = new HashSet<>();
+    entry.path("servers").forEach(nodeId -> nodeIds.add(nodeId.asInt()));
     return new RollRequest(
-        Instant.parse(line.path("at").asText()),
-        Optional.ofNullable(line.get("reason")).map(JsonNode::asText),
-        servers);
+        Instant.parse(entry.path("at").asText()),
+        Optional.ofNullable(entry.get("reason")).map(JsonNode::asText),
+        nodeIds);
   }
 }

@@ -4,8 +4,8 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import dev.sluice.planner.ManagedConfigs;
 import dev.sluice.planner.config.ManagedConfig;
+import dev.sluice.planner.history.ManagedConfigs;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Map;
@@ -23,7 +23,7 @@ public final class ManagedConfigsCodec {
   public static String encode(ManagedConfigs configs) {
     var array = JsonNodeFactory.instance.arrayNode();
     for (int nodeId : configs.byNode().keySet()) {
-      for (ManagedConfig config : configs.of(nodeId)) {
+      for (ManagedConfig config : configs.forNode(nodeId)) {
         array.addObject().put("node", nodeId).put("key", config.key()).put("value", config.value());
       }
     }

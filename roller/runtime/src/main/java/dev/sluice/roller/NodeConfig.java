@@ -1,6 +1,6 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.snapshot.Role;
+import dev.sluice.planner.snapshot.NodeRole;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.Optional;
@@ -14,7 +14,7 @@ import java.util.Set;
  * @param address the {@code host:port} of the client listener, or of the controller listener on a
  *     dedicated controller; empty to discover it from cluster metadata
  */
-public record NodeConfig(int id, Set<Role> roles, Optional<String> address) {
+public record NodeConfig(int id, Set<NodeRole> roles, Optional<String> address) {
 
   public NodeConfig {
     if (id < 0 || roles.isEmpty()) {
@@ -24,7 +24,7 @@ public record NodeConfig(int id, Set<Role> roles, Optional<String> address) {
     roles = Collections.unmodifiableSet(EnumSet.copyOf(roles));
   }
 
-  public boolean broker() {
-    return roles.contains(Role.BROKER);
+  public boolean isBroker() {
+    return roles.contains(NodeRole.BROKER);
   }
 }

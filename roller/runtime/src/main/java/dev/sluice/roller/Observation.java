@@ -6,37 +6,40 @@ import java.util.List;
 /**
  * The result of polling the cluster once.
  *
- * @param view the planner's input
- * @param astray partitions whose preferred replica is in sync but not the leader, at most {@link
- *     #ASTRAY_MAX}
- * @param starving partitions below min ISR whose replication factor exceeds min ISR, at most {@link
- *     #STARVING_MAX}
+ * @param snapshot the planner's input
+ * @param nonPreferredLeaders partitions whose preferred replica is in sync but not the leader, at
+ *     most {@link #MAX_NON_PREFERRED_LEADERS}
+ * @param underMinIsr partitions below min ISR whose replication factor exceeds min ISR, at most
+ *     {@link #MAX_UNDER_MIN_ISR}
  */
-public record Observation(ClusterSnapshot view, List<Astray> astray, List<String> starving) {
+public record Observation(
+    ClusterSnapshot snapshot,
+    List<NonPreferredLeader> nonPreferredLeaders,
+    List<String> underMinIsr) {
 
   /** The maximum number of partitions considered for a preferred leader election. */
-  public static final int ASTRAY_MAX = 10_000;
+  public static final int MAX_NON_PREFERRED_LEADERS = 10_000;
 
   /** The maximum number of partitions listed in a report. */
-  public static final int STARVING_MAX = 20;
+  public static final int MAX_UNDER_MIN_ISR = 20;
 
   public Observation {
-    astray = List.copyOf(astray);
-    starving = List.copyOf(starving);
+    nonPreferredLeaders = List.copyOf(nonPreferredLeaders);
+    underMinIsr = List.copyOf(underMinIsr);
   }
 
-  public static Observation of(ClusterSnapshot view) {
-    return new Observation(view, List.of(), List.of());
+  public static Observation of(ClusterSnapshot snapshot) {
+    return new Observation(snapshot, List.of(), List.of());
   }
 
-  Observation with(ClusterSnapshot other) {
-    return new Observation(other, astray, starving);
+  Observation withSnapshot(ClusterSnapshot newSnapshot) {
+    return new Observation(newSnapshot, nonPreferredLeaders, underMinIsr);
   }
 
   /**
    * A partition that is not led by its preferred replica.
    *
-   * @param preferred the node ID of the preferred replica
+   * @param preferredReplica the node ID of the preferred replica
    */
-  public record Astray(String topic, int partition, int preferred) {}
+  public record NonPreferredLeader(String topic, int partition, int preferredReplica) {}
 }

@@ -22,18 +22,18 @@ public interface Platform {
    *
    * @throws IOException if the status cannot be determined; the message is shown after a colon
    */
-  PlatformStatus look(NodeConfig server) throws IOException, InterruptedException;
+  PlatformStatus status(NodeConfig node) throws IOException, InterruptedException;
 
   /**
    * Gracefully restarts a node, or starts it if it is not running.
    *
-   * @param process the start time of the process or state on which the decision was based. If the
-   *     node has restarted since, the call does nothing, which makes retries safe.
+   * @param expectedSince the start time of the process or state on which the decision was based. If
+   *     the node has restarted since, the call does nothing, which makes retries safe.
    * @throws IOException if the restart fails or cannot be requested
    */
-  void restart(NodeConfig server, Optional<Instant> process)
+  void restart(NodeConfig node, Optional<Instant> expectedSince)
       throws IOException, InterruptedException;
 
   /** Returns the last lines of a node's log, or an empty list if the platform has none. */
-  List<String> lastWords(NodeConfig server, int most);
+  List<String> logTail(NodeConfig node, int maxLines);
 }

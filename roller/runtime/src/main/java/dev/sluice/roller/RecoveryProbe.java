@@ -21,5 +21,5 @@ public interface RecoveryProbe {
    *
    * @throws IOException if the status cannot be determined
    */
-  RecoveryStatus look(NodeConfig server) throws IOException, InterruptedException;
+  RecoveryStatus probe(NodeConfig node) throws IOException, InterruptedException;
 }

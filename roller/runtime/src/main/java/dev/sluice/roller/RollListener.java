@@ -1,8 +1,8 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.BlockedNode;
-import dev.sluice.planner.RollDecision;
-import dev.sluice.planner.RollPlan;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollPlan;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
@@ -11,27 +11,28 @@ import java.util.function.Supplier;
 public interface RollListener {
 
   /** Called after each observation with its duration. */
-  default void looked(Duration took) {}
+  default void onObservation(Duration duration) {}
 
   /**
    * Called before each decision with the plan for the rest of the roll.
    *
-   * @param ahead computes the plan on every call; may be called from any thread
+   * @param planSupplier computes the plan on every call; may be called from any thread
    */
-  default void foresaw(Supplier<RollPlan> ahead) {}
+  default void onPlan(Supplier<RollPlan> planSupplier) {}
 
   /** Called when the planner has made a decision. */
-  default void decided(Observation look, RollDecision plan) {}
+  default void onDecision(Observation observation, RollDecision decision) {}
 
   /** Called when a batch fails the safety recheck. */
-  default void dropped(RollDecision.Act act, List<BlockedNode> objections) {}
+  default void onBatchDropped(RollDecision.Execute batch, List<BlockedNode> blockedNodes) {}
 
   /** Called after a batch is journaled and before it is executed. */
-  default void acting(RollDecision.Act act) {}
+  default void onBatchStarted(RollDecision.Execute batch) {}
 
   /** Called after a batch is executed. Its nodes may not be ready yet. */
-  default void acted(RollDecision.Act act, List<Actuator.Performed> performed) {}
+  default void onBatchExecuted(
+      RollDecision.Execute batch, List<RollExecutor.ActionResult> results) {}
 
   /** Called when the roll has finished, halted or stopped. */
-  default void ended(RollOutcome outcome) {}
+  default void onRollEnded(RollOutcome outcome) {}
 }

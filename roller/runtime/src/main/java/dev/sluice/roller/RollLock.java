@@ -24,10 +24,10 @@ import java.util.Set;
  */
 public final class RollLock implements Closeable {
 
-  private static final int OWNER_MAX_BYTES = 256;
+  private static final int MAX_OWNER_BYTES = 256;
 
   /** Rollers may run as different users. */
-  private static final Set<PosixFilePermission> FOR_ALL =
+  private static final Set<PosixFilePermission> WORLD_WRITABLE =
       PosixFilePermissions.fromString("rw-rw-rw-");
 
   private final FileChannel channel;
@@ -39,14 +39,14 @@ public final class RollLock implements Closeable {
   /**
    * Acquires the lock without waiting.
    *
-   * @param folder the cluster's state directory, created if missing
-   * @throws HeldException if another roller holds the lock
+   * @param dir the cluster's state directory, created if missing
+   * @throws LockHeldException if another roller holds the lock
    */
-  public static RollLock take(Path folder) throws IOException {
-    Files.createDirectories(folder);
-    return take(
+  public static RollLock acquire(Path dir) throws IOException {
+    Files.createDirectories(dir);
+    return acquire(
         FileChannel.open(
-            folder.resolve("lock"),
+            dir.resolve("lock"),
             StandardOpenOption.CREATE,
             StandardOpenOption.READ,
             StandardOpenOption.WRITE));
@@ -56,10 +56,10 @@ public final class RollLock implements Closeable {
    * Acquires a lock in the temporary directory, which also excludes rollers that use a different
    * state directory.
    */
-  public static RollLock ofMachine(String clusterId) throws IOException {
+  public static RollLock acquireHostWide(String clusterId) throws IOException {
     Path file = Path.of(System.getProperty("java.io.tmpdir"), "sluice-roll-" + clusterId + ".lock");
     try {
-      return take(openOrMake(file));
+      return acquire(openOrCreate(file));
     } catch (AccessDeniedException e) {
       throw new IOException(
           "expected to lock %s, which another user made; remove it when nobody rolls this cluster"
@@ -72,10 +72,10 @@ public final class RollLock implements Closeable {
    * Creates and opens the file separately, because the kernel may reject {@code O_CREAT} on another
    * user's file.
    */
-  private static FileChannel openOrMake(Path file) throws IOException {
+  private static FileChannel openOrCreate(Path file) throws IOException {
     try {
       Files.createFile(file);
-      Files.setPosixFilePermissions(file, FOR_ALL);
+      Files.setPosixFilePermissions(file, WORLD_WRITABLE);
     } catch (FileAlreadyExistsException _) {
       // Created by an earlier or concurrent roll.
     }
@@ -83,20 +83,20 @@ public final class RollLock implements Closeable {
         file, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
   }
 
-  private static RollLock take(FileChannel channel) throws IOException {
+  private static RollLock acquire(FileChannel channel) throws IOException {
     try {
-      Optional<FileLock> lock = lock(channel);
+      Optional<FileLock> lock = tryLock(channel);
       if (lock.isEmpty()) {
-        String owner = owner(channel);
+        String owner = readOwner(channel);
         channel.close();
-        throw new HeldException(
+        throw new LockHeldException(
             "expected that nobody else rolls this cluster, found another roller ("
                 + owner
                 + "); wait for it, or stop it");
       }
-      String me = "process " + ProcessHandle.current().pid();
+      String identity = "process " + ProcessHandle.current().pid();
       channel.truncate(0);
-      channel.write(ByteBuffer.wrap(me.getBytes(StandardCharsets.UTF_8)), 0);
+      channel.write(ByteBuffer.wrap(identity.getBytes(StandardCharsets.UTF_8)), 0);
       return new RollLock(channel);
     } catch (IOException e) {
       channel.close();
@@ -109,7 +109,7 @@ public final class RollLock implements Closeable {
     channel.close();
   }
 
-  private static Optional<FileLock> lock(FileChannel channel) throws IOException {
+  private static Optional<FileLock> tryLock(FileChannel channel) throws IOException {
     try {
       return Optional.ofNullable(channel.tryLock());
     } catch (OverlappingFileLockException _) {
@@ -117,17 +117,17 @@ public final class RollLock implements Closeable {
     }
   }
 
-  private static String owner(FileChannel channel) throws IOException {
-    ByteBuffer bytes = ByteBuffer.allocate(OWNER_MAX_BYTES);
+  private static String readOwner(FileChannel channel) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(MAX_OWNER_BYTES);
     channel.read(bytes, 0);
     return new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8);
   }
 
   /** Thrown when another roller holds the lock. */
-  public static final class HeldException extends IOException {
+  public static final class LockHeldException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    HeldException(String message) {
+    LockHeldException(String message) {
       super(message);
     }
   }

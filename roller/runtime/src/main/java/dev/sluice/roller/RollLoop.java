@@ -1,15 +1,15 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.BlockedNode;
-import dev.sluice.planner.HaltReason;
-import dev.sluice.planner.MaintenanceWindow;
-import dev.sluice.planner.NodeAssessment;
-import dev.sluice.planner.NodeAssessment.Awaited;
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.RollDecision;
-import dev.sluice.planner.RollHistory;
-import dev.sluice.planner.RollPolicy;
-import dev.sluice.planner.WaitReason;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeAssessment.RestartStatus;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.WaitReason;
+import dev.sluice.planner.policy.MaintenanceWindow;
+import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
@@ -28,193 +28,200 @@ import java.util.stream.Collectors;
  */
 public final class RollLoop {
 
-  private final Observer observer;
-  private final Actuator actuator;
-  private final Journal journal;
+  private final RollObserver observer;
+  private final RollExecutor executor;
+  private final RollJournal journal;
   private final RollListener listener;
-  private final LoopSettings settings;
-  private final ExternalRestartDetector otherHands;
+  private final RollLoopConfig config;
+  private final ExternalRestartDetector externalRestartDetector;
   private final Set<Integer> electedSinceRestart = new HashSet<>();
-  private final CountDownLatch stop = new CountDownLatch(1);
-  private volatile String whyStop = "";
+  private final CountDownLatch stopLatch = new CountDownLatch(1);
+  private volatile String stopReason = "";
 
   public RollLoop(
-      Observer observer,
-      Actuator actuator,
-      Journal journal,
+      RollObserver observer,
+      RollExecutor executor,
+      RollJournal journal,
       RollListener listener,
-      LoopSettings settings) {
+      RollLoopConfig config) {
     this.observer = observer;
-    this.actuator = actuator;
+    this.executor = executor;
     this.journal = journal;
     this.listener = listener;
-    this.settings = settings;
-    this.otherHands = new ExternalRestartDetector(settings.quiet());
+    this.config = config;
+    this.externalRestartDetector = new ExternalRestartDetector(config.externalRestartCooldown());
   }
 
   /** Stops the roll once the current batch has completed. */
-  public void stopAfterBatch(String why) {
-    whyStop = why;
-    stop.countDown();
+  public void stopAfterBatch(String reason) {
+    stopReason = reason;
+    stopLatch.countDown();
   }
 
   /**
    * Runs until the roll finishes, halts or is stopped.
    *
-   * @param remembered the history recovered from the journal
+   * @param initialHistory the history recovered from the journal
    * @throws java.io.UncheckedIOException if the journal cannot be written; no further action is
    *     executed
    */
-  public RollOutcome run(RollHistory remembered, RollPolicy policy) throws InterruptedException {
-    RollHistory memory = remembered.withManagedConfigs(journal.managedConfigs());
+  public RollOutcome run(RollHistory initialHistory, RollPolicy policy)
+      throws InterruptedException {
+    RollHistory history = initialHistory.withManagedConfigs(journal.managedConfigs());
     while (true) {
-      long began = System.nanoTime();
-      Observation look = look(memory, policy);
-      RollDecision plan = Planner.next(look.view(), memory, policy);
-      foretell(look, memory, policy);
-      listener.decided(look, plan);
-      giveBackLeadership(look, plan);
-      if (!(plan instanceof RollDecision.Act)) {
-        maybeSaveManagedConfigs(memory.after(plan));
+      long startNanos = System.nanoTime();
+      Observation observation = observe(history, policy);
+      RollDecision decision = Planner.decide(observation.snapshot(), history, policy);
+      publishPlan(observation, history, policy);
+      listener.onDecision(observation, decision);
+      maybeElectPreferredLeaders(observation, decision);
+      if (!(decision instanceof RollDecision.Execute)) {
+        maybeSaveManagedConfigs(history.after(decision));
       }
-      switch (plan) {
+      switch (decision) {
         case RollDecision.Done done -> {
-          return ended(new RollOutcome.Finished(done), plan.at());
+          return complete(new RollOutcome.Finished(done), decision.time());
         }
         case RollDecision.Halt halt -> {
-          return ended(new RollOutcome.Halted(halt, lastWords(halt.why())), plan.at());
+          return complete(
+              new RollOutcome.Halted(halt, collectLogTails(halt.reason())), decision.time());
         }
-        case RollDecision.Hold hold when mayStop(hold) && stops(plan.at()) -> {
-          return ended(new RollOutcome.Stopped(whyStop), plan.at());
+        case RollDecision.Wait hold when canStop(hold) && shouldStop(decision.time()) -> {
+          return complete(new RollOutcome.Stopped(stopReason), decision.time());
         }
-        case RollDecision.Hold hold -> {
-          memory = memory.after(hold);
-          pause(began);
+        case RollDecision.Wait hold -> {
+          history = history.after(hold);
+          awaitNextPoll(startNanos);
         }
-        case RollDecision.Act _ when stops(plan.at()) -> {
-          return ended(new RollOutcome.Stopped(whyStop), plan.at());
+        case RollDecision.Execute _ when shouldStop(decision.time()) -> {
+          return complete(new RollOutcome.Stopped(stopReason), decision.time());
         }
-        case RollDecision.Act act -> {
-          if (mayStillAct(act, memory, policy)) {
-            memory = act(act, memory);
+        case RollDecision.Execute batch -> {
+          if (recheck(batch, history, policy)) {
+            history = executeBatch(batch, history);
           } else {
-            pause(began);
+            awaitNextPoll(startNanos);
           }
         }
       }
     }
   }
 
-  private void foretell(Observation look, RollHistory memory, RollPolicy policy) {
-    listener.foresaw(() -> Planner.forecast(look.view(), memory, policy));
+  private void publishPlan(Observation observation, RollHistory history, RollPolicy policy) {
+    listener.onPlan(() -> Planner.plan(observation.snapshot(), history, policy));
   }
 
-  private Observation look(RollHistory memory, RollPolicy policy) throws InterruptedException {
-    long began = System.nanoTime();
-    Observation look = observer.look(memory, policy);
-    listener.looked(Duration.ofNanos(System.nanoTime() - began));
-    return look.with(otherHands.look(look.view(), memory));
+  private Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException {
+    long startNanos = System.nanoTime();
+    Observation observation = observer.observe(history, policy);
+    listener.onObservation(Duration.ofNanos(System.nanoTime() - startNanos));
+    return observation.withSnapshot(
+        externalRestartDetector.detect(observation.snapshot(), history));
   }
 
   /**
    * Returns whether a fresh observation still allows the batch. A dropped batch is not added to the
    * history.
    */
-  private boolean mayStillAct(RollDecision.Act act, RollHistory memory, RollPolicy policy)
+  private boolean recheck(RollDecision.Execute batch, RollHistory history, RollPolicy policy)
       throws InterruptedException {
-    Observation fresh = look(memory, policy);
+    Observation fresh = observe(history, policy);
     // The observation can take long enough for a stop request or a deadline to intervene.
-    Instant now = fresh.view().now();
-    if (fresh.view().anotherRoll().isPresent()
-        || !MaintenanceWindow.permits(policy.windows(), now)) {
+    Instant now = fresh.snapshot().now();
+    if (fresh.snapshot().concurrentRoll().isPresent()
+        || !MaintenanceWindow.permits(policy.maintenanceWindows(), now)) {
       return false;
     }
-    List<BlockedNode> objections = Planner.recheck(act, fresh.view(), memory, policy);
-    if (!objections.isEmpty()) {
-      listener.dropped(act, objections);
+    List<BlockedNode> blockedNodes = Planner.recheck(batch, fresh.snapshot(), history, policy);
+    if (!blockedNodes.isEmpty()) {
+      listener.onBatchDropped(batch, blockedNodes);
     }
-    return objections.isEmpty() && !stops(now);
+    return blockedNodes.isEmpty() && !shouldStop(now);
   }
 
-  private RollHistory act(RollDecision.Act act, RollHistory before) throws InterruptedException {
-    RollHistory after = before.after(act);
+  private RollHistory executeBatch(RollDecision.Execute batch, RollHistory before)
+      throws InterruptedException {
+    RollHistory after = before.after(batch);
     maybeSaveManagedConfigs(after);
-    journal.intends(act, before, after);
-    electedSinceRestart.removeAll(act.targets().keySet());
-    listener.acting(act);
-    listener.acted(act, actuator.perform(act));
+    journal.appendBatch(batch, before, after);
+    electedSinceRestart.removeAll(batch.targets().keySet());
+    listener.onBatchStarted(batch);
+    listener.onBatchExecuted(batch, executor.execute(batch));
     return after;
   }
 
-  private void maybeSaveManagedConfigs(RollHistory memory) {
-    if (!memory.managedConfigs().equals(journal.managedConfigs())) {
-      journal.saveManagedConfigs(memory.managedConfigs());
+  private void maybeSaveManagedConfigs(RollHistory history) {
+    if (!history.managedConfigs().equals(journal.managedConfigs())) {
+      journal.saveManagedConfigs(history.managedConfigs());
     }
   }
 
   /** Moves leadership back to brokers that have just returned from a restart. */
-  private void giveBackLeadership(Observation look, RollDecision plan) throws InterruptedException {
-    Set<Integer> back =
-        plan.servers().stream()
-            .filter(server -> server.awaited() == Awaited.RETURNED && server.broker())
-            .map(NodeAssessment::server)
+  private void maybeElectPreferredLeaders(Observation observation, RollDecision decision)
+      throws InterruptedException {
+    Set<Integer> returnedBrokers =
+        decision.nodes().stream()
+            .filter(node -> node.restartStatus() == RestartStatus.COMPLETED && node.isBroker())
+            .map(NodeAssessment::nodeId)
             .filter(id -> !electedSinceRestart.contains(id))
             .collect(Collectors.toSet());
     // A node is reported as returned again whenever the next plan is dropped.
-    electedSinceRestart.addAll(back);
-    List<Observation.Astray> theirs =
-        look.astray().stream().filter(each -> back.contains(each.preferred())).toList();
-    if (!theirs.isEmpty()) {
-      actuator.electPreferred(theirs);
+    electedSinceRestart.addAll(returnedBrokers);
+    List<Observation.NonPreferredLeader> partitions =
+        observation.nonPreferredLeaders().stream()
+            .filter(partition -> returnedBrokers.contains(partition.preferredReplica()))
+            .toList();
+    if (!partitions.isEmpty()) {
+      executor.electPreferredLeaders(partitions);
     }
   }
 
   /** Defers a stop until restarted nodes have returned. */
-  private static boolean mayStop(RollDecision.Hold hold) {
-    return !(hold.why() instanceof WaitReason.AwaitingReturn);
+  private static boolean canStop(RollDecision.Wait hold) {
+    return !(hold.reason() instanceof WaitReason.RestartInProgress);
   }
 
-  private boolean stops(Instant now) {
-    if (stop.getCount() == 0) {
+  private boolean shouldStop(Instant now) {
+    if (stopLatch.getCount() == 0) {
       return true;
     }
-    if (settings.until().isPresent() && !now.isBefore(settings.until().get())) {
-      whyStop = "it is " + settings.until().get() + ", until when it was to act";
+    if (config.deadline().isPresent() && !now.isBefore(config.deadline().get())) {
+      stopReason = "it is " + config.deadline().get() + ", until when it was to act";
       return true;
     }
     return false;
   }
 
-  private void pause(long began) throws InterruptedException {
-    Duration took = Duration.ofNanos(System.nanoTime() - began);
-    Duration pause = took.compareTo(settings.pause()) > 0 ? took : settings.pause();
-    if (stop.getCount() == 0) {
-      Thread.sleep(pause);
+  private void awaitNextPoll(long startNanos) throws InterruptedException {
+    Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+    Duration delay = elapsed.compareTo(config.pollInterval()) > 0 ? elapsed : config.pollInterval();
+    if (stopLatch.getCount() == 0) {
+      Thread.sleep(delay);
     } else {
-      boolean _ = stop.await(pause.toMillis(), TimeUnit.MILLISECONDS);
+      boolean _ = stopLatch.await(delay.toMillis(), TimeUnit.MILLISECONDS);
     }
   }
 
-  private SortedMap<Integer, List<String>> lastWords(HaltReason why) {
-    SortedMap<Integer, List<String>> words = new TreeMap<>();
-    switch (why) {
-      case HaltReason.DidNotComeBack(int server, _, _) ->
-          words.put(server, actuator.lastWords(server));
-      case HaltReason.DownAndCurrent(int server, _) ->
-          words.put(server, actuator.lastWords(server));
+  private SortedMap<Integer, List<String>> collectLogTails(HaltReason reason) {
+    SortedMap<Integer, List<String>> logTails = new TreeMap<>();
+    switch (reason) {
+      case HaltReason.RestartTimedOut(int nodeId, _, _) ->
+          logTails.put(nodeId, executor.logTail(nodeId));
+      case HaltReason.UpToDateNodeDown(int nodeId, _) ->
+          logTails.put(nodeId, executor.logTail(nodeId));
       case HaltReason.MissingAcls _,
-          HaltReason.Loop _,
+          HaltReason.RestartLoop _,
           HaltReason.TooManyRestarts _,
           HaltReason.TooManyReconfigurations _,
           HaltReason.ConfigRejected _,
-          HaltReason.NothingMoved _ -> {}
+          HaltReason.BlockedTimeout _ -> {}
     }
-    return words;
+    return logTails;
   }
 
-  private RollOutcome ended(RollOutcome outcome, Instant at) {
-    journal.ended(outcome, at);
-    listener.ended(outcome);
+  private RollOutcome complete(RollOutcome outcome, Instant at) {
+    journal.appendOutcome(outcome, at);
+    listener.onRollEnded(outcome);
     return outcome;
   }
 }

@@ -1,6 +1,6 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.model.RollDecision;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -10,7 +10,7 @@ import java.util.TreeMap;
 public sealed interface RollOutcome {
 
   /** Returns a one-sentence description. */
-  String sentence();
+  String message();
 
   /** Returns the stable identifier used in the journal and in metrics. */
   String label();
@@ -18,8 +18,8 @@ public sealed interface RollOutcome {
   /** No actions remain. */
   record Finished(RollDecision.Done done) implements RollOutcome {
     @Override
-    public String sentence() {
-      return done.sentence();
+    public String message() {
+      return done.message();
     }
 
     @Override
@@ -31,17 +31,17 @@ public sealed interface RollOutcome {
   /**
    * The roll could not continue safely.
    *
-   * @param lastWords the log tails of the nodes that caused the halt, by node ID
+   * @param logTails the log tails of the nodes that caused the halt, by node ID
    */
-  record Halted(RollDecision.Halt halt, SortedMap<Integer, List<String>> lastWords)
+  record Halted(RollDecision.Halt halt, SortedMap<Integer, List<String>> logTails)
       implements RollOutcome {
     public Halted {
-      lastWords = Collections.unmodifiableSortedMap(new TreeMap<>(lastWords));
+      logTails = Collections.unmodifiableSortedMap(new TreeMap<>(logTails));
     }
 
     @Override
-    public String sentence() {
-      return halt.sentence();
+    public String message() {
+      return halt.message();
     }
 
     @Override
@@ -51,10 +51,10 @@ public sealed interface RollOutcome {
   }
 
   /** The roll stopped on request or at its deadline, and can be resumed. */
-  record Stopped(String why) implements RollOutcome {
+  record Stopped(String reason) implements RollOutcome {
     @Override
-    public String sentence() {
-      return "stopped: " + why;
+    public String message() {
+      return "stopped: " + reason;
     }
 
     @Override

@@ -1,6 +1,6 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.RollStage;
+import dev.sluice.planner.model.RollStage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -11,44 +11,45 @@ import java.util.Optional;
  * A summary of a roll so far.
  *
  * @param batches the batches in execution order
- * @param waited the time spent waiting, by reason
- * @param starved partitions observed below min ISR whose replication factor exceeds min ISR
- * @param longestLook the duration of the slowest observation
+ * @param waitTimes the time spent waiting, by reason
+ * @param underMinIsr partitions observed below min ISR whose replication factor exceeds min ISR
+ * @param maxObservationTime the duration of the slowest observation
  */
 public record RollReport(
-    Instant began,
-    Instant at,
+    Instant startedAt,
+    Instant updatedAt,
     List<Batch> batches,
-    Map<String, Duration> waited,
-    List<String> starved,
-    Duration longestLook) {
+    Map<String, Duration> waitTimes,
+    List<String> underMinIsr,
+    Duration maxObservationTime) {
 
   public RollReport {
     batches = List.copyOf(batches);
-    starved = List.copyOf(starved);
+    underMinIsr = List.copyOf(underMinIsr);
   }
 
   /**
    * Actions that were executed together.
    *
-   * @param servers the actions, ordered by node ID
+   * @param actions the actions, ordered by node ID
    */
-  public record Batch(Instant at, RollStage stage, List<Action> servers) {
+  public record Batch(Instant startedAt, RollStage stage, List<NodeAction> actions) {
     public Batch {
-      servers = List.copyOf(servers);
+      actions = List.copyOf(actions);
     }
   }
 
   /**
    * An action on one node.
    *
-   * @param took the time until the node was ready again; empty until then, and for config updates
+   * @param duration the time until the node was ready again; empty until then, and for config
+   *     updates
    * @param failure the error from the platform or Kafka, if any
    */
-  public record Action(
-      int server, String what, Optional<Duration> took, Optional<String> failure) {}
+  public record NodeAction(
+      int nodeId, String description, Optional<Duration> duration, Optional<String> failure) {}
 
-  public Duration lasting() {
-    return Duration.between(began, at);
+  public Duration duration() {
+    return Duration.between(startedAt, updatedAt);
   }
 }

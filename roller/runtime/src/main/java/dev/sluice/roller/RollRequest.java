@@ -12,20 +12,20 @@ import java.util.TreeSet;
  * @param requestedAt nodes started after this time already satisfy the request
  * @param reason the reason to restart nodes that are up to date; empty to apply pending changes
  *     only
- * @param servers the nodes to roll; empty for all
+ * @param nodeIds the nodes to roll; empty for all
  */
-public record RollRequest(Instant requestedAt, Optional<String> reason, Set<Integer> servers) {
+public record RollRequest(Instant requestedAt, Optional<String> reason, Set<Integer> nodeIds) {
 
   public RollRequest {
-    servers = Collections.unmodifiableSet(new TreeSet<>(servers));
+    nodeIds = Collections.unmodifiableSet(new TreeSet<>(nodeIds));
   }
 
   /** Returns whether two requests are equal apart from their time. */
-  public boolean asksTheSameAs(RollRequest other) {
-    return reason.equals(other.reason) && servers.equals(other.servers);
+  public boolean isEquivalentTo(RollRequest other) {
+    return reason.equals(other.reason) && nodeIds.equals(other.nodeIds);
   }
 
-  public boolean includes(int server) {
-    return servers.isEmpty() || servers.contains(server);
+  public boolean includes(int nodeId) {
+    return nodeIds.isEmpty() || nodeIds.contains(nodeId);
   }
 }

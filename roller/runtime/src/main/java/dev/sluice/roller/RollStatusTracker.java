@@ -1,13 +1,13 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.BlockedNode;
-import dev.sluice.planner.NodeAssessment;
-import dev.sluice.planner.NodeAssessment.Awaited;
-import dev.sluice.planner.RollDecision;
-import dev.sluice.planner.RollPlan;
-import dev.sluice.planner.WaitReason;
-import dev.sluice.roller.RollReport.Action;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeAssessment.RestartStatus;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.model.WaitReason;
 import dev.sluice.roller.RollReport.Batch;
+import dev.sluice.roller.RollReport.NodeAction;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -23,190 +23,196 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the progress and current status of a roll.
  *
- * <p>Updated on the roll thread. {@link #current} may be called from any thread.
+ * <p>Updated on the roll thread. {@link #status} may be called from any thread.
  */
 public final class RollStatusTracker implements RollListener {
 
-  private static final int BATCHES_MAX = 10_000;
+  private static final int MAX_BATCHES = 10_000;
 
-  private static final int WAITED_MAX = 50;
+  private static final int MAX_WAIT_REASONS = 50;
 
   private final List<Batch> batches = new ArrayList<>();
-  private final Map<Integer, Instant> outstanding = new LinkedHashMap<>();
-  private final Map<String, Duration> waited = new LinkedHashMap<>();
-  private final Set<String> starved = new LinkedHashSet<>();
-  private @Nullable Instant began;
-  private @Nullable Instant before;
-  private String waitingFor = "";
-  private Supplier<Optional<RollPlan>> ahead = Optional::empty;
-  private Duration longestLook = Duration.ZERO;
-  private volatile @Nullable Current current;
+  private final Map<Integer, Instant> pendingSince = new LinkedHashMap<>();
+  private final Map<String, Duration> waitTimes = new LinkedHashMap<>();
+  private final Set<String> underMinIsr = new LinkedHashSet<>();
+  private @Nullable Instant startedAt;
+  private @Nullable Instant lastDecisionAt;
+  private String waitReason = "";
+  private Supplier<Optional<RollPlan>> planSupplier = Optional::empty;
+  private Duration maxObservationTime = Duration.ZERO;
+  private volatile @Nullable Status status;
 
   /**
    * The current status of a roll.
    *
-   * @param plan the latest decision
+   * @param decision the latest decision
    * @param outcome present once the roll has ended
-   * @param ahead the plan for the rest of the roll, computed on first use
+   * @param planSupplier the plan for the rest of the roll, computed on first use
    */
-  public record Current(
-      RollDecision plan,
+  public record Status(
+      RollDecision decision,
       RollReport report,
       Optional<RollOutcome> outcome,
-      Supplier<Optional<RollPlan>> ahead) {}
+      Supplier<Optional<RollPlan>> planSupplier) {}
 
   /** Computes the plan on first use and caches it. */
-  private static final class Once implements Supplier<Optional<RollPlan>> {
+  private static final class LazyPlan implements Supplier<Optional<RollPlan>> {
 
-    private final Supplier<RollPlan> ahead;
-    private @Nullable RollPlan forecast;
+    private final Supplier<RollPlan> planSupplier;
+    private @Nullable RollPlan plan;
 
-    private Once(Supplier<RollPlan> ahead) {
-      this.ahead = ahead;
+    private LazyPlan(Supplier<RollPlan> planSupplier) {
+      this.planSupplier = planSupplier;
     }
 
     @Override
     public synchronized Optional<RollPlan> get() {
-      forecast = forecast == null ? ahead.get() : forecast;
-      return Optional.of(forecast);
+      plan = plan == null ? planSupplier.get() : plan;
+      return Optional.of(plan);
     }
   }
 
   /** Returns the current status, or empty before the first decision. */
-  public Optional<Current> current() {
-    return Optional.ofNullable(current);
+  public Optional<Status> status() {
+    return Optional.ofNullable(status);
   }
 
   @Override
-  public void looked(Duration took) {
-    longestLook = took.compareTo(longestLook) > 0 ? took : longestLook;
+  public void onObservation(Duration duration) {
+    maxObservationTime = duration.compareTo(maxObservationTime) > 0 ? duration : maxObservationTime;
   }
 
   @Override
-  public void foresaw(Supplier<RollPlan> told) {
-    ahead = new Once(told);
+  public void onPlan(Supplier<RollPlan> supplier) {
+    planSupplier = new LazyPlan(supplier);
   }
 
   @Override
-  public void decided(Observation look, RollDecision plan) {
-    Instant now = plan.at();
-    began = began == null ? now : began;
-    waitedUntil(now);
-    look.starving().stream()
-        .limit(Math.max(0, Observation.STARVING_MAX - starved.size()))
-        .forEach(starved::add);
-    for (NodeAssessment server : plan.servers()) {
-      if (server.awaited() == Awaited.RETURNED) {
-        returned(server.server(), now);
+  public void onDecision(Observation observation, RollDecision decision) {
+    Instant now = decision.time();
+    startedAt = startedAt == null ? now : startedAt;
+    recordWaitTime(now);
+    observation.underMinIsr().stream()
+        .limit(Math.max(0, Observation.MAX_UNDER_MIN_ISR - underMinIsr.size()))
+        .forEach(underMinIsr::add);
+    for (NodeAssessment node : decision.nodes()) {
+      if (node.restartStatus() == RestartStatus.COMPLETED) {
+        onNodeReturned(node.nodeId(), now);
       }
     }
-    waitingFor = plan instanceof RollDecision.Hold hold ? said(hold.why()) : "";
-    tell(plan, Optional.empty());
+    waitReason = decision instanceof RollDecision.Wait hold ? describe(hold.reason()) : "";
+    publish(decision, Optional.empty());
   }
 
   @Override
-  public void dropped(RollDecision.Act act, List<BlockedNode> objections) {
-    waitingFor = "a second look spoke against it: " + objections.getFirst().sentence();
+  public void onBatchDropped(RollDecision.Execute batch, List<BlockedNode> blockedNodes) {
+    waitReason = "a second look spoke against it: " + blockedNodes.getFirst().message();
   }
 
   @Override
-  public void acting(RollDecision.Act act) {
-    List<Action> actions = new ArrayList<>();
-    act.targets()
+  public void onBatchStarted(RollDecision.Execute batch) {
+    List<NodeAction> actions = new ArrayList<>();
+    batch
+        .targets()
         .forEach(
-            (id, need) -> {
-              actions.add(new Action(id, need.sentence(), Optional.empty(), Optional.empty()));
-              outstanding.put(id, act.at());
+            (id, action) -> {
+              actions.add(new NodeAction(id, action.message(), Optional.empty(), Optional.empty()));
+              pendingSince.put(id, batch.time());
             });
-    if (batches.size() < BATCHES_MAX) {
-      batches.add(new Batch(act.at(), act.stage(), actions));
+    if (batches.size() < MAX_BATCHES) {
+      batches.add(new Batch(batch.time(), batch.stage(), actions));
     }
-    tell(act, Optional.empty());
+    publish(batch, Optional.empty());
   }
 
   @Override
-  public void acted(RollDecision.Act act, List<Actuator.Performed> performed) {
-    for (Actuator.Performed each : performed) {
-      each.failure()
+  public void onBatchExecuted(RollDecision.Execute batch, List<RollExecutor.ActionResult> results) {
+    for (RollExecutor.ActionResult result : results) {
+      result
+          .failure()
           .ifPresent(
-              why ->
-                  change(
-                      each.server(),
+              reason ->
+                  updateLastAction(
+                      result.nodeId(),
                       action ->
-                          new Action(
-                              action.server(), action.what(), action.took(), Optional.of(why))));
+                          new NodeAction(
+                              action.nodeId(),
+                              action.description(),
+                              action.duration(),
+                              Optional.of(reason))));
     }
-    tell(act, Optional.empty());
+    publish(batch, Optional.empty());
   }
 
   @Override
-  public void ended(RollOutcome outcome) {
-    Current last = current;
+  public void onRollEnded(RollOutcome outcome) {
+    Status last = status;
     if (last != null) {
-      tell(last.plan(), Optional.of(outcome));
+      publish(last.decision(), Optional.of(outcome));
     }
   }
 
-  private void returned(int server, Instant now) {
-    Instant acted = outstanding.remove(server);
-    if (acted != null) {
-      Duration took = Duration.between(acted, now);
-      change(
-          server,
+  private void onNodeReturned(int nodeId, Instant now) {
+    Instant actionTime = pendingSince.remove(nodeId);
+    if (actionTime != null) {
+      Duration duration = Duration.between(actionTime, now);
+      updateLastAction(
+          nodeId,
           action ->
-              new Action(action.server(), action.what(), Optional.of(took), action.failure()));
+              new NodeAction(
+                  action.nodeId(), action.description(), Optional.of(duration), action.failure()));
     }
   }
 
-  private void change(int server, java.util.function.UnaryOperator<Action> change) {
+  private void updateLastAction(int nodeId, java.util.function.UnaryOperator<NodeAction> update) {
     for (int i = batches.size() - 1; i >= 0; i--) {
       Batch batch = batches.get(i);
-      if (batch.servers().stream().anyMatch(action -> action.server() == server)) {
-        List<Action> changed =
-            batch.servers().stream()
-                .map(action -> action.server() == server ? change.apply(action) : action)
+      if (batch.actions().stream().anyMatch(action -> action.nodeId() == nodeId)) {
+        List<NodeAction> updated =
+            batch.actions().stream()
+                .map(action -> action.nodeId() == nodeId ? update.apply(action) : action)
                 .toList();
-        batches.set(i, new Batch(batch.at(), batch.stage(), changed));
+        batches.set(i, new Batch(batch.startedAt(), batch.stage(), updated));
         return;
       }
     }
   }
 
-  private void waitedUntil(Instant now) {
-    if (before != null
-        && !waitingFor.isEmpty()
-        && (waited.containsKey(waitingFor) || waited.size() < WAITED_MAX)) {
-      waited.merge(waitingFor, Duration.between(before, now), Duration::plus);
+  private void recordWaitTime(Instant now) {
+    if (lastDecisionAt != null
+        && !waitReason.isEmpty()
+        && (waitTimes.containsKey(waitReason) || waitTimes.size() < MAX_WAIT_REASONS)) {
+      waitTimes.merge(waitReason, Duration.between(lastDecisionAt, now), Duration::plus);
     }
-    before = now;
+    lastDecisionAt = now;
   }
 
   /**
    * Describes a wait reason without details that change between observations, so that it can serve
    * as a key.
    */
-  private static String said(WaitReason why) {
-    return switch (why) {
-      case WaitReason.AwaitingReturn(List<NodeAssessment> servers) ->
+  private static String describe(WaitReason reason) {
+    return switch (reason) {
+      case WaitReason.RestartInProgress(List<NodeAssessment> nodes) ->
           "the return of "
-              + String.join(", ", servers.stream().map(each -> "server " + each.server()).toList());
-      case WaitReason.EverythingBlocked(List<BlockedNode> blocked) ->
-          blocked.stream().findFirst().map(BlockedNode::sentence).orElse("nothing is allowed");
+              + String.join(", ", nodes.stream().map(node -> "server " + node.nodeId()).toList());
+      case WaitReason.AllBlocked(List<BlockedNode> blocked) ->
+          blocked.stream().findFirst().map(BlockedNode::message).orElse("nothing is allowed");
       case WaitReason.OutOfWindow _ -> "a maintenance window";
-      case WaitReason.AnotherRoll(String who) -> who;
+      case WaitReason.ConcurrentRoll(String description) -> description;
     };
   }
 
-  private void tell(RollDecision plan, Optional<RollOutcome> outcome) {
-    Instant from = began == null ? plan.at() : began;
+  private void publish(RollDecision decision, Optional<RollOutcome> outcome) {
+    Instant start = startedAt == null ? decision.time() : startedAt;
     var report =
         new RollReport(
-            from,
-            plan.at(),
+            start,
+            decision.time(),
             batches,
-            new LinkedHashMap<>(waited),
-            List.copyOf(starved),
-            longestLook);
-    current = new Current(plan, report, outcome, ahead);
+            new LinkedHashMap<>(waitTimes),
+            List.copyOf(underMinIsr),
+            maxObservationTime);
+    status = new Status(decision, report, outcome, planSupplier);
   }
 }

@@ -3,14 +3,14 @@ package dev.sluice.roller;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.planner.ManagedConfigs;
-import dev.sluice.planner.NodeHistory;
-import dev.sluice.planner.RestartProgress;
-import dev.sluice.planner.RestartReason;
-import dev.sluice.planner.RollHistory;
-import dev.sluice.planner.RollPolicy;
 import dev.sluice.planner.config.ManagedConfig;
-import dev.sluice.planner.snapshot.PlatformStatus.Kind;
+import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.history.NodeHistory;
+import dev.sluice.planner.history.RestartProgress;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RestartReason;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,12 +31,12 @@ import org.junit.jupiter.api.io.TempDir;
 @DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
 class FileJournalTest {
 
-  private static final Instant AT = Instant.parse("2026-01-01T00:00:00.123456789Z");
+  private static final Instant NOW = Instant.parse("2026-01-01T00:00:00.123456789Z");
 
-  @TempDir private Path folder;
+  @TempDir private Path dir;
 
   private Path file() {
-    return folder.resolve("journal.jsonl");
+    return dir.resolve("journal.jsonl");
   }
 
   @Test
@@ -46,29 +46,29 @@ class FileJournalTest {
       journal.saveManagedConfigs(configs);
     }
     try (var journal = FileJournal.open(file())) {
-      journal.asked(new RollRequest(AT, Optional.empty(), Set.of()));
+      journal.appendRequest(new RollRequest(NOW, Optional.empty(), Set.of()));
       assertThat(journal.managedConfigs()).isEqualTo(configs);
     }
   }
 
   @Test
-  void everything_that_is_remembered_survives_the_way_through_json() {
+  void shouldRoundTripHistoryThroughJson() {
     List<RestartReason> reasons =
         List.of(
-            new RestartReason.RevisionDiffers("a", "b"),
-            new RestartReason.KeysDiffer(List.of("x", "y")),
-            new RestartReason.ChangeHadNoEffect(List.of("z")),
-            new RestartReason.Asked(Kind.CERTIFICATE, "ca", AT),
-            new RestartReason.DoesNotServe("silent"));
+            new RestartReason.RevisionChanged("a", "b"),
+            new RestartReason.StaticConfigChanged(List.of("x", "y")),
+            new RestartReason.ReconfigurationFailed(List.of("z")),
+            new RestartReason.Requested(RestartTrigger.CERTIFICATE, "ca", NOW),
+            new RestartReason.NotServing("silent"));
     var full =
         new NodeHistory(
-            Optional.of(new NodeHistory.Outstanding(AT, Optional.of(AT), reasons, 7)),
+            Optional.of(new NodeHistory.PendingRestart(NOW, Optional.of(NOW), reasons, 7)),
             new TreeMap<>(Map.of("Asked BY_HAND", 2)),
             reasons,
             3,
-            Optional.of(AT),
-            Optional.of(new RestartProgress(2, Long.MAX_VALUE, AT)),
-            Optional.of(AT),
+            Optional.of(NOW),
+            Optional.of(new RestartProgress(2, Long.MAX_VALUE, NOW)),
+            Optional.of(NOW),
             4,
             Duration.ofMillis(12_345));
     var empty =
@@ -82,35 +82,35 @@ class FileJournalTest {
             Optional.empty(),
             0,
             Duration.ZERO);
-    var memory =
+    var history =
         new RollHistory(
             new TreeMap<Integer, NodeHistory>(Map.of(1, full, 2, empty)),
-            Optional.of(AT),
-            Optional.of(AT));
+            Optional.of(NOW),
+            Optional.of(NOW));
 
-    var changes = MemoryJson.changes(RollHistory.EMPTY, memory);
+    var delta = RollHistoryCodec.encodeDelta(RollHistory.EMPTY, history);
 
-    assertThat(MemoryJson.laidOver(RollHistory.EMPTY, changes)).isEqualTo(memory);
-    assertThat(MemoryJson.changes(memory, memory).path("servers")).isEmpty();
+    assertThat(RollHistoryCodec.applyDelta(RollHistory.EMPTY, delta)).isEqualTo(history);
+    assertThat(RollHistoryCodec.encodeDelta(history, history).path("servers")).isEmpty();
   }
 
   @Test
-  void a_torn_last_line_is_cut_away_and_the_rest_counts() throws IOException {
-    var request = new RollRequest(AT, Optional.of("a test"), Set.of(3));
+  void shouldTruncatePartialLastLine() throws IOException {
+    var request = new RollRequest(NOW, Optional.of("a test"), Set.of(3));
     try (var journal = FileJournal.open(file())) {
-      journal.asked(request);
+      journal.appendRequest(request);
     }
     Files.writeString(file(), "{\"kind\":\"ended\",\"how\":\"fin", StandardOpenOption.APPEND);
 
     try (var journal = FileJournal.open(file())) {
-      assertThat(journal.unfinished().orElseThrow().request()).isEqualTo(request);
-      journal.asked(request);
+      assertThat(journal.unfinishedRoll().orElseThrow().request()).isEqualTo(request);
+      journal.appendRequest(request);
     }
     assertThat(Files.readAllLines(file())).hasSize(2);
   }
 
   @Test
-  void a_line_that_is_broken_in_the_middle_is_not_passed_over() throws IOException {
+  void shouldRejectCorruptLineBeforeEnd() throws IOException {
     Files.writeString(file(), "{\"kind\":\n{\"kind\":\"asked\"}\n");
 
     assertThatThrownBy(() -> FileJournal.open(file()))
@@ -119,8 +119,8 @@ class FileJournalTest {
   }
 
   @Test
-  void a_last_line_that_is_whole_and_says_nothing_is_not_passed_over() throws IOException {
-    Files.writeString(file(), "{\"kind\":\"asked\",\"at\":\"%s\"}\n{\"ki\n".formatted(AT));
+  void shouldRejectCompleteButCorruptLastLine() throws IOException {
+    Files.writeString(file(), "{\"kind\":\"asked\",\"at\":\"%s\"}\n{\"ki\n".formatted(NOW));
 
     assertThatThrownBy(() -> FileJournal.open(file()))
         .isInstanceOf(IOException.class)
@@ -128,7 +128,7 @@ class FileJournalTest {
   }
 
   @Test
-  void a_line_without_what_it_should_tell_is_not_passed_over() throws IOException {
+  void shouldRejectEntryWithMissingField() throws IOException {
     Files.writeString(file(), "{\"kind\":\"asked\"}\n");
 
     assertThatThrownBy(() -> FileJournal.open(file()))
@@ -137,26 +137,25 @@ class FileJournalTest {
   }
 
   @Test
-  void whoever_shows_a_journal_does_not_stumble_over_a_line_that_is_being_written()
-      throws IOException {
+  void shouldSkipPartialLastLineWhenReadingEntries() throws IOException {
     Files.writeString(file(), "{\"kind\":\"asked\"}\n{\"kind\":\"en");
-    var read = new ArrayList<String>();
+    var kinds = new ArrayList<String>();
 
-    FileJournal.readLines(file(), line -> read.add(line.path("kind").asText()));
+    FileJournal.readEntries(file(), line -> kinds.add(line.path("kind").asText()));
 
-    assertThat(read).containsExactly("asked");
+    assertThat(kinds).containsExactly("asked");
   }
 
   @Test
-  void a_finished_roll_is_over_and_a_stopped_one_goes_on() throws Exception {
-    var cluster = new ModelCluster();
+  void shouldResumeStoppedRollButNotFinishedRoll() throws Exception {
+    var cluster = new FakeRollCluster();
     try (var journal = FileJournal.open(file())) {
-      journal.asked(cluster.request);
+      journal.appendRequest(cluster.request);
       var loop =
-          new RollLoop(cluster, cluster, journal, new RollListener() {}, LoopSettings.DEFAULT);
+          new RollLoop(cluster, cluster, journal, new RollListener() {}, RollLoopConfig.DEFAULT);
       loop.stopAfterBatch("a test");
       loop.run(RollHistory.EMPTY, RollPolicy.DEFAULT);
-      assertThat(journal.unfinished().orElseThrow().request()).isEqualTo(cluster.request);
+      assertThat(journal.unfinishedRoll().orElseThrow().request()).isEqualTo(cluster.request);
     }
     try (var journal = FileJournal.open(file())) {
       var loop =
@@ -165,12 +164,12 @@ class FileJournalTest {
               cluster,
               journal,
               new RollListener() {},
-              new LoopSettings(Duration.ofMillis(1), Duration.ZERO, Optional.empty()));
-      loop.run(journal.unfinished().orElseThrow().memory(), RollPolicy.DEFAULT);
-      assertThat(journal.unfinished()).isEmpty();
+              new RollLoopConfig(Duration.ofMillis(1), Duration.ZERO, Optional.empty()));
+      loop.run(journal.unfinishedRoll().orElseThrow().history(), RollPolicy.DEFAULT);
+      assertThat(journal.unfinishedRoll()).isEmpty();
     }
     try (var journal = FileJournal.open(file())) {
-      assertThat(journal.unfinished()).isEmpty();
+      assertThat(journal.unfinishedRoll()).isEmpty();
     }
   }
 }

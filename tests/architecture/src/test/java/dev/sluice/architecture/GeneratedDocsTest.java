@@ -13,20 +13,20 @@ import org.junit.jupiter.api.Test;
  */
 class GeneratedDocsTest {
 
-  private static final Path PAGES = Path.of("../..", "docs", "generated");
+  private static final Path DOCS_DIR = Path.of("../..", "docs", "generated");
   private static final String COMMAND =
       "mvn -Pquick -pl tests/architecture -am test -Dtest='GeneratedDocs*' -Dgenerate=true"
           + " -Dsurefire.failIfNoSpecifiedTests=false";
 
   @Test
-  void the_page_of_the_lifecycle_says_what_the_function_does() throws IOException {
-    agrees("lifecycle.md", LifecyclePage.text());
+  void shouldMatchGeneratedLifecyclePage() throws IOException {
+    assertUpToDate("lifecycle.md", LifecyclePageGenerator.render());
   }
 
-  private static void agrees(String page, String text) throws IOException {
-    var file = PAGES.resolve(page);
+  private static void assertUpToDate(String page, String text) throws IOException {
+    var file = DOCS_DIR.resolve(page);
     if (Boolean.getBoolean("generate")) {
-      Files.createDirectories(PAGES);
+      Files.createDirectories(DOCS_DIR);
       Files.writeString(file, text);
     }
     assertThat(Files.exists(file) ? Files.readString(file) : "")

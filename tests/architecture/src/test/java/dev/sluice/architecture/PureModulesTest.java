@@ -14,19 +14,19 @@ import java.util.Set;
 /**
  * Keeps the lifecycle and planner modules free of clocks, randomness, concurrency, logging and I/O.
  */
-@AnalyzeClasses(packages = Product.ROOT, importOptions = Product.class)
+@AnalyzeClasses(packages = ProductionClasses.ROOT_PACKAGE, importOptions = ProductionClasses.class)
 class PureModulesTest {
 
-  private static final String[] PURE = {"dev.sluice.lifecycle..", "dev.sluice.planner.."};
+  private static final String[] PURE_PACKAGES = {"dev.sluice.lifecycle..", "dev.sluice.planner.."};
 
-  private static final Set<String> CLOCKS_AND_CHANCE =
+  private static final Set<String> NONDETERMINISTIC_METHODS =
       Set.of("now", "currentTimeMillis", "nanoTime", "random", "randomUUID", "identityHashCode");
 
   @ArchTest
-  static final ArchRule they_stand_on_the_language_alone =
+  static final ArchRule DEPEND_ONLY_ON_CORE_JDK =
       classes()
           .that()
-          .resideInAnyPackage(PURE)
+          .resideInAnyPackage(PURE_PACKAGES)
           .should()
           .onlyDependOnClassesThat()
           .resideInAnyPackage(
@@ -45,7 +45,7 @@ class PureModulesTest {
           .allowEmptyShould(true);
 
   @ArchTest
-  static final ArchRule lifecycle_and_planner_do_not_know_each_other =
+  static final ArchRule LIFECYCLE_DOES_NOT_DEPEND_ON_PLANNER =
       noClasses()
           .that()
           .resideInAPackage("dev.sluice.lifecycle..")
@@ -55,7 +55,7 @@ class PureModulesTest {
           .allowEmptyShould(true);
 
   @ArchTest
-  static final ArchRule planner_and_lifecycle_do_not_know_each_other =
+  static final ArchRule PLANNER_DOES_NOT_DEPEND_ON_LIFECYCLE =
       noClasses()
           .that()
           .resideInAPackage("dev.sluice.planner..")
@@ -65,10 +65,10 @@ class PureModulesTest {
           .allowEmptyShould(true);
 
   @ArchTest
-  static final ArchRule they_have_no_thread_no_process_no_timer_no_clock =
+  static final ArchRule NO_THREADS_PROCESSES_OR_TIMERS =
       noClasses()
           .that()
-          .resideInAnyPackage(PURE)
+          .resideInAnyPackage(PURE_PACKAGES)
           .should()
           .dependOnClassesThat()
           .haveFullyQualifiedName("java.lang.Thread")
@@ -87,25 +87,25 @@ class PureModulesTest {
           .allowEmptyShould(true);
 
   @ArchTest
-  static final ArchRule they_read_no_clock_and_roll_no_dice =
+  static final ArchRule NO_CLOCKS_OR_RANDOMNESS =
       noClasses()
           .that()
-          .resideInAnyPackage(PURE)
+          .resideInAnyPackage(PURE_PACKAGES)
           .should()
           .accessTargetWhere(
               describe(
                   "reads a clock or chance of the JDK",
                   (JavaAccess<? extends AccessTarget> access) ->
                       access.getTargetOwner().getName().startsWith("java.")
-                          && CLOCKS_AND_CHANCE.contains(access.getTarget().getName())))
+                          && NONDETERMINISTIC_METHODS.contains(access.getTarget().getName())))
           .because("time and chance are inputs")
           .allowEmptyShould(true);
 
   @ArchTest
-  static final ArchRule they_print_nothing =
+  static final ArchRule NO_CONSOLE_OUTPUT =
       noClasses()
           .that()
-          .resideInAnyPackage(PURE)
+          .resideInAnyPackage(PURE_PACKAGES)
           .should()
           .accessField(System.class, "out")
           .orShould()

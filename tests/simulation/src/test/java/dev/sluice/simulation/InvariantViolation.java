@@ -7,8 +7,8 @@ public final class InvariantViolation extends RuntimeException {
 
   private final String invariant;
 
-  public InvariantViolation(String invariant, String found) {
-    super("expected " + invariant + "; found: " + found);
+  public InvariantViolation(String invariant, String details) {
+    super("expected " + invariant + "; found: " + details);
     this.invariant = invariant;
   }
 

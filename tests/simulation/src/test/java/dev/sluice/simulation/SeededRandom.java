@@ -14,23 +14,23 @@ public final class SeededRandom {
   }
 
   /** Returns a value in [0, 1). */
-  public double next() {
+  public double nextDouble() {
     return random.nextDouble();
   }
 
   /** Returns true with probability {@code 1/n}. */
-  public boolean onceIn(int times) {
-    return random.nextInt(times) == 0;
+  public boolean oneIn(int n) {
+    return random.nextInt(n) == 0;
   }
 
   /** Returns a value from {@code min} to {@code max}, inclusive. */
-  public int between(int least, int most) {
-    return random.nextInt(least, most + 1);
+  public int between(int min, int max) {
+    return random.nextInt(min, max + 1);
   }
 
   /** Returns a duration from {@code min} to {@code max} milliseconds, inclusive. */
-  public Duration millis(int least, int most) {
-    return Duration.ofMillis(between(least, most));
+  public Duration durationMs(int min, int max) {
+    return Duration.ofMillis(between(min, max));
   }
 
   /** Returns a random element of a non-empty list. */

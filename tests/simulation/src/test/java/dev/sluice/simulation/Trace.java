@@ -7,22 +7,22 @@ import java.util.List;
 /** Records a hash of a simulation run and its most recent lines. */
 public final class Trace {
 
-  public static final int KEPT_LINES = 80;
+  public static final int MAX_LINES = 80;
 
   private static final long FNV_OFFSET = 0xcbf29ce484222325L;
   private static final long FNV_PRIME = 0x100000001b3L;
 
-  private final Deque<String> last = new ArrayDeque<>();
+  private final Deque<String> lastLines = new ArrayDeque<>();
   private long hash = FNV_OFFSET;
 
-  public void note(String line) {
+  public void append(String line) {
     for (int i = 0; i < line.length(); i++) {
       hash = (hash ^ line.charAt(i)) * FNV_PRIME;
     }
-    if (last.size() == KEPT_LINES) {
-      last.removeFirst();
+    if (lastLines.size() == MAX_LINES) {
+      lastLines.removeFirst();
     }
-    last.addLast(line);
+    lastLines.addLast(line);
   }
 
   /** Returns the FNV-1a hash of all lines as 16 hexadecimal digits. */
@@ -32,6 +32,6 @@ public final class Trace {
 
   /** Returns the most recent lines, oldest first. */
   public List<String> lastLines() {
-    return List.copyOf(last);
+    return List.copyOf(lastLines);
   }
 }

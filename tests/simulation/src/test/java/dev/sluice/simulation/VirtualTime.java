@@ -11,35 +11,36 @@ import java.util.PriorityQueue;
 public final class VirtualTime {
 
   /** Detects simulations that schedule tasks without bound. */
-  public static final int MAX_WAITING = 100_000;
+  public static final int MAX_PENDING_TASKS = 100_000;
 
-  private record Due(Instant at, long order, Runnable what) implements Comparable<Due> {
+  private record ScheduledTask(Instant at, long sequence, Runnable task)
+      implements Comparable<ScheduledTask> {
     @Override
-    public int compareTo(Due other) {
+    public int compareTo(ScheduledTask other) {
       int byTime = at.compareTo(other.at);
-      return byTime != 0 ? byTime : Long.compare(order, other.order);
+      return byTime != 0 ? byTime : Long.compare(sequence, other.sequence);
     }
   }
 
-  private final PriorityQueue<Due> waiting = new PriorityQueue<>();
+  private final PriorityQueue<ScheduledTask> queue = new PriorityQueue<>();
   private Instant now = Instant.parse("2026-01-01T00:00:00Z");
-  private long asked;
+  private long nextSequence;
 
   public Instant now() {
     return now;
   }
 
   /** Schedules a task. If the time has passed, it runs after the tasks that are already due. */
-  public void at(Instant when, Runnable what) {
-    if (waiting.size() == MAX_WAITING) {
+  public void scheduleAt(Instant time, Runnable task) {
+    if (queue.size() == MAX_PENDING_TASKS) {
       throw new IllegalStateException(
-          "expected at most " + MAX_WAITING + " things to wait; the world floods itself");
+          "expected at most " + MAX_PENDING_TASKS + " things to wait; the world floods itself");
     }
-    waiting.add(new Due(when.isBefore(now) ? now : when, asked++, what));
+    queue.add(new ScheduledTask(time.isBefore(now) ? now : time, nextSequence++, task));
   }
 
-  public void after(Duration delay, Runnable what) {
-    at(now.plus(delay), what);
+  public void schedule(Duration delay, Runnable task) {
+    scheduleAt(now.plus(delay), task);
   }
 
   /** Runs all tasks due by {@code end}, then advances the clock to it. */
@@ -52,13 +53,13 @@ public final class VirtualTime {
 
   /** Runs the next task due by {@code end} and returns whether there was one. */
   public boolean runNext(Instant end) {
-    var next = waiting.peek();
+    var next = queue.peek();
     if (next == null || next.at().isAfter(end)) {
       return false;
     }
-    waiting.remove();
+    queue.remove();
     now = next.at();
-    next.what().run();
+    next.task().run();
     return true;
   }
 }

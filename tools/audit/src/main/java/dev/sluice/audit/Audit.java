@@ -1,10 +1,15 @@
 package dev.sluice.audit;
 
+import dev.sluice.audit.client.LogSource;
+import dev.sluice.audit.client.jvm.TopicVerifier;
+import dev.sluice.audit.config.AuditConfig;
+import dev.sluice.audit.config.AuditRunId;
 import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
 import dev.sluice.audit.ledger.ClientLogCollector;
 import dev.sluice.audit.ledger.ClientReport;
+import dev.sluice.audit.ledger.ConsumerLedger;
 import dev.sluice.audit.ledger.IntervalStats;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,42 +22,46 @@ import java.util.function.Consumer;
 /**
  * Runs Kafka clients under load and verifies the records that they produce and consume.
  *
- * <p>Not thread-safe. Call {@link #start}, {@link #awaitWarm}, {@link #enter}, {@link #finish} and
- * {@link #close} in that order.
+ * <p>Not thread-safe. Call {@link #start}, {@link #warmUp}, {@link #enterPhase}, {@link #finish}
+ * and {@link #close} in that order.
  */
 public final class Audit implements AutoCloseable {
 
-  private static final Duration CATCH_UP_LIMIT = Duration.ofSeconds(40);
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(40);
 
-  private final AuditPlan plan;
-  private final RunName run;
-  private final AuditClients crew;
-  private final RunningClients aboard = new RunningClients();
-  private final ClientLogCollector log;
-  private final LogSource.Tap tap;
-  private final List<String> unproven = new ArrayList<>();
+  private final AuditConfig config;
+  private final AuditRunId runId;
+  private final AuditClients auditClients;
+  private final RunningClients runningClients = new RunningClients();
+  private final ClientLogCollector logCollector;
+  private final LogSource.Subscription logSubscription;
+  private final List<String> verificationErrors = new ArrayList<>();
 
-  private Audit(AuditPlan plan, RunName run, LogSource logs) throws InterruptedException {
-    this.plan = plan;
-    this.run = run;
-    log = new ClientLogCollector(RunName.PREFIX);
-    crew = new AuditClients(plan, run);
-    crew.books().forEach(book -> log.register(run.client(book.client()), book.noticed()));
-    tap = logs.listen(log);
+  private Audit(AuditConfig config, AuditRunId runId, LogSource logSource)
+      throws InterruptedException {
+    this.config = config;
+    this.runId = runId;
+    logCollector = new ClientLogCollector(AuditRunId.PREFIX);
+    auditClients = new AuditClients(config, runId);
+    auditClients
+        .ledgers()
+        .forEach(
+            ledger -> logCollector.register(runId.clientId(ledger.client()), ledger.incidents()));
+    logSubscription = logSource.subscribe(logCollector);
   }
 
   /**
-   * Creates the topics. Clients are started by {@link #awaitWarm}.
+   * Creates the topics. Clients are started by {@link #warmUp}.
    *
-   * @param logs the source of the Java clients' log output
+   * @param logSource the source of the Java clients' log output
    * @throws IllegalStateException if the topics cannot be created
    */
-  public static Audit start(AuditPlan plan, LogSource logs) throws InterruptedException {
-    RunName any = RunName.any();
-    RunName run = plan.names().map(any::named).orElse(any);
-    var audit = new Audit(plan, run, logs);
+  public static Audit start(AuditConfig config, LogSource logSource) throws InterruptedException {
+    AuditRunId randomId = AuditRunId.random();
+    AuditRunId runId = config.namespace().map(randomId::withNamespace).orElse(randomId);
+    var audit = new Audit(config, runId, logSource);
     try {
-      audit.crew.makeTopics();
+      audit.auditClients.createTopics();
       return audit;
     } catch (IllegalStateException | InterruptedException e) {
       audit.close();
@@ -62,84 +71,95 @@ public final class Audit implements AutoCloseable {
 
   /** Returns the selected clients that cannot run, each with the reason. */
   public List<String> skipped() {
-    return crew.skipped();
+    return auditClients.skipped();
   }
 
   /**
    * Starts the clients one at a time, ramps up the load and enters the baseline phase.
    *
-   * @param told receives a message for each step
-   * @return the clients that made no progress within {@link AuditPlan#warmLimit}
+   * @param progressListener receives a message for each step
+   * @return the clients that made no progress within {@link AuditConfig#warmUpTimeout}
    */
-  public List<String> awaitWarm(Consumer<String> told) throws InterruptedException {
-    List<String> cold =
-        new WarmUp(crew.berths(), aboard, plan.load(), WarmUp.Bounds.within(plan.warmLimit()), told)
+  public List<String> warmUp(Consumer<String> progressListener) throws InterruptedException {
+    List<String> stalledClients =
+        new WarmUp(
+                auditClients.pendingClients(),
+                runningClients,
+                config.load(),
+                WarmUp.Timeouts.withTotal(config.warmUpTimeout()),
+                progressListener)
             .run();
-    enter(AuditPhase.BASELINE);
-    return cold;
+    enterPhase(AuditPhase.BASELINE);
+    return stalledClients;
   }
 
   /** Attributes subsequent records and incidents to the given phase. */
-  public void enter(AuditPhase window) {
-    crew.books().forEach(book -> book.enter(window));
-    log.nobody().enter(window);
+  public void enterPhase(AuditPhase phase) {
+    auditClients.ledgers().forEach(ledger -> ledger.enterPhase(phase));
+    logCollector.unattributed().enterPhase(phase);
   }
 
   /** Returns the number of records sent by all producers. */
-  public long sent() {
-    return crew.channels().stream().mapToLong(channel -> channel.written().sent()).sum();
+  public long sentCount() {
+    return auditClients.producerTopics().stream()
+        .mapToLong(producerTopic -> producerTopic.produced().sentCount())
+        .sum();
   }
 
   /** Returns the number of incidents of this type across all clients. */
-  public long noticed(AuditMetric measure) {
-    return crew.books().stream()
+  public long incidentCount(AuditMetric metric) {
+    return auditClients.ledgers().stream()
         .mapToLong(
-            book ->
+            ledger ->
                 Arrays.stream(AuditPhase.values())
-                    .mapToLong(window -> book.noticed().count(measure, window))
+                    .mapToLong(phase -> ledger.incidents().count(metric, phase))
                     .sum())
         .sum();
   }
 
   /** Returns each client's statistics since the previous call. */
-  public SortedMap<String, IntervalStats> lap() {
-    var laps = new TreeMap<String, IntervalStats>();
-    crew.books().forEach(book -> laps.put(book.client(), book.noticed().lap()));
-    return laps;
+  public SortedMap<String, IntervalStats> takeIntervalStats() {
+    var statsByClient = new TreeMap<String, IntervalStats>();
+    auditClients
+        .ledgers()
+        .forEach(
+            ledger -> statsByClient.put(ledger.client(), ledger.incidents().takeIntervalStats()));
+    return statsByClient;
   }
 
   /** Stops the load, verifies the topics, waits for lagging consumers and returns the report. */
   public AuditReport finish() throws InterruptedException {
-    aboard.rest();
-    unproven.addAll(
+    runningClients.stopProducing();
+    verificationErrors.addAll(
         new TopicVerifier(
-                crew.channels(),
-                plan.partitions(),
-                TopicVerifier.settings(plan.witnessServers(), run, "end"))
-            .read());
-    Await.await(
-        CATCH_UP_LIMIT, () -> crew.readers().stream().allMatch(ConsumerLedger::hasCaughtUp));
-    aboard.leave();
-    return new AuditReport(reports(), crew.skipped(), unproven);
+                auditClients.producerTopics(),
+                config.partitions(),
+                TopicVerifier.consumerConfigs(config.directBootstrapServers(), runId, "end"))
+            .verify());
+    Await.until(
+        CATCH_UP_TIMEOUT,
+        () -> auditClients.consumers().stream().allMatch(ConsumerLedger::hasCaughtUp));
+    runningClients.close();
+    return new AuditReport(reports(), auditClients.skipped(), verificationErrors);
   }
 
   /** Stops any remaining clients and deletes the topics. */
   @Override
   public void close() {
     try {
-      aboard.leave();
-      crew.removeTopics();
+      runningClients.close();
+      auditClients.deleteTopics();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      tap.close();
+      logSubscription.close();
     }
   }
 
   private List<ClientReport> reports() {
     var reports = new ArrayList<ClientReport>();
-    crew.channels().forEach(channel -> reports.add(channel.report()));
-    crew.readers().forEach(reader -> reports.add(reader.report()));
+    auditClients.producerTopics().forEach(producerTopic -> reports.add(producerTopic.report()));
+    auditClients.consumers().forEach(consumer -> reports.add(consumer.report()));
     return reports;
   }
 }

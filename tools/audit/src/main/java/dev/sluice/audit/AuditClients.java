@@ -1,6 +1,16 @@
 package dev.sluice.audit;
 
+import dev.sluice.audit.client.external.ExternalClient;
+import dev.sluice.audit.client.external.ExternalClientProtocol;
+import dev.sluice.audit.client.jvm.JavaClientFactory;
+import dev.sluice.audit.config.AuditConfig;
+import dev.sluice.audit.config.AuditRunId;
+import dev.sluice.audit.config.ExternalClientType;
+import dev.sluice.audit.config.JavaClientType;
+import dev.sluice.audit.ledger.ClientLedger;
 import dev.sluice.audit.ledger.ClientReport.Role;
+import dev.sluice.audit.ledger.ConsumerLedger;
+import dev.sluice.audit.ledger.ProducerTopic;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -8,129 +18,137 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The clients of one audit, with their topics and ledgers. Not thread-safe. */
-final class AuditClients {
+public final class AuditClients {
 
-  private final AuditPlan plan;
-  private final RunName run;
+  private final AuditConfig config;
+  private final AuditRunId runId;
   private final AuditTopics topics;
-  private final List<ProducerTopic> channels = new ArrayList<>();
-  private final List<ConsumerLedger> readers = new ArrayList<>();
-  private final List<PendingClient> berths = new ArrayList<>();
+  private final List<ProducerTopic> producerTopics = new ArrayList<>();
+  private final List<ConsumerLedger> consumers = new ArrayList<>();
+  private final List<PendingClient> pendingClients = new ArrayList<>();
   private final List<String> skipped = new ArrayList<>();
-  private final List<String> made = new ArrayList<>();
+  private final List<String> createdTopics = new ArrayList<>();
 
-  AuditClients(AuditPlan plan, RunName run) {
-    this.plan = plan;
-    this.run = run;
-    topics = new AuditTopics(plan.witnessServers(), run);
-    var fleet = new JavaClientFactory(plan, run);
-    plan.clients().java().forEach(client -> enlist(fleet, client));
-    plan.clients().programs().forEach(this::enlist);
+  public AuditClients(AuditConfig config, AuditRunId runId) {
+    this.config = config;
+    this.runId = runId;
+    topics = new AuditTopics(config.directBootstrapServers(), runId);
+    var factory = new JavaClientFactory(config, runId);
+    config.clients().javaClients().forEach(client -> addJavaClient(factory, client));
+    config.clients().externalClients().forEach(this::addExternalClient);
   }
 
-  List<ProducerTopic> channels() {
-    return channels;
+  List<ProducerTopic> producerTopics() {
+    return producerTopics;
   }
 
-  List<ConsumerLedger> readers() {
-    return readers;
+  List<ConsumerLedger> consumers() {
+    return consumers;
   }
 
-  List<ClientLedger> books() {
-    return Stream.<ClientLedger>concat(channels.stream(), readers.stream()).toList();
+  public List<ClientLedger> ledgers() {
+    return Stream.<ClientLedger>concat(producerTopics.stream(), consumers.stream()).toList();
   }
 
-  List<String> skipped() {
+  public List<String> skipped() {
     return List.copyOf(skipped);
   }
 
   /** Returns the clients in start order, with each producer before its consumers. */
-  List<PendingClient> berths() {
-    return berths;
+  List<PendingClient> pendingClients() {
+    return pendingClients;
   }
 
-  void makeTopics() throws InterruptedException {
-    var names = Stream.concat(channels.stream().map(ProducerTopic::topic), copies()).toList();
+  void createTopics() throws InterruptedException {
+    var names =
+        Stream.concat(producerTopics.stream().map(ProducerTopic::topic), outputTopics()).toList();
     if (names.isEmpty()) {
       return;
     }
-    topics.create(names, plan.partitions());
-    made.addAll(names);
-    if (readers.stream()
-        .anyMatch(book -> book.client().equals(JavaClientType.SHARE.clientName()))) {
-      topics.beginEarliest(run.of(JavaClientType.SHARE.clientName()));
+    topics.create(names, config.partitions());
+    createdTopics.addAll(names);
+    if (consumers.stream()
+        .anyMatch(ledger -> ledger.client().equals(JavaClientType.SHARE.clientName()))) {
+      topics.configureEarliestOffsetReset(runId.resourceName(JavaClientType.SHARE.clientName()));
     }
   }
 
-  void removeTopics() throws InterruptedException {
+  public void deleteTopics() throws InterruptedException {
     try (topics) {
-      if (!made.isEmpty()) {
-        topics.remove(made);
-        made.clear();
+      if (!createdTopics.isEmpty()) {
+        topics.delete(createdTopics);
+        createdTopics.clear();
       }
     }
   }
 
-  private void enlist(JavaClientFactory fleet, JavaClientType client) {
+  private void addJavaClient(JavaClientFactory factory, JavaClientType client) {
     String name = client.clientName();
-    Optional<JavaClientType> from = client.readsFrom();
-    if (from.isEmpty()) {
-      ProducerTopic channel = channel(name);
-      berths.add(new PendingClient(channel, () -> fleet.producer(client, channel)));
+    Optional<JavaClientType> source = client.source();
+    if (source.isEmpty()) {
+      ProducerTopic producerTopic = addProducerTopic(name);
+      pendingClients.add(
+          new PendingClient(producerTopic, () -> factory.createProducer(client, producerTopic)));
       return;
     }
-    ProducerTopic channel = channelOf(from.get().clientName());
-    var book = ConsumerLedger.of(name, channel, client.role(), client.ordered());
-    readers.add(book);
-    berths.add(new PendingClient(book, () -> fleet.reader(client, book)));
+    ProducerTopic producerTopic = findProducerTopic(source.get().clientName());
+    var ledger = ConsumerLedger.of(name, producerTopic, client.role(), client.ordered());
+    consumers.add(ledger);
+    pendingClients.add(new PendingClient(ledger, () -> factory.createConsumer(client, ledger)));
   }
 
-  private void enlist(ExternalClientType program) {
-    Optional<Path> launcher = plan.programs().flatMap(program::launcher);
+  private void addExternalClient(ExternalClientType clientType) {
+    Optional<Path> launcher = config.clientsDir().flatMap(clientType::launcher);
     if (launcher.isEmpty()) {
-      skipped.add(program.clientName() + ": not set up; run tools/audit/clients/setup");
+      skipped.add(clientType.clientName() + ": not set up; run tools/audit/clients/setup");
       return;
     }
-    if (plan.security().isPresent() && !program.provesItself()) {
-      skipped.add(program.clientName() + ": its program speaks plain text only");
+    if (config.security().isPresent() && !clientType.supportsSecurity()) {
+      skipped.add(clientType.clientName() + ": its program speaks plain text only");
       return;
     }
-    ProducerTopic channel = channel(program.clientName());
-    var book = ConsumerLedger.of(program.readerName(), channel, Role.READER, true);
-    readers.add(book);
-    berths.add(berth(channel, launcher.get(), order("producer", channel, channel)));
-    berths.add(berth(book, launcher.get(), order("reader", book, channel)));
+    ProducerTopic producerTopic = addProducerTopic(clientType.clientName());
+    var ledger = ConsumerLedger.of(clientType.consumerName(), producerTopic, Role.READER, true);
+    consumers.add(ledger);
+    pendingClients.add(
+        pendingClient(
+            producerTopic, launcher.get(), startCommand("producer", producerTopic, producerTopic)));
+    pendingClients.add(
+        pendingClient(ledger, launcher.get(), startCommand("reader", ledger, producerTopic)));
   }
 
-  private static PendingClient berth(
-      ClientLedger book, Path launcher, ExternalClientProtocol.Start order) {
-    return new PendingClient(book, () -> ExternalClient.launch(book, launcher, order));
+  private static PendingClient pendingClient(
+      ClientLedger ledger, Path launcher, ExternalClientProtocol.StartCommand startCommand) {
+    return new PendingClient(ledger, () -> ExternalClient.launch(ledger, launcher, startCommand));
   }
 
-  private ExternalClientProtocol.Start order(
-      String role, ClientLedger book, ProducerTopic channel) {
-    return new ExternalClientProtocol.Start(
+  private ExternalClientProtocol.StartCommand startCommand(
+      String role, ClientLedger ledger, ProducerTopic producerTopic) {
+    return new ExternalClientProtocol.StartCommand(
         role,
-        plan.bootstrapServers(),
-        channel.topic(),
-        run.of(book.client()),
-        channel.client(),
-        plan.load().firstRate(),
-        plan.load().valueBytes(),
-        plan.security());
+        config.bootstrapServers(),
+        producerTopic.topic(),
+        runId.resourceName(ledger.client()),
+        producerTopic.client(),
+        config.load().initialRate(),
+        config.load().valueBytes(),
+        config.security());
   }
 
-  private ProducerTopic channel(String name) {
-    var channel = ProducerTopic.of(run.of(name), name);
-    channels.add(channel);
-    return channel;
+  private ProducerTopic addProducerTopic(String name) {
+    var producerTopic = ProducerTopic.of(runId.resourceName(name), name);
+    producerTopics.add(producerTopic);
+    return producerTopic;
   }
 
-  private ProducerTopic channelOf(String name) {
-    return channels.stream().filter(it -> it.client().equals(name)).findFirst().orElseThrow();
+  private ProducerTopic findProducerTopic(String name) {
+    return producerTopics.stream()
+        .filter(topic -> topic.client().equals(name))
+        .findFirst()
+        .orElseThrow();
   }
 
-  private Stream<String> copies() {
-    return new JavaClientFactory(plan, run).copies().stream();
+  private Stream<String> outputTopics() {
+    return new JavaClientFactory(config, runId).outputTopics().stream();
   }
 }

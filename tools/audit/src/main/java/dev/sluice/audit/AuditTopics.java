@@ -1,5 +1,6 @@
 package dev.sluice.audit;
 
+import dev.sluice.audit.config.AuditRunId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -24,41 +25,41 @@ import org.apache.kafka.common.errors.RetriableException;
 /** Manages the topics and groups of one audit through a dedicated Admin client. */
 final class AuditTopics implements AutoCloseable {
 
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /** Short, so that an unreachable address is reported quickly. */
-  private static final Duration GREETING_LIMIT = Duration.ofSeconds(10);
+  private static final Duration FIRST_REQUEST_TIMEOUT = Duration.ofSeconds(10);
 
-  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
-  private static final Duration ASKED_AGAIN_AFTER = Duration.ofMillis(50);
+  private static final Duration RETRY_BACKOFF = Duration.ofMillis(50);
 
-  private static final int MOST_REPLICAS = 3;
+  private static final int MAX_REPLICATION_FACTOR = 3;
 
   private final Admin admin;
-  private final String servers;
+  private final String bootstrapServers;
 
-  AuditTopics(String servers, RunName run) {
-    this.servers = servers;
+  AuditTopics(String bootstrapServers, AuditRunId runId) {
+    this.bootstrapServers = bootstrapServers;
     admin =
         Admin.create(
             Map.of(
                 CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG,
-                servers,
+                bootstrapServers,
                 CommonClientConfigs.CLIENT_ID_CONFIG,
-                run.client("witness-topics")));
+                runId.clientId("witness-topics")));
   }
 
   /** Creates topics with up to three replicas, so that a roll behaves as it would in production. */
   void create(Collection<String> topics, int partitions) throws InterruptedException {
-    int brokers = done(admin.describeCluster().nodes(), GREETING_LIMIT).size();
-    short replicas = (short) Math.clamp(brokers, 1, MOST_REPLICAS);
-    var min = Map.of("min.insync.replicas", Integer.toString(Math.max(1, replicas - 1)));
-    done(
+    int brokers = await(admin.describeCluster().nodes(), FIRST_REQUEST_TIMEOUT).size();
+    short replicas = (short) Math.clamp(brokers, 1, MAX_REPLICATION_FACTOR);
+    var topicConfig = Map.of("min.insync.replicas", Integer.toString(Math.max(1, replicas - 1)));
+    await(
         admin
             .createTopics(
                 topics.stream()
-                    .map(topic -> new NewTopic(topic, partitions, replicas).configs(min))
+                    .map(topic -> new NewTopic(topic, partitions, replicas).configs(topicConfig))
                     .toList())
             .all());
     awaitLeaders(topics, partitions);
@@ -70,37 +71,37 @@ final class AuditTopics implements AutoCloseable {
    * records.
    */
   private void awaitLeaders(Collection<String> topics, int partitions) throws InterruptedException {
-    Map<TopicPartition, OffsetSpec> ends = new HashMap<>();
+    Map<TopicPartition, OffsetSpec> offsetSpecs = new HashMap<>();
     for (String topic : topics) {
       for (int partition = 0; partition < partitions; partition++) {
-        ends.put(new TopicPartition(topic, partition), OffsetSpec.latest());
+        offsetSpecs.put(new TopicPartition(topic, partition), OffsetSpec.latest());
       }
     }
-    Instant until = Instant.now().plus(LIMIT);
+    Instant deadline = Instant.now().plus(TIMEOUT);
     while (true) {
       try {
-        done(admin.listOffsets(ends).all());
+        await(admin.listOffsets(offsetSpecs).all());
         return;
       } catch (IllegalStateException e) {
-        if (!isRetriable(e) || Instant.now().isAfter(until)) {
+        if (!isRetriable(e) || Instant.now().isAfter(deadline)) {
           throw e;
         }
-        Thread.sleep(ASKED_AGAIN_AFTER);
+        Thread.sleep(RETRY_BACKOFF);
       }
     }
   }
 
   private static boolean isRetriable(IllegalStateException failure) {
-    return failure.getCause() instanceof ExecutionException said
-        && said.getCause() instanceof RetriableException;
+    return failure.getCause() instanceof ExecutionException cause
+        && cause.getCause() instanceof RetriableException;
   }
 
   /** A share group's start offset is a group configuration, not a client property. */
-  void beginEarliest(String shareGroup) throws InterruptedException {
+  void configureEarliestOffsetReset(String shareGroup) throws InterruptedException {
     var earliest =
         new AlterConfigOp(
             new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET);
-    done(
+    await(
         admin
             .incrementalAlterConfigs(
                 Map.of(
@@ -109,35 +110,37 @@ final class AuditTopics implements AutoCloseable {
   }
 
   /** Deletes the topics and returns an error message on failure. */
-  Optional<String> remove(Collection<String> topics) throws InterruptedException {
+  Optional<String> delete(Collection<String> topics) throws InterruptedException {
     try {
-      done(admin.deleteTopics(topics).all());
+      await(admin.deleteTopics(topics).all());
       return Optional.empty();
     } catch (IllegalStateException e) {
       return Optional.of(String.valueOf(e.getMessage()));
     }
   }
 
-  private <T> T done(KafkaFuture<T> future) throws InterruptedException {
-    return done(future, LIMIT);
+  private <T> T await(KafkaFuture<T> future) throws InterruptedException {
+    return await(future, TIMEOUT);
   }
 
-  private <T> T done(KafkaFuture<T> future, Duration limit) throws InterruptedException {
+  private <T> T await(KafkaFuture<T> future, Duration timeout) throws InterruptedException {
     try {
-      return future.get(limit.toSeconds(), TimeUnit.SECONDS);
+      return future.get(timeout.toSeconds(), TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       throw new IllegalStateException(
-          "Expected %s to do what an audit needs, found: %s".formatted(servers, e.getCause()), e);
+          "Expected %s to do what an audit needs, found: %s"
+              .formatted(bootstrapServers, e.getCause()),
+          e);
     } catch (TimeoutException e) {
       throw new IllegalStateException(
           "Expected an answer of %s within %d s, found none; is it a Kafka address?"
-              .formatted(servers, limit.toSeconds()),
+              .formatted(bootstrapServers, timeout.toSeconds()),
           e);
     }
   }
 
   @Override
   public void close() {
-    admin.close(CLOSE_LIMIT);
+    admin.close(CLOSE_TIMEOUT);
   }
 }

@@ -6,18 +6,18 @@ import java.util.function.BooleanSupplier;
 /** Polls a condition with a timeout. */
 final class Await {
 
-  private static final Duration LOOK = Duration.ofMillis(50);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   private Await() {}
 
   /** Returns whether the condition became true before the timeout. */
-  static boolean await(Duration limit, BooleanSupplier condition) throws InterruptedException {
-    long until = System.nanoTime() + limit.toNanos();
+  static boolean until(Duration timeout, BooleanSupplier condition) throws InterruptedException {
+    long deadline = System.nanoTime() + timeout.toNanos();
     while (!condition.getAsBoolean()) {
-      if (System.nanoTime() >= until) {
+      if (System.nanoTime() >= deadline) {
         return false;
       }
-      Thread.sleep(LOOK);
+      Thread.sleep(POLL_INTERVAL);
     }
     return true;
   }

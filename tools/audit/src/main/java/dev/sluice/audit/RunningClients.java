@@ -1,5 +1,6 @@
 package dev.sluice.audit;
 
+import dev.sluice.audit.client.AuditedClient;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -11,47 +12,47 @@ final class RunningClients {
 
   private final List<AuditedClient> clients = new ArrayList<>();
 
-  void board(PendingClient berth) {
-    var client = berth.client().get();
+  void start(PendingClient pendingClient) {
+    var client = pendingClient.factory().get();
     clients.add(client);
     client.start();
   }
 
-  void keepTo(int recordsPerSecond) {
-    clients.forEach(client -> client.keepTo(recordsPerSecond));
+  void setRate(int recordsPerSecond) {
+    clients.forEach(client -> client.setRate(recordsPerSecond));
   }
 
   /** Stops all producers concurrently, so that none keeps sending while another flushes. */
-  void rest() throws InterruptedException {
-    atOnce(AuditedClient::rest);
+  void stopProducing() throws InterruptedException {
+    runConcurrently(AuditedClient::stopProducing);
   }
 
   /** Closes all clients concurrently. Idempotent. */
-  void leave() throws InterruptedException {
+  void close() throws InterruptedException {
     try {
-      atOnce(AuditedClient::leave);
+      runConcurrently(AuditedClient::close);
     } finally {
       clients.clear();
     }
   }
 
-  private interface Order {
-    void give(AuditedClient client) throws InterruptedException;
+  private interface ClientAction {
+    void apply(AuditedClient client) throws InterruptedException;
   }
 
-  private void atOnce(Order order) throws InterruptedException {
-    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      List<Future<?>> given = new ArrayList<>();
+  private void runConcurrently(ClientAction action) throws InterruptedException {
+    try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      List<Future<?>> futures = new ArrayList<>();
       for (AuditedClient client : clients) {
-        given.add(
-            threads.submit(
+        futures.add(
+            executor.submit(
                 () -> {
-                  order.give(client);
+                  action.apply(client);
                   return null;
                 }));
       }
-      for (Future<?> one : given) {
-        one.get();
+      for (Future<?> future : futures) {
+        future.get();
       }
     } catch (ExecutionException e) {
       throw new IllegalStateException(

@@ -1,5 +1,7 @@
 package dev.sluice.audit;
 
+import dev.sluice.audit.config.LoadProfile;
+import dev.sluice.audit.ledger.ClientLedger;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -10,154 +12,159 @@ import java.util.function.Predicate;
  * Starts clients one at a time and raises the rate in steps. Starting all clients at full rate
  * causes request timeouts on small machines with freshly started brokers.
  */
-final class WarmUp {
+public final class WarmUp {
 
   /**
    * The time limits of a warm-up.
    *
-   * @param boarding the wait for a client's first progress before starting the next
+   * @param clientStart the wait for a client's first progress before starting the next
    * @param step the wait for all clients to sustain a rate
-   * @param calm how long a rate must be sustained
-   * @param whole the limit for the entire warm-up
+   * @param stablePeriod how long a rate must be sustained
+   * @param total the limit for the entire warm-up
    */
-  record Bounds(Duration boarding, Duration step, Duration calm, Duration whole) {
+  record Timeouts(Duration clientStart, Duration step, Duration stablePeriod, Duration total) {
 
-    static Bounds within(Duration whole) {
-      return new Bounds(
-          Duration.ofSeconds(10), Duration.ofSeconds(30), Duration.ofSeconds(1), whole);
+    static Timeouts withTotal(Duration total) {
+      return new Timeouts(
+          Duration.ofSeconds(10), Duration.ofSeconds(30), Duration.ofSeconds(1), total);
     }
   }
 
-  private static final int ABOARD = 10;
+  private static final int INITIAL_RATE_DIVISOR = 10;
 
   /** The divisor of the full rate in each step. */
-  private static final List<Integer> STEPS = List.of(4, 2, 1);
+  private static final List<Integer> RATE_DIVISORS = List.of(4, 2, 1);
 
-  private final List<PendingClient> berths;
-  private final RunningClients aboard;
+  private final List<PendingClient> pendingClients;
+  private final RunningClients runningClients;
   private final int fullRate;
-  private final Bounds bounds;
-  private final long endNanos;
-  private final Consumer<String> told;
+  private final Timeouts timeouts;
+  private final long deadlineNanos;
+  private final Consumer<String> progressListener;
 
   /**
    * Creates a warm-up.
    *
-   * @param berths the clients in start order, with each producer before its consumers
-   * @param told receives a message for each step
+   * @param pendingClients the clients in start order, with each producer before its consumers
+   * @param progressListener receives a message for each step
    */
   WarmUp(
-      List<PendingClient> berths,
-      RunningClients aboard,
+      List<PendingClient> pendingClients,
+      RunningClients runningClients,
       LoadProfile load,
-      Bounds bounds,
-      Consumer<String> told) {
-    this.berths = berths;
-    this.aboard = aboard;
+      Timeouts timeouts,
+      Consumer<String> progressListener) {
+    this.pendingClients = pendingClients;
+    this.runningClients = runningClients;
     fullRate = load.recordsPerSecond();
-    this.told = told;
-    this.bounds = bounds;
-    endNanos = System.nanoTime() + bounds.whole().toNanos();
+    this.progressListener = progressListener;
+    this.timeouts = timeouts;
+    deadlineNanos = System.nanoTime() + timeouts.total().toNanos();
   }
 
-  static int firstRate(int fullRate) {
-    return rate(fullRate, ABOARD);
+  public static int initialRate(int fullRate) {
+    return rate(fullRate, INITIAL_RATE_DIVISOR);
   }
 
   /** Runs the warm-up and returns the clients that made no progress. */
   List<String> run() throws InterruptedException {
-    board();
-    await(bounds.step(), () -> cold().isEmpty());
-    raise();
-    return cold();
+    startClients();
+    await(timeouts.step(), () -> stalledClients().isEmpty());
+    rampUp();
+    return stalledClients();
   }
 
   /**
    * Ramps up to the full rate or falls back to the last sustained one, because overload would
    * invalidate the audit.
    */
-  private void raise() throws InterruptedException {
-    int carried = firstRate(fullRate);
-    for (int divisor : STEPS) {
-      int next = rate(fullRate, divisor);
-      boolean carriedToo = step(next) || overtaxed(next).isEmpty();
-      if (!carriedToo) {
-        told.accept("back to %d, since %d is not carried here".formatted(carried, next));
-        step(carried);
+  private void rampUp() throws InterruptedException {
+    int sustainedRate = initialRate(fullRate);
+    for (int divisor : RATE_DIVISORS) {
+      int nextRate = rate(fullRate, divisor);
+      boolean sustained = tryRate(nextRate) || overloadedClients(nextRate).isEmpty();
+      if (!sustained) {
+        progressListener.accept(
+            "back to %d, since %d is not carried here".formatted(sustainedRate, nextRate));
+        tryRate(sustainedRate);
         return;
       }
-      carried = next;
+      sustainedRate = nextRate;
     }
   }
 
-  private void board() throws InterruptedException {
-    int number = 0;
-    for (PendingClient berth : berths) {
-      aboard.board(berth);
-      boolean moves = await(bounds.boarding(), () -> berth.book().noticed().hasProgressed());
-      told.accept(
+  private void startClients() throws InterruptedException {
+    int started = 0;
+    for (PendingClient pendingClient : pendingClients) {
+      runningClients.start(pendingClient);
+      boolean progressed =
+          await(timeouts.clientStart(), () -> pendingClient.ledger().incidents().hasProgressed());
+      progressListener.accept(
           "%d of %d aboard: %s%s"
               .formatted(
-                  ++number,
-                  berths.size(),
-                  berth.book().client(),
-                  moves ? "" : ", without progress yet"));
+                  ++started,
+                  pendingClients.size(),
+                  pendingClient.ledger().client(),
+                  progressed ? "" : ", without progress yet"));
     }
   }
 
   /** Sets the rate and returns whether all clients sustained it. */
-  private boolean step(int rate) throws InterruptedException {
-    aboard.keepTo(rate);
-    boolean calm = await(bounds.step(), calm(rate));
-    List<String> behind = behind(rate);
-    String found =
-        behind.isEmpty() ? "kept up with too briefly" : "behind are " + String.join(", ", behind);
-    told.accept("%d records a second each: %s".formatted(rate, calm ? "all keep up" : found));
-    return calm;
+  private boolean tryRate(int rate) throws InterruptedException {
+    runningClients.setRate(rate);
+    boolean stable = await(timeouts.step(), stabilityCondition(rate));
+    List<String> laggingClients = laggingClients(rate);
+    String problem =
+        laggingClients.isEmpty()
+            ? "kept up with too briefly"
+            : "behind are " + String.join(", ", laggingClients);
+    progressListener.accept(
+        "%d records a second each: %s".formatted(rate, stable ? "all keep up" : problem));
+    return stable;
   }
 
   /**
    * Becomes true once no client has lagged by more than a second of records for the stable period.
    */
-  private BooleanSupplier calm(int rate) {
+  private BooleanSupplier stabilityCondition(int rate) {
     return new BooleanSupplier() {
-      private long since = System.nanoTime();
+      private long stableSinceNanos = System.nanoTime();
 
       @Override
       public boolean getAsBoolean() {
         long now = System.nanoTime();
-        if (!behind(rate).isEmpty()) {
-          since = now;
+        if (!laggingClients(rate).isEmpty()) {
+          stableSinceNanos = now;
         }
-        return now - since >= bounds.calm().toNanos();
+        return now - stableSinceNanos >= timeouts.stablePeriod().toNanos();
       }
     };
   }
 
-  private List<String> cold() {
-    return named(book -> !book.noticed().hasProgressed());
+  private List<String> stalledClients() {
+    return clientNames(ledger -> !ledger.incidents().hasProgressed());
   }
 
   /** Excludes clients that never made progress, since a lower rate would not help them. */
-  private List<String> overtaxed(int rate) {
-    return named(book -> book.noticed().hasProgressed() && book.behind() > rate);
+  private List<String> overloadedClients(int rate) {
+    return clientNames(ledger -> ledger.incidents().hasProgressed() && ledger.lag() > rate);
   }
 
-  private List<String> behind(int records) {
-    return named(book -> book.behind() > records);
+  private List<String> laggingClients(int maxLag) {
+    return clientNames(ledger -> ledger.lag() > maxLag);
   }
 
-  private List<String> named(Predicate<ClientLedger> which) {
-    return berths.stream()
-        .map(PendingClient::book)
-        .filter(which)
+  private List<String> clientNames(Predicate<ClientLedger> filter) {
+    return pendingClients.stream()
+        .map(PendingClient::ledger)
+        .filter(filter)
         .map(ClientLedger::client)
         .toList();
   }
 
-  private boolean await(Duration limit, BooleanSupplier condition) throws InterruptedException {
-    var left = Duration.ofNanos(Math.max(0, endNanos - System.nanoTime()));
-    return Await.await(limit.compareTo(left) < 0 ? limit : left, condition);
+  private boolean await(Duration timeout, BooleanSupplier condition) throws InterruptedException {
+    var remaining = Duration.ofNanos(Math.max(0, deadlineNanos - System.nanoTime()));
+    return Await.until(timeout.compareTo(remaining) < 0 ? timeout : remaining, condition);
   }
 
   private static int rate(int fullRate, int divisor) {

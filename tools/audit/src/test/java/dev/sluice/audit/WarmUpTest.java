@@ -2,6 +2,9 @@ package dev.sluice.audit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.audit.client.AuditedClient;
+import dev.sluice.audit.config.LoadProfile;
+import dev.sluice.audit.ledger.ProducerTopic;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,66 +13,67 @@ import org.junit.jupiter.api.Test;
 class WarmUpTest {
 
   private static final LoadProfile LOAD = new LoadProfile(200, 1);
-  private static final int NOTHING = -1;
-  private static final Duration CALM = Duration.ofMillis(100);
-  private static final Duration LONG = Duration.ofSeconds(60);
-  private static final Duration STEP = Duration.ofSeconds(2);
-  private static final Duration SHORT = Duration.ofMillis(200);
+  private static final int NO_CAPACITY = -1;
+  private static final Duration STABLE_PERIOD = Duration.ofMillis(100);
+  private static final Duration LONG_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration STEP_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration SHORT_TIMEOUT = Duration.ofMillis(200);
 
-  private final List<String> happened = new ArrayList<>();
+  private final List<String> events = new ArrayList<>();
 
   /** Acknowledges records immediately up to a maximum rate, and never above it. */
-  private final class Scripted implements AuditedClient {
+  private final class FakeProducer implements AuditedClient {
 
-    private final ProducerTopic channel;
-    private final int carries;
+    private final ProducerTopic producerTopic;
+    private final int maxRate;
     private long sequence;
 
-    Scripted(ProducerTopic channel, int carries) {
-      this.channel = channel;
-      this.carries = carries;
+    FakeProducer(ProducerTopic producerTopic, int maxRate) {
+      this.producerTopic = producerTopic;
+      this.maxRate = maxRate;
     }
 
     @Override
     public void start() {
-      happened.add(channel.client() + " starts");
+      events.add(producerTopic.client() + " starts");
       send(0);
     }
 
     @Override
-    public void keepTo(int recordsPerSecond) {
-      happened.add(channel.client() + " at " + recordsPerSecond);
+    public void setRate(int recordsPerSecond) {
+      events.add(producerTopic.client() + " at " + recordsPerSecond);
       send(recordsPerSecond);
     }
 
     private void send(int recordsPerSecond) {
       sequence += 2L * recordsPerSecond;
-      channel.written().sent(sequence);
-      if (recordsPerSecond <= carries) {
-        channel.acknowledged(sequence);
+      producerTopic.produced().recordSent(sequence);
+      if (recordsPerSecond <= maxRate) {
+        producerTopic.recordAcknowledged(sequence);
       }
     }
 
     @Override
-    public void rest() {}
+    public void stopProducing() {}
 
     @Override
-    public void leave() {}
+    public void close() {}
   }
 
   @Test
-  void the_next_client_comes_aboard_when_the_one_before_has_made_progress() throws Exception {
-    assertThat(warmUp(LONG, berth("one", true), berth("two", true))).isEmpty();
+  void shouldStartNextClientAfterPreviousMakesProgress() throws Exception {
+    assertThat(warmUp(LONG_TIMEOUT, pendingClient("one", true), pendingClient("two", true)))
+        .isEmpty();
 
-    assertThat(happened)
+    assertThat(events)
         .startsWith("one starts", "1 of 2 aboard: one", "two starts", "2 of 2 aboard: two");
   }
 
   @Test
-  void the_rate_is_raised_when_all_keep_up() throws Exception {
-    warmUp(LONG, berth("one", true));
+  void shouldRaiseRateWhenAllClientsKeepUp() throws Exception {
+    warmUp(LONG_TIMEOUT, pendingClient("one", true));
 
-    assertThat(happened)
+    assertThat(events)
         .containsSubsequence(
             "one at 50",
             "50 records a second each: all keep up",
@@ -79,10 +83,11 @@ class WarmUpTest {
   }
 
   @Test
-  void who_makes_no_progress_holds_up_nobody_for_ever_and_is_told() throws Exception {
-    assertThat(warmUp(SHORT, berth("silent", false), berth("two", true))).containsExactly("silent");
+  void shouldReportStalledClientAndContinue() throws Exception {
+    assertThat(warmUp(SHORT_TIMEOUT, pendingClient("silent", false), pendingClient("two", true)))
+        .containsExactly("silent");
 
-    assertThat(happened)
+    assertThat(events)
         .contains(
             "1 of 2 aboard: silent, without progress yet",
             "two starts",
@@ -90,10 +95,12 @@ class WarmUpTest {
   }
 
   @Test
-  void a_rate_that_is_not_carried_is_given_up_for_the_last_one_that_was() throws Exception {
-    warmUp(new WarmUp.Bounds(LONG, STEP, CALM, LONG), berth("one", LOAD.recordsPerSecond() - 1));
+  void shouldFallBackToLastSustainedRate() throws Exception {
+    warmUp(
+        new WarmUp.Timeouts(LONG_TIMEOUT, STEP_TIMEOUT, STABLE_PERIOD, LONG_TIMEOUT),
+        pendingClient("one", LOAD.recordsPerSecond() - 1));
 
-    assertThat(happened)
+    assertThat(events)
         .containsSubsequence(
             "100 records a second each: all keep up",
             "200 records a second each: behind are one",
@@ -102,21 +109,23 @@ class WarmUpTest {
             "100 records a second each: all keep up");
   }
 
-  private List<String> warmUp(Duration limit, PendingClient... berths) throws InterruptedException {
-    return warmUp(new WarmUp.Bounds(limit, limit, CALM, limit), berths);
-  }
-
-  private List<String> warmUp(WarmUp.Bounds bounds, PendingClient... berths)
+  private List<String> warmUp(Duration timeout, PendingClient... pendingClients)
       throws InterruptedException {
-    return new WarmUp(List.of(berths), new RunningClients(), LOAD, bounds, happened::add).run();
+    return warmUp(new WarmUp.Timeouts(timeout, timeout, STABLE_PERIOD, timeout), pendingClients);
   }
 
-  private PendingClient berth(String name, boolean answered) {
-    return berth(name, answered ? LOAD.recordsPerSecond() : NOTHING);
+  private List<String> warmUp(WarmUp.Timeouts timeouts, PendingClient... pendingClients)
+      throws InterruptedException {
+    return new WarmUp(List.of(pendingClients), new RunningClients(), LOAD, timeouts, events::add)
+        .run();
   }
 
-  private PendingClient berth(String name, int carries) {
-    var channel = ProducerTopic.of("topic", name);
-    return new PendingClient(channel, () -> new Scripted(channel, carries));
+  private PendingClient pendingClient(String name, boolean acknowledges) {
+    return pendingClient(name, acknowledges ? LOAD.recordsPerSecond() : NO_CAPACITY);
+  }
+
+  private PendingClient pendingClient(String name, int maxRate) {
+    var producerTopic = ProducerTopic.of("topic", name);
+    return new PendingClient(producerTopic, () -> new FakeProducer(producerTopic, maxRate));
   }
 }

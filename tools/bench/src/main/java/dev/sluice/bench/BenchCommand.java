@@ -1,5 +1,13 @@
 package dev.sluice.bench;
 
+import dev.sluice.bench.model.BenchConfig;
+import dev.sluice.bench.model.Variant;
+import dev.sluice.bench.model.Workload;
+import dev.sluice.bench.process.FileDescriptorLimit;
+import dev.sluice.bench.process.VariantBinaries;
+import dev.sluice.bench.report.BenchReport;
+import dev.sluice.bench.report.MachineInfo;
+import dev.sluice.bench.report.PerformancePage;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -36,7 +44,7 @@ import picocli.CommandLine.Option;
 final class BenchCommand implements Callable<Integer> {
 
   private static final String NO_PAGE = "none";
-  private static final int SEEDS = 1_000_000;
+  private static final int SEED_BOUND = 1_000_000;
 
   @Option(
       names = "--gb",
@@ -53,7 +61,7 @@ final class BenchCommand implements Callable<Integer> {
       description =
           "How much of each workload each arm passes before anything counts (default:"
               + " ${DEFAULT-VALUE}).")
-  private double warmGigabytes;
+  private double warmUpGigabytes;
 
   @Option(
       names = "--rounds",
@@ -69,7 +77,7 @@ final class BenchCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "ARM",
       description = "What to compare (default: all that a workload has): ${COMPLETION-CANDIDATES}.")
-  private List<Variant> arms = List.of(Variant.values());
+  private List<Variant> variants = List.of(Variant.values());
 
   @Option(
       names = "--workloads",
@@ -108,7 +116,7 @@ final class BenchCommand implements Callable<Integer> {
           "How long a producer's batch may wait for more in the open loop (default:"
               + " ${DEFAULT-VALUE}, as Kafka's producers have it; what direct can do is found out"
               + " with that, too).")
-  private int lingerMillis;
+  private int lingerMs;
 
   /** The hidden options are set by the launcher script. */
   @Option(names = "--sluice", hidden = true, required = true)
@@ -118,58 +126,61 @@ final class BenchCommand implements Callable<Integer> {
   private Path peers = Path.of("");
 
   @Option(names = "--arm-cpu", hidden = true)
-  private @Nullable Integer armCpu;
+  private @Nullable Integer variantCpu;
 
   @Option(names = "--revision", hidden = true, defaultValue = "unknown")
   private String revision = "";
 
   private final PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
 
-  public static void main(String[] arguments) {
+  public static void main(String[] args) {
     System.exit(
         new CommandLine(new BenchCommand())
             .setCaseInsensitiveEnumValuesAllowed(true)
-            .execute(arguments));
+            .execute(args));
   }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    var programs = VariantBinaries.find(sluice, peers);
-    var plan = plan(programs);
-    var report = new Report(plan, programs, revision);
-    tell(PerformancePage.HEAD, report.head());
-    try (var bench = BenchmarkRunner.start(plan, programs, out)) {
-      for (var workload : plan.workloads()) {
-        String loadBefore = Machine.load();
-        tell(workload.label(), report.section(bench.run(workload), loadBefore));
+    var binaries = VariantBinaries.find(sluice, peers);
+    var config = buildConfig(binaries);
+    var report = new BenchReport(config, binaries, revision);
+    publish(PerformancePage.HEADER_SECTION, report.header());
+    try (var runner = BenchmarkRunner.start(config, binaries, out)) {
+      for (var workload : config.workloads()) {
+        String loadBefore = MachineInfo.loadAverages();
+        publish(workload.label(), report.section(runner.run(workload), loadBefore));
       }
     }
     return CommandLine.ExitCode.OK;
   }
 
   /** Writes a section immediately, so that an interrupted run keeps its results. */
-  private void tell(String part, String text) throws IOException {
+  private void publish(String section, String text) throws IOException {
     out.printf("%n%s", text);
     if (!page.equals(NO_PAGE)) {
-      PerformancePage.write(Path.of(page), part, text);
+      PerformancePage.write(Path.of(page), section, text);
     }
   }
 
-  private BenchPlan plan(VariantBinaries programs) {
-    arms.forEach(
-        arm ->
-            programs
-                .lacks(arm)
-                .ifPresent(why -> out.printf("SKIPPED: arm %s: %s%n", arm.label(), why)));
-    return new BenchPlan(
+  private BenchConfig buildConfig(VariantBinaries binaries) {
+    variants.forEach(
+        variant ->
+            binaries
+                .unavailableReason(variant)
+                .ifPresent(reason -> out.printf("SKIPPED: arm %s: %s%n", variant.label(), reason)));
+    return new BenchConfig(
         gigabytes,
-        warmGigabytes,
+        warmUpGigabytes,
         rounds,
-        arms.stream().distinct().filter(arm -> programs.lacks(arm).isEmpty()).toList(),
+        variants.stream()
+            .distinct()
+            .filter(variant -> binaries.unavailableReason(variant).isEmpty())
+            .toList(),
         workloads.stream().distinct().toList(),
-        FileDescriptorLimit.connections(idleConnections),
-        lingerMillis,
-        Optional.ofNullable(seed).orElseGet(() -> (long) new Random().nextInt(SEEDS)),
-        armCpu == null ? OptionalInt.empty() : OptionalInt.of(armCpu));
+        FileDescriptorLimit.capConnections(idleConnections),
+        lingerMs,
+        Optional.ofNullable(seed).orElseGet(() -> (long) new Random().nextInt(SEED_BOUND)),
+        variantCpu == null ? OptionalInt.empty() : OptionalInt.of(variantCpu));
   }
 }

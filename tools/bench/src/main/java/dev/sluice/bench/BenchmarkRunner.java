@@ -1,5 +1,26 @@
 package dev.sluice.bench;
 
+import dev.sluice.bench.model.BenchConfig;
+import dev.sluice.bench.model.Sample;
+import dev.sluice.bench.model.Variant;
+import dev.sluice.bench.model.VariantBinding;
+import dev.sluice.bench.model.Workload;
+import dev.sluice.bench.model.WorkloadResult;
+import dev.sluice.bench.process.BenchCluster;
+import dev.sluice.bench.process.JavaCommand;
+import dev.sluice.bench.process.LoadProcess;
+import dev.sluice.bench.process.OwnedProcess;
+import dev.sluice.bench.process.RunningVariant;
+import dev.sluice.bench.process.VariantBinaries;
+import dev.sluice.bench.process.VariantLauncher;
+import dev.sluice.bench.scenario.IdleScenario;
+import dev.sluice.bench.scenario.LatencyScenario;
+import dev.sluice.bench.scenario.LifecycleScenario;
+import dev.sluice.bench.scenario.LoadDriver;
+import dev.sluice.bench.scenario.RawProduceScenario;
+import dev.sluice.bench.scenario.Scenario;
+import dev.sluice.bench.scenario.ThroughputScenario;
+import dev.sluice.bench.stub.StubMain;
 import dev.sluice.localcluster.FreePorts;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -21,56 +42,57 @@ import java.util.stream.Collectors;
  */
 final class BenchmarkRunner implements AutoCloseable {
 
-  private final BenchPlan plan;
-  private final VariantBinaries programs;
+  private final BenchConfig config;
+  private final VariantBinaries binaries;
   private final PrintStream out;
-  private final Random order;
+  private final Random random;
   private final BenchCluster cluster;
-  private final LoadProcess load;
+  private final LoadProcess loadProcess;
   private final RunningVariant stub;
-  private final LoadDriver clients;
-  private final VariantLauncher starter;
+  private final LoadDriver loadDriver;
+  private final VariantLauncher launcher;
 
   private BenchmarkRunner(
-      BenchPlan plan, VariantBinaries programs, PrintStream out, BenchCluster cluster)
+      BenchConfig config, VariantBinaries binaries, PrintStream out, BenchCluster cluster)
       throws IOException, InterruptedException {
-    this.plan = plan;
-    this.programs = programs;
+    this.config = config;
+    this.binaries = binaries;
     this.out = out;
-    this.order = new Random(plan.seed());
+    this.random = new Random(config.seed());
     this.cluster = cluster;
-    this.load = LoadProcess.start();
-    this.stub = startStub(cluster.folder());
-    this.clients = new LoadDriver(load, cluster);
-    this.starter = new VariantLauncher(cluster, stub.bootstrapServers(), programs, plan.armCpu());
+    this.loadProcess = LoadProcess.start();
+    this.stub = startStub(cluster.dir());
+    this.loadDriver = new LoadDriver(loadProcess, cluster);
+    this.launcher =
+        new VariantLauncher(cluster, stub.bootstrapServers(), binaries, config.variantCpu());
   }
 
   /** Starts the broker, the stub and the load generator. */
-  static BenchmarkRunner start(BenchPlan plan, VariantBinaries programs, PrintStream out)
+  static BenchmarkRunner start(BenchConfig config, VariantBinaries binaries, PrintStream out)
       throws IOException, InterruptedException {
-    var places =
-        plan.workloads().stream()
+    var bindings =
+        config.workloads().stream()
             .flatMap(
                 workload ->
-                    plan.arms(workload).stream()
-                        .map(arm -> new VariantBinding(arm, workload.upstream())))
+                    config.variants(workload).stream()
+                        .map(variant -> new VariantBinding(variant, workload.backend())))
             .distinct()
             .toList();
-    var cluster = BenchCluster.start(places);
+    var cluster = BenchCluster.start(bindings);
     try {
-      return new BenchmarkRunner(plan, programs, out, cluster);
+      return new BenchmarkRunner(config, binaries, out, cluster);
     } catch (Throwable t) {
       cluster.close();
       throw t;
     }
   }
 
-  private static RunningVariant startStub(Path folder) throws IOException, InterruptedException {
-    int port = FreePorts.one();
+  private static RunningVariant startStub(Path dir) throws IOException, InterruptedException {
+    int port = FreePorts.allocate();
     var command = new ArrayList<>(JavaCommand.of(StubMain.class));
     command.add(Integer.toString(port));
-    return RunningVariant.awaited(
-        Variant.DIRECT, OwnedProcess.start(command, folder.resolve("stub.out")), port);
+    return RunningVariant.awaitListening(
+        Variant.DIRECT, OwnedProcess.start(command, dir.resolve("stub.out")), port);
   }
 
   /** Runs all rounds of a workload and stops its variants, even on failure. */
@@ -80,30 +102,32 @@ final class BenchmarkRunner implements AutoCloseable {
         workload,
         switch (workload) {
           case IDLE ->
-              anew(
+              runWithFreshVariants(
                   workload,
-                  new IdleScenario(clients, plan.idleConnections()),
-                  starter.with(IdleScenario.JVM_OPTIONS));
+                  new IdleScenario(loadDriver, config.idleConnections()),
+                  launcher.withJvmOptions(IdleScenario.JVM_OPTIONS));
           case LIFECYCLE ->
-              new LifecycleScenario(clients, starter, programs, stub.bootstrapServers()).run(plan);
-          default -> together(workload);
+              new LifecycleScenario(loadDriver, launcher, binaries, stub.bootstrapServers())
+                  .run(config);
+          default -> runWithLongLivedVariants(workload);
         });
   }
 
-  private List<Sample> together(Workload workload) throws IOException, InterruptedException {
+  private List<Sample> runWithLongLivedVariants(Workload workload)
+      throws IOException, InterruptedException {
     Map<Variant, RunningVariant> running = new EnumMap<>(Variant.class);
     var samples = new ArrayList<Sample>();
     try {
-      for (var arm : plan.arms(workload)) {
-        running.put(arm, starter.start(new VariantBinding(arm, workload.upstream())));
+      for (var variant : config.variants(workload)) {
+        running.put(variant, launcher.start(new VariantBinding(variant, workload.backend())));
       }
-      var course = course(workload);
-      for (var arm : running.values()) {
-        course.warm(arm);
+      var scenario = createScenario(workload);
+      for (var variant : running.values()) {
+        scenario.warmUp(variant);
       }
-      for (int round = 1; round <= plan.rounds(); round++) {
-        for (var arm : shuffled(List.copyOf(running.values()))) {
-          add(course.take(round, arm), samples);
+      for (int round = 1; round <= config.rounds(); round++) {
+        for (var variant : shuffled(List.copyOf(running.values()))) {
+          recordSamples(scenario.measure(round, variant), samples);
         }
       }
     } finally {
@@ -112,53 +136,54 @@ final class BenchmarkRunner implements AutoCloseable {
     return samples;
   }
 
-  private Scenario course(Workload workload) throws IOException {
+  private Scenario createScenario(Workload workload) throws IOException {
     return switch (workload) {
       case LATENCY ->
-          LatencyScenario.calibrated(
-              clients,
-              plan,
+          LatencyScenario.calibrate(
+              loadDriver,
+              config,
               new RunningVariant(Variant.DIRECT, cluster.bootstrapServers(), null),
               out);
-      case STUB -> new RawProduceScenario(clients);
-      default -> new ThroughputScenario(clients, workload, plan);
+      case STUB -> new RawProduceScenario(loadDriver);
+      default -> new ThroughputScenario(loadDriver, workload, config);
     };
   }
 
-  private List<Sample> anew(Workload workload, Scenario course, VariantLauncher starting)
+  private List<Sample> runWithFreshVariants(
+      Workload workload, Scenario scenario, VariantLauncher variantLauncher)
       throws IOException, InterruptedException {
     var samples = new ArrayList<Sample>();
-    for (int round = 1; round <= plan.rounds(); round++) {
-      for (var arm : shuffled(plan.arms(workload))) {
-        try (var running = starting.start(new VariantBinding(arm, workload.upstream()))) {
-          add(course.take(round, running), samples);
+    for (int round = 1; round <= config.rounds(); round++) {
+      for (var variant : shuffled(config.variants(workload))) {
+        try (var running = variantLauncher.start(new VariantBinding(variant, workload.backend()))) {
+          recordSamples(scenario.measure(round, running), samples);
         }
       }
     }
     return samples;
   }
 
-  private <T> List<T> shuffled(List<T> arms) {
-    var shuffled = new ArrayList<>(arms);
-    Collections.shuffle(shuffled, order);
+  private <T> List<T> shuffled(List<T> variants) {
+    var shuffled = new ArrayList<>(variants);
+    Collections.shuffle(shuffled, random);
     return shuffled;
   }
 
-  private void add(List<Sample> turn, List<Sample> all) {
-    all.addAll(turn);
-    if (!turn.isEmpty()) {
+  private void recordSamples(List<Sample> roundSamples, List<Sample> allSamples) {
+    allSamples.addAll(roundSamples);
+    if (!roundSamples.isEmpty()) {
       out.printf(
           "  round %d  %-12s  %s%n",
-          turn.getFirst().round(),
-          turn.getFirst().arm().label(),
-          turn.stream()
+          roundSamples.getFirst().round(),
+          roundSamples.getFirst().variant().label(),
+          roundSamples.stream()
               .map(
-                  one ->
+                  sample ->
                       String.format(
                           Locale.ROOT,
-                          "%s %." + one.metric().decimals() + "f",
-                          one.metric().title(),
-                          one.value()))
+                          "%s %." + sample.metric().decimals() + "f",
+                          sample.metric().title(),
+                          sample.value()))
               .collect(Collectors.joining(", ")));
     }
   }
@@ -166,7 +191,7 @@ final class BenchmarkRunner implements AutoCloseable {
   @Override
   public void close() {
     stub.close();
-    load.close();
+    loadProcess.close();
     cluster.close();
   }
 }

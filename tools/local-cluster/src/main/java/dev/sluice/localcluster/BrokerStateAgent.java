@@ -23,10 +23,10 @@ import javax.management.ObjectName;
 final class BrokerStateAgent {
 
   private static final String BROKER_STATE = "kafka.server:type=KafkaServer,name=BrokerState";
-  private static final String LEFT = "kafka.log:type=LogManager,name=";
+  private static final String LOG_MANAGER_PREFIX = "kafka.log:type=LogManager,name=";
 
   /** The highest broker state in which log recovery can run. It also runs in the STARTING state. */
-  private static final int RECOVERY = 2;
+  private static final int RECOVERY_STATE = 2;
 
   private BrokerStateAgent() {}
 
@@ -50,23 +50,23 @@ final class BrokerStateAgent {
 
   private static void listen(Path portFile) throws IOException {
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    server.createContext("/v1/broker-state", BrokerStateAgent::answer);
+    server.createContext("/v1/broker-state", BrokerStateAgent::handleRequest);
     server.setExecutor(
         Executors.newSingleThreadExecutor(
             Thread.ofPlatform().daemon().name("server-agent").factory()));
     server.start();
-    Path beside = portFile.resolveSibling("agent.port.new");
-    Files.writeString(beside, Integer.toString(server.getAddress().getPort()));
+    Path tempFile = portFile.resolveSibling("agent.port.new");
+    Files.writeString(tempFile, Integer.toString(server.getAddress().getPort()));
     Files.move(
-        beside, portFile, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        tempFile, portFile, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 
-  private static void answer(HttpExchange exchange) throws IOException {
+  private static void handleRequest(HttpExchange exchange) throws IOException {
     try (exchange) {
       int status = 200;
       String body;
       try {
-        body = state();
+        body = brokerStateJson();
       } catch (JMException e) {
         status = 404;
         body = "Broker state metric not found";
@@ -78,27 +78,28 @@ final class BrokerStateAgent {
     }
   }
 
-  private static String state() throws JMException {
-    MBeanServer beans = ManagementFactory.getPlatformMBeanServer();
-    int state = number(beans, new ObjectName(BROKER_STATE)).intValue();
-    return state <= RECOVERY
+  private static String brokerStateJson() throws JMException {
+    MBeanServer mbeanServer = ManagementFactory.getPlatformMBeanServer();
+    int state = readGauge(mbeanServer, new ObjectName(BROKER_STATE)).intValue();
+    return state <= RECOVERY_STATE
         ? "{\"brokerState\":%d,\"recoveryState\":{\"remainingLogsToRecover\":%d,\"remainingSegmentsToRecover\":%d}}"
             .formatted(
                 state,
-                sum(beans, "remainingLogsToRecover"),
-                sum(beans, "remainingSegmentsToRecover"))
+                sumGauges(mbeanServer, "remainingLogsToRecover"),
+                sumGauges(mbeanServer, "remainingSegmentsToRecover"))
         : "{\"brokerState\":%d}".formatted(state);
   }
 
-  private static long sum(MBeanServer beans, String what) throws JMException {
+  private static long sumGauges(MBeanServer mbeanServer, String metricName) throws JMException {
     long sum = 0;
-    for (ObjectName name : beans.queryNames(new ObjectName(LEFT + what + ",*"), null)) {
-      sum += number(beans, name).longValue();
+    for (ObjectName name :
+        mbeanServer.queryNames(new ObjectName(LOG_MANAGER_PREFIX + metricName + ",*"), null)) {
+      sum += readGauge(mbeanServer, name).longValue();
     }
     return sum;
   }
 
-  private static Number number(MBeanServer beans, ObjectName name) throws JMException {
-    return (Number) beans.getAttribute(name, "Value");
+  private static Number readGauge(MBeanServer mbeanServer, ObjectName name) throws JMException {
+    return (Number) mbeanServer.getAttribute(name, "Value");
   }
 }

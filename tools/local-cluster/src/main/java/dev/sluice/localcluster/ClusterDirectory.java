@@ -15,19 +15,19 @@ import java.util.stream.Stream;
  */
 record ClusterDirectory(Path root) {
 
-  private static final String SERVER_PREFIX = "server-";
+  private static final String NODE_DIR_PREFIX = "server-";
   private static final String CLUSTER_ID = "cluster.id";
 
-  ServerDirectory server(int id) {
-    return new ServerDirectory(id, root.resolve(SERVER_PREFIX + id));
+  NodeDirectory node(int id) {
+    return new NodeDirectory(id, root.resolve(NODE_DIR_PREFIX + id));
   }
 
   /** Returns the file with the supervisor's port and token, which only its owner can read. */
-  Path supervisorAddress() {
+  Path supervisorAddressFile() {
     return root.resolve("supervisor.properties");
   }
 
-  Path supervisorLog() {
+  Path supervisorLogFile() {
     return root.resolve("supervisor.log");
   }
 
@@ -38,17 +38,17 @@ record ClusterDirectory(Path root) {
   }
 
   String clusterId() {
-    return PropertiesFile.required(clusterFile(), CLUSTER_ID);
+    return PropertiesFile.readRequired(clusterFile(), CLUSTER_ID);
   }
 
   /** Returns the node directories, ordered by node ID. */
-  List<ServerDirectory> servers() {
+  List<NodeDirectory> nodes() {
     try (Stream<Path> files = Files.list(root)) {
       return files
           .map(file -> String.valueOf(file.getFileName()))
-          .filter(name -> name.startsWith(SERVER_PREFIX))
-          .map(name -> server(Integer.parseInt(name.substring(SERVER_PREFIX.length()))))
-          .sorted(Comparator.comparingInt(ServerDirectory::id))
+          .filter(name -> name.startsWith(NODE_DIR_PREFIX))
+          .map(name -> node(Integer.parseInt(name.substring(NODE_DIR_PREFIX.length()))))
+          .sorted(Comparator.comparingInt(NodeDirectory::id))
           .toList();
     } catch (IOException e) {
       throw new UncheckedIOException("Expected the folder of a cluster at " + root, e);
@@ -56,11 +56,11 @@ record ClusterDirectory(Path root) {
   }
 
   /** Deletes a directory and its contents if it exists. */
-  static void remove(Path folder) throws IOException {
-    if (!Files.exists(folder)) {
+  static void deleteRecursively(Path dir) throws IOException {
+    if (!Files.exists(dir)) {
       return;
     }
-    try (Stream<Path> files = Files.walk(folder)) {
+    try (Stream<Path> files = Files.walk(dir)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.deleteIfExists(file);
       }

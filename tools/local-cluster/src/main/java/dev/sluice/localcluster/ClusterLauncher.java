@@ -20,28 +20,28 @@ import org.apache.kafka.common.Uuid;
 final class ClusterLauncher {
 
   /** The launch is retried with new ports if another process binds one of them first. */
-  private static final int MOST_ATTEMPTS = 3;
+  private static final int MAX_ATTEMPTS = 3;
 
-  private final LocalClusterConfig plan;
-  private final PortChooser ports;
-  private final Duration limit;
+  private final LocalClusterConfig config;
+  private final PortAllocator portAllocator;
+  private final Duration timeout;
   private final String clusterId = Uuid.randomUuid().toString();
 
-  ClusterLauncher(LocalClusterConfig plan, PortChooser ports, Duration limit) {
-    this.plan = plan;
-    this.ports = ports;
-    this.limit = limit;
+  ClusterLauncher(LocalClusterConfig config, PortAllocator portAllocator, Duration timeout) {
+    this.config = config;
+    this.portAllocator = portAllocator;
+    this.timeout = timeout;
   }
 
-  EmbeddedCluster run() throws InterruptedException {
-    plan.servers().forEach(server -> plan.classpathOf(server).checked());
+  LocalCluster launch() throws InterruptedException {
+    config.nodes().forEach(node -> config.classpathOf(node).validate());
     try {
-      ClusterDirectory folder = new ClusterDirectory(root());
-      SupervisorProcess process = SupervisorProcess.start(folder, plan.folder() == null);
+      ClusterDirectory dir = new ClusterDirectory(createRootDir());
+      SupervisorProcess process = SupervisorProcess.start(dir, config.dir() == null);
       try {
-        return run(folder, process);
+        return launch(dir, process);
       } catch (Throwable t) {
-        process.end();
+        process.shutdown();
         throw t;
       }
     } catch (IOException e) {
@@ -49,50 +49,54 @@ final class ClusterLauncher {
     }
   }
 
-  private EmbeddedCluster run(ClusterDirectory folder, SupervisorProcess process)
+  private LocalCluster launch(ClusterDirectory dir, SupervisorProcess process)
       throws IOException, InterruptedException {
-    folder.writeClusterId(clusterId);
+    dir.writeClusterId(clusterId);
     for (int attempt = 1; true; attempt++) {
-      write(folder);
-      SupervisorClient client = process.client();
-      plan.servers().forEach(s -> client.ask(SupervisorCommand.START, s.id(), Duration.ZERO));
-      var cluster = EmbeddedCluster.owned(folder, client, process, plan.folder() == null);
+      writeNodeFiles(dir);
+      SupervisorClient client = process.awaitClient();
+      config
+          .nodes()
+          .forEach(node -> client.send(SupervisorCommand.START, node.id(), Duration.ZERO));
+      var cluster = LocalCluster.createOwned(dir, client, process, config.dir() == null);
       try {
         cluster.awaitReady(
-            plan.servers().stream().map(LocalNodeConfig::id).collect(Collectors.toSet()), limit);
+            config.nodes().stream().map(LocalNodeConfig::id).collect(Collectors.toSet()), timeout);
         return cluster;
-      } catch (ServersNotReadyException e) {
-        if (!e.portTaken() || attempt == MOST_ATTEMPTS) {
+      } catch (NodesNotReadyException e) {
+        if (!e.isPortInUse() || attempt == MAX_ATTEMPTS) {
           throw e;
         }
-        wipe(folder, client);
+        destroyNodes(dir, client);
       }
     }
   }
 
-  private void write(ClusterDirectory folder) throws IOException {
-    ServerProperties properties = new ServerProperties(plan, ClusterPorts.choose(plan, ports));
-    String voters = voters(properties.controllers());
-    for (LocalNodeConfig server : plan.servers()) {
-      ServerDirectory own = folder.server(server.id());
-      Files.createDirectories(own.root());
-      Properties written = new Properties();
-      written.putAll(properties.of(server, own.logFolder()));
-      PropertiesFile.write(own.properties(), written);
-      List<String> quorum =
-          server.is(ProcessRole.CONTROLLER)
+  private void writeNodeFiles(ClusterDirectory dir) throws IOException {
+    NodePropertiesFactory properties =
+        new NodePropertiesFactory(config, ClusterPorts.allocate(config, portAllocator));
+    String voters = initialControllers(properties.controllerAddresses());
+    for (LocalNodeConfig node : config.nodes()) {
+      NodeDirectory nodeDir = dir.node(node.id());
+      Files.createDirectories(nodeDir.root());
+      Properties nodeProperties = new Properties();
+      nodeProperties.putAll(properties.create(node, nodeDir.logDir()));
+      PropertiesFile.write(nodeDir.propertiesFile(), nodeProperties);
+      List<String> quorumOptions =
+          node.hasRole(ProcessRole.CONTROLLER)
               ? List.of("--initial-controllers", voters)
               : List.of("--no-initial-controllers");
       Files.writeString(
-          own.javaArguments(), JavaArguments.server(own, plan, server, clusterId, quorum));
+          nodeDir.argumentsFile(),
+          JavaArguments.nodeArgumentFile(nodeDir, config, node, clusterId, quorumOptions));
     }
   }
 
   /**
    * Formats the initial voters for {@code kafka-storage} as {@code id@host:port:directory-id,...}.
    */
-  private String voters(String addresses) {
-    List<LocalNodeConfig> controllers = plan.with(ProcessRole.CONTROLLER);
+  private String initialControllers(String addresses) {
+    List<LocalNodeConfig> controllers = config.nodesWithRole(ProcessRole.CONTROLLER);
     List<String> hosts = List.of(addresses.split(","));
     Map<Integer, String> voters = new TreeMap<>();
     for (int i = 0; i < controllers.size(); i++) {
@@ -102,25 +106,25 @@ final class ClusterLauncher {
     return String.join(",", voters.values());
   }
 
-  private void wipe(ClusterDirectory folder, SupervisorClient client) throws IOException {
-    for (LocalNodeConfig server : plan.servers()) {
-      client.ask(SupervisorCommand.KILL, server.id(), Duration.ZERO);
-      ClusterDirectory.remove(folder.server(server.id()).root());
+  private void destroyNodes(ClusterDirectory dir, SupervisorClient client) throws IOException {
+    for (LocalNodeConfig node : config.nodes()) {
+      client.send(SupervisorCommand.KILL, node.id(), Duration.ZERO);
+      ClusterDirectory.deleteRecursively(dir.node(node.id()).root());
     }
   }
 
-  private Path root() throws IOException {
-    Path kept = plan.folder();
-    if (kept == null) {
+  private Path createRootDir() throws IOException {
+    Path configuredDir = config.dir();
+    if (configuredDir == null) {
       return Files.createTempDirectory("sluice-kafka-");
     }
-    Files.createDirectories(kept);
-    try (Stream<Path> files = Files.list(kept)) {
+    Files.createDirectories(configuredDir);
+    try (Stream<Path> files = Files.list(configuredDir)) {
       if (files.findAny().isPresent()) {
         throw new IllegalArgumentException(
-            "Expected an empty folder for a new cluster, found files in " + kept);
+            "Expected an empty folder for a new cluster, found files in " + configuredDir);
       }
     }
-    return kept.toAbsolutePath();
+    return configuredDir.toAbsolutePath();
   }
 }

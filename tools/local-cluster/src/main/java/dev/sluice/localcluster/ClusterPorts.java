@@ -9,41 +9,44 @@ import java.util.TreeMap;
  *
  * @param brokerPorts the ports of the client listener
  * @param controllerPorts the ports of the controller listener
- * @param furtherPorts the ports of additional broker listeners, by listener name
+ * @param extraListenerPorts the ports of additional broker listeners, by listener name
  */
 record ClusterPorts(
     Map<Integer, Integer> brokerPorts,
     Map<Integer, Integer> controllerPorts,
-    Map<String, Map<Integer, Integer>> furtherPorts) {
+    Map<String, Map<Integer, Integer>> extraListenerPorts) {
 
   ClusterPorts(Map<Integer, Integer> brokerPorts, Map<Integer, Integer> controllerPorts) {
     this(brokerPorts, controllerPorts, Map.of());
   }
 
   ClusterPorts {
-    furtherPorts = Map.copyOf(furtherPorts);
+    extraListenerPorts = Map.copyOf(extraListenerPorts);
     brokerPorts = Map.copyOf(brokerPorts);
     controllerPorts = Map.copyOf(controllerPorts);
   }
 
-  static ClusterPorts choose(LocalClusterConfig plan, PortChooser chooser) {
-    int brokers = plan.count(ProcessRole.BROKER) * (1 + plan.listeners().size());
-    Iterator<Integer> free =
-        chooser.choose(brokers + plan.count(ProcessRole.CONTROLLER)).iterator();
-    Map<String, Map<Integer, Integer>> further = new TreeMap<>();
-    plan.listeners()
+  static ClusterPorts allocate(LocalClusterConfig config, PortAllocator allocator) {
+    int brokerPortCount = config.count(ProcessRole.BROKER) * (1 + config.listeners().size());
+    Iterator<Integer> freePorts =
+        allocator.allocate(brokerPortCount + config.count(ProcessRole.CONTROLLER)).iterator();
+    Map<String, Map<Integer, Integer>> extraPorts = new TreeMap<>();
+    config
+        .listeners()
         .keySet()
-        .forEach(name -> further.put(name, dealt(plan, ProcessRole.BROKER, free)));
+        .forEach(name -> extraPorts.put(name, assignPorts(config, ProcessRole.BROKER, freePorts)));
     return new ClusterPorts(
-        dealt(plan, ProcessRole.BROKER, free), dealt(plan, ProcessRole.CONTROLLER, free), further);
+        assignPorts(config, ProcessRole.BROKER, freePorts),
+        assignPorts(config, ProcessRole.CONTROLLER, freePorts),
+        extraPorts);
   }
 
   int brokerPort(int id) {
     return portOf(id, brokerPorts);
   }
 
-  int furtherPort(String listener, int id) {
-    return portOf(id, furtherPorts.getOrDefault(listener, Map.of()));
+  int extraListenerPort(String listener, int id) {
+    return portOf(id, extraListenerPorts.getOrDefault(listener, Map.of()));
   }
 
   int controllerPort(int id) {
@@ -59,10 +62,10 @@ record ClusterPorts(
     return port;
   }
 
-  private static Map<Integer, Integer> dealt(
-      LocalClusterConfig plan, ProcessRole role, Iterator<Integer> free) {
+  private static Map<Integer, Integer> assignPorts(
+      LocalClusterConfig config, ProcessRole role, Iterator<Integer> freePorts) {
     Map<Integer, Integer> ports = new TreeMap<>();
-    plan.with(role).forEach(server -> ports.put(server.id(), free.next()));
+    config.nodesWithRole(role).forEach(node -> ports.put(node.id(), freePorts.next()));
     return ports;
   }
 }

@@ -15,24 +15,24 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 public final class FreePorts {
 
-  private static final int LOWEST = 15_000;
+  private static final int MIN_PORT = 15_000;
 
   /** The default on Linux. The range starts higher on other systems. */
-  private static final int AFTER_HIGHEST = 32_768;
+  private static final int EPHEMERAL_RANGE_START = 32_768;
 
-  private static final int MOST_TRIES = 10_000;
+  private static final int MAX_ATTEMPTS = 10_000;
 
   /**
    * An allocated port is never reused in this process, because the caller may not have bound it
    * yet.
    */
-  private static final BitSet GIVEN = new BitSet();
+  private static final BitSet RESERVED = new BitSet();
 
   private FreePorts() {}
 
   /** Allocates one port. */
-  public static int one() {
-    return inARow(1);
+  public static int allocate() {
+    return allocateRange(1);
   }
 
   /**
@@ -40,40 +40,40 @@ public final class FreePorts {
    *
    * @throws IllegalStateException if no free range is found
    */
-  public static int inARow(int count) {
-    for (int tried = 0; tried < MOST_TRIES; tried++) {
-      int first = ThreadLocalRandom.current().nextInt(LOWEST, AFTER_HIGHEST - count + 1);
-      if (take(first, count)) {
+  public static int allocateRange(int count) {
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      int first = ThreadLocalRandom.current().nextInt(MIN_PORT, EPHEMERAL_RANGE_START - count + 1);
+      if (tryReserve(first, count)) {
         return first;
       }
     }
     throw new IllegalStateException(
         "Expected %d free ports in a row from %d to %d, found none in %d tries"
-            .formatted(count, LOWEST, AFTER_HIGHEST - 1, MOST_TRIES));
+            .formatted(count, MIN_PORT, EPHEMERAL_RANGE_START - 1, MAX_ATTEMPTS));
   }
 
-  private static boolean take(int first, int count) {
-    synchronized (GIVEN) {
-      int given = GIVEN.nextSetBit(first);
-      if ((given >= 0 && given < first + count) || !areFree(first, count)) {
+  private static boolean tryReserve(int first, int count) {
+    synchronized (RESERVED) {
+      int nextReserved = RESERVED.nextSetBit(first);
+      if ((nextReserved >= 0 && nextReserved < first + count) || !areFree(first, count)) {
         return false;
       }
-      GIVEN.set(first, first + count);
+      RESERVED.set(first, first + count);
       return true;
     }
   }
 
   private static boolean areFree(int first, int count) {
-    List<ServerSocket> held = new ArrayList<>();
+    List<ServerSocket> sockets = new ArrayList<>();
     try {
       for (int port = first; port < first + count; port++) {
-        held.add(new ServerSocket(port));
+        sockets.add(new ServerSocket(port));
       }
       return true;
     } catch (IOException _) {
       return false;
     } finally {
-      held.forEach(FreePorts::close);
+      sockets.forEach(FreePorts::close);
     }
   }
 

@@ -26,15 +26,15 @@ import javax.crypto.spec.PBEKeySpec;
  */
 public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
 
-  private static final String ENCRYPTION = "PBEWithHmacSHA256AndAES_256";
+  private static final String PBE_ALGORITHM = "PBEWithHmacSHA256AndAES_256";
 
-  static IssuedCertificate from(Path store, String alias) {
+  static IssuedCertificate load(Path store, String alias) {
     try (var in = Files.newInputStream(store)) {
-      KeyStore opened = KeyStore.getInstance("PKCS12");
-      opened.load(in, TestCertificateAuthority.PASSWORD.toCharArray());
+      KeyStore keyStore = KeyStore.getInstance("PKCS12");
+      keyStore.load(in, TestCertificateAuthority.PASSWORD.toCharArray());
       PrivateKey key =
-          (PrivateKey) opened.getKey(alias, TestCertificateAuthority.PASSWORD.toCharArray());
-      return new IssuedCertificate(key, Arrays.asList(opened.getCertificateChain(alias)));
+          (PrivateKey) keyStore.getKey(alias, TestCertificateAuthority.PASSWORD.toCharArray());
+      return new IssuedCertificate(key, Arrays.asList(keyStore.getCertificateChain(alias)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (GeneralSecurityException e) {
@@ -43,11 +43,11 @@ public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
   }
 
   /** Writes the certificate chain as PEM. */
-  public Path certificates(Path file) {
+  public Path writeCertificateChain(Path file) {
     StringBuilder text = new StringBuilder();
     try {
       for (Certificate certificate : chain) {
-        text.append(pem("CERTIFICATE", certificate.getEncoded()));
+        text.append(toPem("CERTIFICATE", certificate.getEncoded()));
       }
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException(e);
@@ -56,16 +56,16 @@ public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
   }
 
   /** Writes the private key as unencrypted PEM. */
-  public Path privateKey(Path file) {
-    return write(file, pem("PRIVATE KEY", key.getEncoded()).getBytes(StandardCharsets.US_ASCII));
+  public Path writePrivateKey(Path file) {
+    return write(file, toPem("PRIVATE KEY", key.getEncoded()).getBytes(StandardCharsets.US_ASCII));
   }
 
   /** Writes the private key as encrypted PEM. */
-  public Path privateKey(Path file, String password) {
+  public Path writePrivateKey(Path file, String password) {
     try {
-      Cipher cipher = Cipher.getInstance(ENCRYPTION);
+      Cipher cipher = Cipher.getInstance(PBE_ALGORITHM);
       var secret =
-          SecretKeyFactory.getInstance(ENCRYPTION)
+          SecretKeyFactory.getInstance(PBE_ALGORITHM)
               .generateSecret(new PBEKeySpec(password.toCharArray()));
       cipher.init(Cipher.ENCRYPT_MODE, secret);
       // The parameters identify their algorithms only under the generic name PBES2.
@@ -74,7 +74,7 @@ public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
       byte[] encrypted =
           new EncryptedPrivateKeyInfo(parameters, cipher.doFinal(key.getEncoded())).getEncoded();
       return write(
-          file, pem("ENCRYPTED PRIVATE KEY", encrypted).getBytes(StandardCharsets.US_ASCII));
+          file, toPem("ENCRYPTED PRIVATE KEY", encrypted).getBytes(StandardCharsets.US_ASCII));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (GeneralSecurityException e) {
@@ -87,8 +87,8 @@ public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
    *
    * @param type PKCS12 or JKS
    */
-  public Path store(Path file, String type, String password) {
-    return store(
+  public Path writeKeyStore(Path file, String type, String password) {
+    return writeStore(
         file,
         type,
         password,
@@ -98,25 +98,26 @@ public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
   }
 
   /** Writes the leaf certificate to a trust store. */
-  public Path trustStore(Path file, String type, String password) {
-    return store(
+  public Path writeTrustStore(Path file, String type, String password) {
+    return writeStore(
         file, type, password, store -> store.setCertificateEntry("trusted", chain.getFirst()));
   }
 
-  private interface Filling {
-    void fill(KeyStore store) throws GeneralSecurityException;
+  private interface KeyStorePopulator {
+    void populate(KeyStore store) throws GeneralSecurityException;
   }
 
-  private static Path store(Path file, String type, String password, Filling filling) {
+  private static Path writeStore(
+      Path file, String type, String password, KeyStorePopulator populator) {
     try {
       KeyStore store = KeyStore.getInstance(type);
       store.load(null, null);
-      filling.fill(store);
-      Path next = next(file);
-      try (var out = Files.newOutputStream(next)) {
+      populator.populate(store);
+      Path tempFile = tempFile(file);
+      try (var out = Files.newOutputStream(tempFile)) {
         store.store(out, password.toCharArray());
       }
-      return moved(next, file);
+      return moveAtomically(tempFile, file);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (GeneralSecurityException e) {
@@ -124,7 +125,7 @@ public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
     }
   }
 
-  private static String pem(String label, byte[] content) {
+  private static String toPem(String label, byte[] content) {
     return "-----BEGIN %s-----\n%s\n-----END %s-----\n"
         .formatted(
             label, Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(content), label);
@@ -132,20 +133,20 @@ public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
 
   private static Path write(Path file, byte[] content) {
     try {
-      Path next = next(file);
-      Files.write(next, content);
-      return moved(next, file);
+      Path tempFile = tempFile(file);
+      Files.write(tempFile, content);
+      return moveAtomically(tempFile, file);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private static Path next(Path file) {
+  private static Path tempFile(Path file) {
     return file.resolveSibling(file.getFileName() + ".next");
   }
 
-  private static Path moved(Path next, Path file) throws IOException {
+  private static Path moveAtomically(Path tempFile, Path file) throws IOException {
     return Files.move(
-        next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        tempFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 }

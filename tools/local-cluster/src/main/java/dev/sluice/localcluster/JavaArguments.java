@@ -14,19 +14,19 @@ final class JavaArguments {
   private JavaArguments() {}
 
   /** Returns the launcher of the current JVM. */
-  static String java() {
+  static String javaExecutable() {
     return Path.of(System.getProperty("java.home"), "bin", "java").toString();
   }
 
   /** Returns the content of a node's Java argument file. */
-  static String server(
-      ServerDirectory folder,
-      LocalClusterConfig plan,
-      LocalNodeConfig server,
+  static String nodeArgumentFile(
+      NodeDirectory dir,
+      LocalClusterConfig config,
+      LocalNodeConfig node,
       String clusterId,
       List<String> quorumOptions) {
     List<String> arguments = new ArrayList<>();
-    arguments.add("-Xmx" + plan.heapMegabytes() + "m");
+    arguments.add("-Xmx" + config.heapMegabytes() + "m");
     arguments.addAll(
         List.of(
             "-XX:+UseSerialGC",
@@ -37,41 +37,39 @@ final class JavaArguments {
             "-Dslf4j.provider=ch.qos.logback.classic.spi.LogbackServiceProvider",
             "-Dlogback.configurationFile=dev/sluice/localcluster/server-logback.xml",
             "-Dlogback.statusListenerClass=ch.qos.logback.core.status.NopStatusListener"));
-    arguments.add("-Dsluice.server.log=" + folder.log());
+    arguments.add("-Dsluice.server.log=" + dir.logFile());
     arguments.add("--class-path");
     arguments.add(
-        Stream.concat(Stream.of(ownCode()), plan.classpathOf(server).entries().stream())
+        Stream.concat(Stream.of(moduleLocation()), config.classpathOf(node).entries().stream())
             .map(Path::toString)
             .collect(Collectors.joining(File.pathSeparator)));
-    arguments.add(ServerMain.class.getName());
-    arguments.add(folder.properties().toString());
+    arguments.add(NodeMain.class.getName());
+    arguments.add(dir.propertiesFile().toString());
     arguments.add(clusterId);
     arguments.addAll(quorumOptions);
-    if (plan.metadataVersion() != null) {
-      arguments.addAll(List.of("--release-version", plan.metadataVersion()));
+    if (config.metadataVersion() != null) {
+      arguments.addAll(List.of("--release-version", config.metadataVersion()));
     }
-    return arguments.stream()
-        .map(JavaArguments::quoted)
-        .collect(Collectors.joining("\n", "", "\n"));
+    return arguments.stream().map(JavaArguments::quote).collect(Collectors.joining("\n", "", "\n"));
   }
 
   /** Returns the command line of the supervisor, which needs only this module and the JDK. */
-  static List<String> supervisor(ClusterDirectory folder, boolean temporary) {
+  static List<String> supervisorCommand(ClusterDirectory dir, boolean temporary) {
     return List.of(
-        java(),
+        javaExecutable(),
         "-Xmx32m",
         "-Xss512k",
         "-XX:+UseSerialGC",
         "-XX:TieredStopAtLevel=1",
         "--class-path",
-        ownCode().toString(),
+        moduleLocation().toString(),
         Supervisor.class.getName(),
-        folder.root().toString(),
+        dir.root().toString(),
         temporary ? "temporary" : "kept");
   }
 
   /** Returns the JAR or directory from which this module was loaded. */
-  private static Path ownCode() {
+  private static Path moduleLocation() {
     try {
       return Path.of(
           JavaArguments.class.getProtectionDomain().getCodeSource().getLocation().toURI());
@@ -80,7 +78,7 @@ final class JavaArguments {
     }
   }
 
-  private static String quoted(String argument) {
+  private static String quote(String argument) {
     return '"' + argument.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
   }
 }

@@ -23,7 +23,7 @@ public record KafkaClasspath(List<Path> entries) {
   }
 
   /** Returns the classpath of the current JVM, which includes Kafka in Maven tests. */
-  public static KafkaClasspath ofThisJvm() {
+  public static KafkaClasspath ofCurrentJvm() {
     return new KafkaClasspath(
         Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
             .filter(entry -> !entry.isBlank())
@@ -33,8 +33,8 @@ public record KafkaClasspath(List<Path> entries) {
   }
 
   /** Returns all JARs in a directory, such as {@code lib/kafka} in the distribution. */
-  public static KafkaClasspath of(Path libFolder) {
-    try (Stream<Path> files = Files.list(libFolder)) {
+  public static KafkaClasspath of(Path libDir) {
+    try (Stream<Path> files = Files.list(libDir)) {
       return new KafkaClasspath(
           files
               .filter(file -> file.toString().endsWith(".jar"))
@@ -42,17 +42,17 @@ public record KafkaClasspath(List<Path> entries) {
               .sorted()
               .toList());
     } catch (IOException e) {
-      throw new UncheckedIOException("Expected a folder with Kafka's jars at " + libFolder, e);
+      throw new UncheckedIOException("Expected a folder with Kafka's jars at " + libDir, e);
     }
   }
 
   /** Checks that the Kafka server JAR is present and returns this classpath. */
-  KafkaClasspath checked() {
-    boolean hasServer =
+  KafkaClasspath validate() {
+    boolean hasServerJar =
         entries.stream()
             .map(Path::getFileName)
             .anyMatch(name -> name != null && name.toString().startsWith(SERVER_JAR_PREFIX));
-    if (!hasServer) {
+    if (!hasServerJar) {
       throw new IllegalStateException(
           "Expected a jar of the Kafka server (kafka_2.13-*.jar), found %s; add".formatted(entries)
               + " org.apache.kafka:kafka_2.13 to the class path, or name its folder with"

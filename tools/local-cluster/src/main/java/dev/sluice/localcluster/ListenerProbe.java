@@ -15,8 +15,8 @@ import java.time.Duration;
  */
 final class ListenerProbe {
 
-  private static final int CONNECT_MILLIS = (int) Duration.ofSeconds(1).toMillis();
-  private static final int ANSWER_MILLIS = (int) Duration.ofMillis(500).toMillis();
+  private static final int CONNECT_TIMEOUT_MS = (int) Duration.ofSeconds(1).toMillis();
+  private static final int RESPONSE_TIMEOUT_MS = (int) Duration.ofMillis(500).toMillis();
   private static final short API_VERSIONS = 18;
   private static final short VERSION = 0;
   private static final short NO_CLIENT_ID = -1;
@@ -26,14 +26,14 @@ final class ListenerProbe {
   private ListenerProbe() {}
 
   /** Returns whether the listener at {@code host:port} responds. */
-  static boolean isAnsweredBy(String address) {
+  static boolean isResponding(String address) {
     int colon = address.lastIndexOf(':');
-    var host =
+    var socketAddress =
         new InetSocketAddress(
             address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
     try (Socket socket = new Socket()) {
-      socket.connect(host, CONNECT_MILLIS);
-      socket.setSoTimeout(ANSWER_MILLIS);
+      socket.connect(socketAddress, CONNECT_TIMEOUT_MS);
+      socket.setSoTimeout(RESPONSE_TIMEOUT_MS);
       DataOutputStream out = new DataOutputStream(socket.getOutputStream());
       out.writeInt(REQUEST_BYTES);
       out.writeShort(API_VERSIONS);

@@ -28,14 +28,14 @@ public record LocalNodeConfig(int id, Set<ProcessRole> roles, @Nullable KafkaCla
     roles = Set.copyOf(roles);
   }
 
-  boolean is(ProcessRole role) {
+  boolean hasRole(ProcessRole role) {
     return roles.contains(role);
   }
 
   /** Returns the value of {@code process.roles}. */
   String processRoles() {
     return EnumSet.copyOf(roles).stream()
-        .map(ProcessRole::kafkaName)
+        .map(ProcessRole::configValue)
         .collect(Collectors.joining(","));
   }
 }

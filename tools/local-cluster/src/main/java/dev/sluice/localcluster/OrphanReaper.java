@@ -37,33 +37,33 @@ final class OrphanReaper implements AutoCloseable {
       """;
 
   /** Limits how often a killed shell is replaced. */
-  private static final int MOST_GUARDS = 10;
+  private static final int MAX_SHELL_STARTS = 10;
 
-  private final String removedAtEnd;
-  private final Set<Long> watched = new TreeSet<>();
+  private final String dirToDelete;
+  private final Set<Long> watchedPids = new TreeSet<>();
   private @Nullable Process shell;
-  private int guards;
+  private int shellStarts;
   private boolean closed;
 
   /**
    * Starts the shell.
    *
-   * @param removedAtEnd a directory to delete when the supervisor exits, or an empty string
+   * @param dirToDelete a directory to delete when the supervisor exits, or an empty string
    */
-  OrphanReaper(String removedAtEnd) throws IOException {
-    this.removedAtEnd = removedAtEnd;
-    begin();
+  OrphanReaper(String dirToDelete) throws IOException {
+    this.dirToDelete = dirToDelete;
+    startShell();
   }
 
   synchronized void watch(long pid) {
-    if (watched.add(pid)) {
-      tell("+ " + pid);
+    if (watchedPids.add(pid)) {
+      send("+ " + pid);
     }
   }
 
-  synchronized void forget(long pid) {
-    if (watched.remove(pid)) {
-      tell("- " + pid);
+  synchronized void unwatch(long pid) {
+    if (watchedPids.remove(pid)) {
+      send("- " + pid);
     }
   }
 
@@ -76,32 +76,32 @@ final class OrphanReaper implements AutoCloseable {
     }
   }
 
-  private synchronized void begin() throws IOException {
-    if (closed || guards == MOST_GUARDS) {
+  private synchronized void startShell() throws IOException {
+    if (closed || shellStarts == MAX_SHELL_STARTS) {
       return;
     }
-    guards++;
+    shellStarts++;
     var command =
-        new ArrayList<>(List.of("/bin/sh", "-c", SCRIPT, "sluice-server-guard", removedAtEnd));
+        new ArrayList<>(List.of("/bin/sh", "-c", SCRIPT, "sluice-server-guard", dirToDelete));
     // Pass the PIDs as arguments, because the supervisor could be killed before it writes them.
-    watched.forEach(pid -> command.add(Long.toString(pid)));
+    watchedPids.forEach(pid -> command.add(Long.toString(pid)));
     shell =
         new ProcessBuilder(command)
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .redirectError(ProcessBuilder.Redirect.DISCARD)
             .start();
-    var _ = shell.onExit().thenRun(this::beginAgain);
+    var _ = shell.onExit().thenRun(this::restartShell);
   }
 
-  private void beginAgain() {
+  private void restartShell() {
     try {
-      begin();
+      startShell();
     } catch (IOException e) {
       System.err.println("No guard for the servers: " + e.getMessage());
     }
   }
 
-  private void tell(String line) {
+  private void send(String line) {
     if (shell == null) {
       return;
     }

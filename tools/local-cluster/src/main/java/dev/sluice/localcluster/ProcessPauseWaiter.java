@@ -12,12 +12,12 @@ import java.time.Duration;
  */
 final class ProcessPauseWaiter {
 
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  private static final Duration LOOK_EVERY = Duration.ofMillis(2);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(2);
 
   /** The /proc state codes for stopped, traced, zombie and dead. */
-  private static final String STILL = "TtZX";
+  private static final String STOPPED_STATES = "TtZX";
 
   private ProcessPauseWaiter() {}
 
@@ -25,24 +25,24 @@ final class ProcessPauseWaiter {
    * Waits until no thread of the process is running. Returns immediately if /proc is unavailable.
    */
   static void await(Process process) throws InterruptedException {
-    Path threads = Path.of("/proc", Long.toString(process.pid()), "task");
-    long end = System.nanoTime() + LIMIT.toNanos();
-    while (process.isAlive() && !isReached(threads)) {
-      if (System.nanoTime() - end > 0) {
+    Path taskDir = Path.of("/proc", Long.toString(process.pid()), "task");
+    long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+    while (process.isAlive() && !allThreadsStopped(taskDir)) {
+      if (System.nanoTime() - deadlineNanos > 0) {
         throw new IllegalStateException(
-            "Expected process %d to stop within %s of SIGSTOP".formatted(process.pid(), LIMIT));
+            "Expected process %d to stop within %s of SIGSTOP".formatted(process.pid(), TIMEOUT));
       }
-      Thread.sleep(LOOK_EVERY);
+      Thread.sleep(POLL_INTERVAL);
     }
   }
 
-  private static boolean isReached(Path threads) {
-    if (!Files.isDirectory(threads)) {
+  private static boolean allThreadsStopped(Path taskDir) {
+    if (!Files.isDirectory(taskDir)) {
       return true;
     }
-    try (var each = Files.newDirectoryStream(threads)) {
-      for (Path thread : each) {
-        if (!isStill(thread)) {
+    try (var threadDirs = Files.newDirectoryStream(taskDir)) {
+      for (Path threadDir : threadDirs) {
+        if (!isStopped(threadDir)) {
           return false;
         }
       }
@@ -55,8 +55,8 @@ final class ProcessPauseWaiter {
   /**
    * The state follows the thread name, which is in parentheses and may itself contain parentheses.
    */
-  private static boolean isStill(Path thread) throws IOException {
-    String status = Files.readString(thread.resolve("stat"));
-    return STILL.indexOf(status.charAt(status.lastIndexOf(')') + 2)) >= 0;
+  private static boolean isStopped(Path threadDir) throws IOException {
+    String status = Files.readString(threadDir.resolve("stat"));
+    return STOPPED_STATES.indexOf(status.charAt(status.lastIndexOf(')') + 2)) >= 0;
   }
 }

@@ -8,7 +8,7 @@ public enum ProcessRole {
   CONTROLLER;
 
   /** Returns the name used in {@code process.roles}. */
-  String kafkaName() {
+  String configValue() {
     return name().toLowerCase(java.util.Locale.ROOT);
   }
 }

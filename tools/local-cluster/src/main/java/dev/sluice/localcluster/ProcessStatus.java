@@ -12,8 +12,8 @@ import java.util.OptionalInt;
  * @param paused whether the JVM is paused
  * @param exitStatus the exit code, which is 128 + n for signal n; empty if alive or never started
  * @param startedAt when the latest JVM started, or the epoch if never started
- * @param endedAt when the latest JVM exited, or the epoch if alive or never started
- * @param starts the number of times that the node was started
+ * @param exitedAt when the latest JVM exited, or the epoch if alive or never started
+ * @param startCount the number of times that the node was started
  * @param runningRevision the hash of the properties and arguments at the last start; empty if never
  *     started
  * @param desiredRevision the hash of the properties and arguments on disk
@@ -25,30 +25,30 @@ public record ProcessStatus(
     boolean paused,
     OptionalInt exitStatus,
     Instant startedAt,
-    Instant endedAt,
-    int starts,
+    Instant exitedAt,
+    int startCount,
     String runningRevision,
     String desiredRevision) {
 
-  private static final String NOTHING = "-";
+  private static final String NO_VALUE = "-";
 
   /** Returns whether a restart would change the node's properties or arguments. */
-  public boolean outdated() {
+  public boolean isOutdated() {
     return !runningRevision.equals(desiredRevision);
   }
 
-  String line() {
+  String serialize() {
     return String.join(
         " ",
         Integer.toString(id),
         Long.toString(pid),
         Boolean.toString(alive),
         Boolean.toString(paused),
-        exitStatus.isPresent() ? Integer.toString(exitStatus.getAsInt()) : NOTHING,
+        exitStatus.isPresent() ? Integer.toString(exitStatus.getAsInt()) : NO_VALUE,
         startedAt.toString(),
-        endedAt.toString(),
-        Integer.toString(starts),
-        runningRevision.isEmpty() ? NOTHING : runningRevision,
+        exitedAt.toString(),
+        Integer.toString(startCount),
+        runningRevision.isEmpty() ? NO_VALUE : runningRevision,
         desiredRevision);
   }
 
@@ -62,11 +62,13 @@ public record ProcessStatus(
         Long.parseLong(parts[1]),
         Boolean.parseBoolean(parts[2]),
         Boolean.parseBoolean(parts[3]),
-        parts[4].equals(NOTHING) ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(parts[4])),
+        parts[4].equals(NO_VALUE)
+            ? OptionalInt.empty()
+            : OptionalInt.of(Integer.parseInt(parts[4])),
         Instant.parse(parts[5]),
         Instant.parse(parts[6]),
         Integer.parseInt(parts[7]),
-        parts[8].equals(NOTHING) ? "" : parts[8],
+        parts[8].equals(NO_VALUE) ? "" : parts[8],
         parts[9]);
   }
 }

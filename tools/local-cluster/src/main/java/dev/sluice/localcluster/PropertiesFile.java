@@ -26,7 +26,7 @@ final class PropertiesFile {
     }
   }
 
-  static String required(Path file, String name) {
+  static String readRequired(Path file, String name) {
     String value = read(file).getProperty(name);
     if (value == null) {
       throw new IllegalStateException("Expected property %s in %s".formatted(name, file));
@@ -37,21 +37,23 @@ final class PropertiesFile {
   /** Writes the properties sorted and without a timestamp, so that the output is deterministic. */
   static void write(Path file, Properties properties) {
     try {
-      StringWriter text = new StringWriter();
-      properties.store(text, null);
-      String undated =
-          text.toString()
+      StringWriter writer = new StringWriter();
+      properties.store(writer, null);
+      String content =
+          writer
+              .toString()
               .lines()
               .filter(line -> !line.startsWith("#"))
               .sorted()
               .collect(Collectors.joining("\n", "", "\n"));
-      Path beside = file.resolveSibling(file.getFileName() + ".new");
-      Files.deleteIfExists(beside);
+      Path tempFile = file.resolveSibling(file.getFileName() + ".new");
+      Files.deleteIfExists(tempFile);
       Files.createFile(
-          beside,
+          tempFile,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-      Files.writeString(beside, undated);
-      Files.move(beside, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      Files.writeString(tempFile, content);
+      Files.move(
+          tempFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     } catch (IOException e) {
       throw new UncheckedIOException("Could not write " + file, e);
     }

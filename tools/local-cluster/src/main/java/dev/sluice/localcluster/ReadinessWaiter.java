@@ -18,118 +18,123 @@ import org.apache.kafka.common.Node;
 /** Waits until the nodes' listeners respond and their brokers are registered and unfenced. */
 final class ReadinessWaiter {
 
-  private static final Duration LOOK_EVERY = Duration.ofMillis(50);
-  private static final Duration ADMIN_LIMIT = Duration.ofSeconds(5);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+  private static final Duration ADMIN_TIMEOUT = Duration.ofSeconds(5);
   private static final int LOG_LINES = 15;
 
-  private static final List<String> PORT_TAKEN = List.of("Address already in use", "BindException");
+  private static final List<String> BIND_ERROR_MESSAGES =
+      List.of("Address already in use", "BindException");
 
   private final SupervisorClient supervisor;
-  private final Map<Integer, EmbeddedServer> servers;
-  private String lastSeen = "nothing yet";
+  private final Map<Integer, LocalNode> nodes;
+  private String lastStatus = "nothing yet";
 
-  ReadinessWaiter(SupervisorClient supervisor, List<EmbeddedServer> servers) {
+  ReadinessWaiter(SupervisorClient supervisor, List<LocalNode> nodes) {
     this.supervisor = supervisor;
-    this.servers = servers.stream().collect(Collectors.toMap(EmbeddedServer::id, s -> s));
+    this.nodes = nodes.stream().collect(Collectors.toMap(LocalNode::id, node -> node));
   }
 
   /**
    * Waits until the given nodes are ready.
    *
-   * @throws ServersNotReadyException if a node exits or the timeout expires
+   * @throws NodesNotReadyException if a node exits or the timeout expires
    */
-  void await(Set<Integer> expected, Duration limit) throws InterruptedException {
-    long deadline = System.nanoTime() + limit.toNanos();
-    awaitAnswers(expected, deadline, limit);
+  void await(Set<Integer> nodeIds, Duration timeout) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    awaitListeners(nodeIds, deadlineNanos, timeout);
     List<String> brokers =
-        expected.stream().flatMap(id -> server(id).brokerAddress().stream()).toList();
+        nodeIds.stream().flatMap(id -> node(id).brokerAddress().stream()).toList();
     if (brokers.isEmpty()) {
       return;
     }
-    Map<String, Object> configuration =
+    Map<String, Object> adminConfig =
         Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, String.join(",", brokers));
-    try (Admin admin = Admin.create(configuration)) {
-      while (!unfenced(admin, expected)) {
-        check(expected, deadline, limit);
-        Thread.sleep(LOOK_EVERY);
+    try (Admin admin = Admin.create(adminConfig)) {
+      while (!allBrokersUnfenced(admin, nodeIds)) {
+        failIfExitedOrTimedOut(nodeIds, deadlineNanos, timeout);
+        Thread.sleep(POLL_INTERVAL);
       }
     }
   }
 
-  private void awaitAnswers(Set<Integer> expected, long deadline, Duration limit)
+  private void awaitListeners(Set<Integer> nodeIds, long deadlineNanos, Duration timeout)
       throws InterruptedException {
-    List<String> silent =
+    List<String> pendingAddresses =
         new ArrayList<>(
-            expected.stream()
-                .map(this::server)
+            nodeIds.stream()
+                .map(this::node)
                 .flatMap(
-                    s -> Stream.concat(s.brokerAddress().stream(), s.controllerAddress().stream()))
+                    node ->
+                        Stream.concat(
+                            node.brokerAddress().stream(), node.controllerAddress().stream()))
                 .toList());
     while (true) {
-      silent.removeIf(ListenerProbe::isAnsweredBy);
-      if (silent.isEmpty()) {
+      pendingAddresses.removeIf(ListenerProbe::isResponding);
+      if (pendingAddresses.isEmpty()) {
         return;
       }
-      lastSeen = "no answer from " + silent;
-      check(expected, deadline, limit);
-      Thread.sleep(LOOK_EVERY);
+      lastStatus = "no answer from " + pendingAddresses;
+      failIfExitedOrTimedOut(nodeIds, deadlineNanos, timeout);
+      Thread.sleep(POLL_INTERVAL);
     }
   }
 
-  private boolean unfenced(Admin admin, Set<Integer> expected) throws InterruptedException {
+  private boolean allBrokersUnfenced(Admin admin, Set<Integer> nodeIds)
+      throws InterruptedException {
     Set<Integer> missing =
-        expected.stream()
-            .filter(id -> server(id).brokerAddress().isPresent())
+        nodeIds.stream()
+            .filter(id -> node(id).brokerAddress().isPresent())
             .collect(Collectors.toCollection(TreeSet::new));
     try {
-      admin.describeCluster().nodes().get(ADMIN_LIMIT.toMillis(), TimeUnit.MILLISECONDS).stream()
+      admin.describeCluster().nodes().get(ADMIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).stream()
           .map(Node::id)
           .forEach(missing::remove);
-      lastSeen = "brokers not registered or fenced: " + missing;
+      lastStatus = "brokers not registered or fenced: " + missing;
       return missing.isEmpty();
     } catch (ExecutionException | TimeoutException e) {
-      lastSeen = "describeCluster: " + e;
+      lastStatus = "describeCluster: " + e;
       return false;
     }
   }
 
-  private void check(Set<Integer> expected, long deadline, Duration limit) {
-    List<Integer> ended =
-        supervisor.facts().stream()
-            .filter(facts -> expected.contains(facts.id()) && !facts.alive())
+  private void failIfExitedOrTimedOut(Set<Integer> nodeIds, long deadlineNanos, Duration timeout) {
+    List<Integer> exited =
+        supervisor.statuses().stream()
+            .filter(status -> nodeIds.contains(status.id()) && !status.alive())
             .map(ProcessStatus::id)
             .toList();
-    if (!ended.isEmpty()) {
-      throw notReady("Expected servers " + expected + " to serve, but these ended", ended);
+    if (!exited.isEmpty()) {
+      throw notReadyException("Expected servers " + nodeIds + " to serve, but these ended", exited);
     }
-    if (System.nanoTime() > deadline) {
-      throw notReady(
+    if (System.nanoTime() > deadlineNanos) {
+      throw notReadyException(
           "Expected servers %s to serve within %s, last seen: %s"
-              .formatted(expected, limit, lastSeen),
-          List.copyOf(expected));
+              .formatted(nodeIds, timeout, lastStatus),
+          List.copyOf(nodeIds));
     }
   }
 
-  private ServersNotReadyException notReady(String what, List<Integer> ids) {
-    StringBuilder message = new StringBuilder(what).append(": ").append(ids);
-    boolean portTaken = false;
+  private NodesNotReadyException notReadyException(String summary, List<Integer> ids) {
+    StringBuilder message = new StringBuilder(summary).append(": ").append(ids);
+    boolean portInUse = false;
     for (int id : ids) {
-      List<String> errors = server(id).lastErrorLines(LOG_LINES);
-      portTaken |= errors.stream().anyMatch(line -> PORT_TAKEN.stream().anyMatch(line::contains));
+      List<String> errors = node(id).lastErrorLines(LOG_LINES);
+      portInUse |=
+          errors.stream().anyMatch(line -> BIND_ERROR_MESSAGES.stream().anyMatch(line::contains));
       message.append("\n--- last errors of server ").append(id);
       errors.forEach(line -> message.append("\n").append(line));
-      message.append("\n--- last lines of ").append(server(id).logFile());
-      server(id).lastLogLines(LOG_LINES).forEach(line -> message.append("\n").append(line));
+      message.append("\n--- last lines of ").append(node(id).logFile());
+      node(id).lastLogLines(LOG_LINES).forEach(line -> message.append("\n").append(line));
     }
-    return new ServersNotReadyException(message.toString(), portTaken);
+    return new NodesNotReadyException(message.toString(), portInUse);
   }
 
-  private EmbeddedServer server(int id) {
-    EmbeddedServer server = servers.get(id);
-    if (server == null) {
+  private LocalNode node(int id) {
+    LocalNode node = nodes.get(id);
+    if (node == null) {
       throw new IllegalArgumentException(
-          "Expected one of the servers %s, found %d".formatted(servers.keySet(), id));
+          "Expected one of the servers %s, found %d".formatted(nodes.keySet(), id));
     }
-    return server;
+    return node;
   }
 }

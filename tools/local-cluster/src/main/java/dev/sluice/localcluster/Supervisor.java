@@ -21,72 +21,72 @@ final class Supervisor {
 
   private static final int TOKEN_BYTES = 32;
 
-  private final ClusterDirectory folder;
+  private final ClusterDirectory dir;
   private final boolean temporary;
-  private final OrphanReaper guard;
-  private final Map<Integer, SupervisedServer> servers = new ConcurrentSkipListMap<>();
+  private final OrphanReaper reaper;
+  private final Map<Integer, SupervisedNode> nodes = new ConcurrentSkipListMap<>();
 
-  private Supervisor(ClusterDirectory folder, boolean temporary) throws IOException {
-    this.folder = folder;
+  private Supervisor(ClusterDirectory dir, boolean temporary) throws IOException {
+    this.dir = dir;
     this.temporary = temporary;
-    this.guard = new OrphanReaper(temporary ? folder.root().toString() : "");
+    this.reaper = new OrphanReaper(temporary ? dir.root().toString() : "");
   }
 
-  public static void main(String[] arguments) throws IOException {
+  public static void main(String[] args) throws IOException {
     var supervisor =
-        new Supervisor(
-            new ClusterDirectory(Path.of(arguments[0])), arguments[1].equals("temporary"));
-    Runtime.getRuntime().addShutdownHook(new Thread(supervisor::end, "end"));
-    Thread.ofPlatform().daemon().name("owner-watch").start(Supervisor::endWithOwner);
+        new Supervisor(new ClusterDirectory(Path.of(args[0])), args[1].equals("temporary"));
+    Runtime.getRuntime().addShutdownHook(new Thread(supervisor::shutdown, "end"));
+    Thread.ofPlatform().daemon().name("owner-watch").start(Supervisor::exitWhenOwnerExits);
     byte[] token = new byte[TOKEN_BYTES];
     new SecureRandom().nextBytes(token);
-    try (var socket = new SupervisorSocket(HexFormat.of().formatHex(token), supervisor::obey)) {
-      socket.address().write(supervisor.folder.supervisorAddress());
-      socket.serve();
+    try (var server = new SupervisorServer(HexFormat.of().formatHex(token), supervisor::execute)) {
+      server.address().write(supervisor.dir.supervisorAddressFile());
+      server.serve();
     }
   }
 
-  private List<String> obey(SupervisorRequest request) throws IOException, InterruptedException {
-    if (request.verb() == SupervisorCommand.END) {
+  private List<String> execute(SupervisorRequest request) throws IOException, InterruptedException {
+    if (request.command() == SupervisorCommand.END) {
       Thread.ofPlatform().name("end-asked").start(() -> System.exit(0));
       return List.of();
     }
-    if (request.verb() == SupervisorCommand.FACTS) {
-      return folder.servers().stream()
-          .map(server -> supervised(server.id()).facts().line())
+    if (request.command() == SupervisorCommand.FACTS) {
+      return dir.nodes().stream()
+          .map(node -> supervisedNode(node.id()).status().serialize())
           .toList();
     }
-    SupervisedServer server = supervised(request.serverId());
-    switch (request.verb()) {
-      case START -> server.start();
-      case STOP -> server.stop(Duration.ofMillis(request.limitMillis()));
-      case RESTART -> server.restart(Duration.ofMillis(request.limitMillis()), request.ifStarts());
-      case KILL -> server.kill();
-      case PAUSE -> server.pause();
-      case RESUME -> server.resume();
+    SupervisedNode node = supervisedNode(request.nodeId());
+    switch (request.command()) {
+      case START -> node.start();
+      case STOP -> node.stop(Duration.ofMillis(request.timeoutMs()));
+      case RESTART ->
+          node.restart(Duration.ofMillis(request.timeoutMs()), request.expectedStartCount());
+      case KILL -> node.kill();
+      case PAUSE -> node.pause();
+      case RESUME -> node.resume();
       case FACTS, END -> throw new IllegalStateException("Answered above");
     }
-    return List.of(server.facts().line());
+    return List.of(node.status().serialize());
   }
 
-  private SupervisedServer supervised(int id) {
-    ServerDirectory server = folder.server(id);
-    if (!server.properties().toFile().exists()) {
+  private SupervisedNode supervisedNode(int id) {
+    NodeDirectory nodeDir = dir.node(id);
+    if (!nodeDir.propertiesFile().toFile().exists()) {
       throw new IllegalArgumentException("Expected the id of a server, found " + id);
     }
-    return servers.computeIfAbsent(id, _ -> new SupervisedServer(server, guard));
+    return nodes.computeIfAbsent(id, _ -> new SupervisedNode(nodeDir, reaper));
   }
 
   /** Kills all nodes. An owner that needs a graceful shutdown must stop them first. */
-  private void end() {
+  private void shutdown() {
     try {
-      for (SupervisedServer server : servers.values()) {
-        server.end();
+      for (SupervisedNode node : nodes.values()) {
+        node.close();
       }
       if (temporary) {
-        ClusterDirectory.remove(folder.root());
+        ClusterDirectory.deleteRecursively(dir.root());
       } else {
-        folder.supervisorAddress().toFile().delete();
+        dir.supervisorAddressFile().toFile().delete();
       }
     } catch (IOException e) {
       System.err.println("Left to the guard: " + e.getMessage());
@@ -95,7 +95,7 @@ final class Supervisor {
     }
   }
 
-  private static void endWithOwner() {
+  private static void exitWhenOwnerExits() {
     try (InputStream in = System.in) {
       while (in.read() >= 0) {
         // Wait for EOF.

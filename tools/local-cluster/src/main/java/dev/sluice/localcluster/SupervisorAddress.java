@@ -22,9 +22,9 @@ record SupervisorAddress(int port, String token, long pid) {
 
   static SupervisorAddress read(Path file) {
     return new SupervisorAddress(
-        Integer.parseInt(PropertiesFile.required(file, "port")),
-        PropertiesFile.required(file, "token"),
-        Long.parseLong(PropertiesFile.required(file, "pid")));
+        Integer.parseInt(PropertiesFile.readRequired(file, "port")),
+        PropertiesFile.readRequired(file, "token"),
+        Long.parseLong(PropertiesFile.readRequired(file, "pid")));
   }
 
   @Override

@@ -12,13 +12,13 @@ import java.util.List;
 /** Sends commands to a supervisor. Thread-safe; each request uses its own connection. */
 final class SupervisorClient {
 
-  private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
   /** Added to the timeout of the request itself. */
-  private static final Duration ANSWER_LIMIT = Duration.ofSeconds(20);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(20);
 
-  private static final long NO_LIMIT_MILLIS = 0;
-  private static final int NO_SERVER = -1;
+  private static final long NO_TIMEOUT_MS = 0;
+  private static final int NO_NODE_ID = -1;
 
   private final SupervisorAddress address;
 
@@ -30,46 +30,47 @@ final class SupervisorClient {
     return address.pid();
   }
 
-  List<ProcessStatus> facts() {
-    return ask(new SupervisorRequest(SupervisorCommand.FACTS, NO_SERVER, NO_LIMIT_MILLIS)).stream()
+  List<ProcessStatus> statuses() {
+    return send(new SupervisorRequest(SupervisorCommand.FACTS, NO_NODE_ID, NO_TIMEOUT_MS)).stream()
         .map(ProcessStatus::parse)
         .toList();
   }
 
-  ProcessStatus ask(SupervisorCommand verb, int serverId, Duration limit) {
+  ProcessStatus send(SupervisorCommand command, int nodeId, Duration timeout) {
     return ProcessStatus.parse(
-        ask(new SupervisorRequest(verb, serverId, limit.toMillis())).getFirst());
+        send(new SupervisorRequest(command, nodeId, timeout.toMillis())).getFirst());
   }
 
-  void end() {
-    ask(new SupervisorRequest(SupervisorCommand.END, NO_SERVER, NO_LIMIT_MILLIS));
+  void shutdown() {
+    send(new SupervisorRequest(SupervisorCommand.END, NO_NODE_ID, NO_TIMEOUT_MS));
   }
 
-  private List<String> ask(SupervisorRequest request) {
+  private List<String> send(SupervisorRequest request) {
     try (Socket socket = new Socket()) {
       socket.connect(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), address.port()),
-          (int) CONNECT_LIMIT.toMillis());
-      socket.setSoTimeout((int) (request.limitMillis() + ANSWER_LIMIT.toMillis()));
-      String question = address.token() + "\n" + request.line() + "\n";
-      socket.getOutputStream().write(question.getBytes(StandardCharsets.US_ASCII));
-      String answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      return checked(request, answer.lines().toList());
+          (int) CONNECT_TIMEOUT.toMillis());
+      socket.setSoTimeout((int) (request.timeoutMs() + RESPONSE_TIMEOUT.toMillis()));
+      String payload = address.token() + "\n" + request.serialize() + "\n";
+      socket.getOutputStream().write(payload.getBytes(StandardCharsets.US_ASCII));
+      String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      return parseResponse(request, response.lines().toList());
     } catch (IOException e) {
       throw new UncheckedIOException(
           "Expected the supervisor of the servers (process %d, port %d) to answer '%s'; the cluster may have ended"
-              .formatted(address.pid(), address.port(), request.line()),
+              .formatted(address.pid(), address.port(), request.serialize()),
           e);
     }
   }
 
-  private static List<String> checked(SupervisorRequest request, List<String> answer)
+  private static List<String> parseResponse(SupervisorRequest request, List<String> response)
       throws IOException {
-    if (answer.isEmpty() || !answer.getFirst().equals(SupervisorSocket.OK)) {
+    if (response.isEmpty() || !response.getFirst().equals(SupervisorServer.OK)) {
       throw new IOException(
           "'%s' was answered with %s"
-              .formatted(request.line(), answer.isEmpty() ? "nothing" : answer.getFirst()));
+              .formatted(
+                  request.serialize(), response.isEmpty() ? "nothing" : response.getFirst()));
     }
-    return answer.subList(1, answer.size());
+    return response.subList(1, response.size());
   }
 }

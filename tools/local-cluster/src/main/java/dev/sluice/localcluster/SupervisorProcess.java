@@ -15,15 +15,15 @@ import java.util.concurrent.TimeUnit;
  */
 final class SupervisorProcess {
 
-  private static final Duration BEGIN_LIMIT = Duration.ofSeconds(30);
-  private static final Duration END_LIMIT = Duration.ofSeconds(30);
-  private static final Duration LOOK_EVERY = Duration.ofMillis(10);
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
-  private final ClusterDirectory folder;
+  private final ClusterDirectory dir;
   private final Process process;
 
-  private SupervisorProcess(ClusterDirectory folder, Process process) {
-    this.folder = folder;
+  private SupervisorProcess(ClusterDirectory dir, Process process) {
+    this.dir = dir;
     this.process = process;
   }
 
@@ -31,37 +31,37 @@ final class SupervisorProcess {
    * Starts a supervisor that, like its nodes, ignores SIGINT and SIGHUP. A terminal sends these to
    * the whole process group, but only the owner should handle them.
    */
-  static SupervisorProcess start(ClusterDirectory folder, boolean temporary) throws IOException {
+  static SupervisorProcess start(ClusterDirectory dir, boolean temporary) throws IOException {
     List<String> command = new ArrayList<>();
     command.addAll(List.of("/bin/sh", "-c", "trap '' INT HUP; exec \"$@\"", "sluice-supervisor"));
-    command.addAll(JavaArguments.supervisor(folder, temporary));
+    command.addAll(JavaArguments.supervisorCommand(dir, temporary));
     Process process =
         new ProcessBuilder(command)
-            .redirectOutput(Redirect.appendTo(folder.supervisorLog().toFile()))
-            .redirectError(Redirect.appendTo(folder.supervisorLog().toFile()))
+            .redirectOutput(Redirect.appendTo(dir.supervisorLogFile().toFile()))
+            .redirectError(Redirect.appendTo(dir.supervisorLogFile().toFile()))
             .start();
-    return new SupervisorProcess(folder, process);
+    return new SupervisorProcess(dir, process);
   }
 
   /** Waits until the supervisor is listening and returns a client for it. */
-  SupervisorClient client() throws InterruptedException {
-    long deadline = System.nanoTime() + BEGIN_LIMIT.toNanos();
-    while (!Files.exists(folder.supervisorAddress())) {
-      if (!process.isAlive() || System.nanoTime() > deadline) {
+  SupervisorClient awaitClient() throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + START_TIMEOUT.toNanos();
+    while (!Files.exists(dir.supervisorAddressFile())) {
+      if (!process.isAlive() || System.nanoTime() > deadlineNanos) {
         throw new IllegalStateException(
             "Expected the supervisor of the servers to begin within %s, found %s; see %s: %s"
-                .formatted(BEGIN_LIMIT, process, folder.supervisorLog(), said()));
+                .formatted(START_TIMEOUT, process, dir.supervisorLogFile(), readLog()));
       }
-      Thread.sleep(LOOK_EVERY);
+      Thread.sleep(POLL_INTERVAL);
     }
-    return new SupervisorClient(SupervisorAddress.read(folder.supervisorAddress()));
+    return new SupervisorClient(SupervisorAddress.read(dir.supervisorAddressFile()));
   }
 
   /** Stops the supervisor and its nodes by closing its input. Kills it if the timeout expires. */
-  void end() {
+  void shutdown() {
     try {
       process.getOutputStream().close();
-      if (!process.waitFor(END_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
+      if (!process.waitFor(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
         process.destroyForcibly();
       }
     } catch (IOException e) {
@@ -72,9 +72,9 @@ final class SupervisorProcess {
     }
   }
 
-  private String said() {
+  private String readLog() {
     try {
-      return Files.readString(folder.supervisorLog());
+      return Files.readString(dir.supervisorLogFile());
     } catch (IOException e) {
       return e.toString();
     }

@@ -5,34 +5,35 @@ import java.util.Locale;
 /**
  * A request to a supervisor, sent as one line.
  *
- * @param serverId the target node; ignored by cluster-wide commands
- * @param limitMillis how long a node may take to stop
- * @param ifStarts the start count that the node must have for a restart to run, which makes retries
- *     idempotent, or {@link #ALWAYS}
+ * @param nodeId the target node; ignored by cluster-wide commands
+ * @param timeoutMs how long a node may take to stop
+ * @param expectedStartCount the start count that the node must have for a restart to run, which
+ *     makes retries idempotent, or {@link #ANY_START_COUNT}
  */
-record SupervisorRequest(SupervisorCommand verb, int serverId, long limitMillis, int ifStarts) {
+record SupervisorRequest(
+    SupervisorCommand command, int nodeId, long timeoutMs, int expectedStartCount) {
 
-  static final int ALWAYS = -1;
+  static final int ANY_START_COUNT = -1;
 
-  private static final int PARTS = 4;
+  private static final int FIELD_COUNT = 4;
 
-  SupervisorRequest(SupervisorCommand verb, int serverId, long limitMillis) {
-    this(verb, serverId, limitMillis, ALWAYS);
+  SupervisorRequest(SupervisorCommand command, int nodeId, long timeoutMs) {
+    this(command, nodeId, timeoutMs, ANY_START_COUNT);
   }
 
-  String line() {
-    return verb.name().toLowerCase(Locale.ROOT)
+  String serialize() {
+    return command.name().toLowerCase(Locale.ROOT)
         + " "
-        + serverId
+        + nodeId
         + " "
-        + limitMillis
+        + timeoutMs
         + " "
-        + ifStarts;
+        + expectedStartCount;
   }
 
   static SupervisorRequest parse(String line) {
     String[] parts = line.split(" ", -1);
-    if (parts.length != PARTS) {
+    if (parts.length != FIELD_COUNT) {
       throw new IllegalArgumentException(
           "Expected verb, server id, limit and starts, found: " + line);
     }

@@ -10,62 +10,64 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A certificate authority for demos and tests, based on {@code keytool}. Certificates are valid for
- * {@value #DAYS} days.
+ * {@value #VALIDITY_DAYS} days.
  */
 public final class TestCertificateAuthority {
 
-  private static final int DAYS = 2;
-  private static final long LIMIT_SECONDS = 60;
-  private static final String ROOT = "root";
+  private static final int VALIDITY_DAYS = 2;
+  private static final long KEYTOOL_TIMEOUT_SECONDS = 60;
+  private static final String ROOT_ALIAS = "root";
 
   /** Not a secret; keytool requires a password of at least six characters. */
   static final String PASSWORD = "not-secret";
 
-  private final Path store;
+  private final Path keyStoreFile;
 
-  private TestCertificateAuthority(Path store) {
-    this.store = store;
+  private TestCertificateAuthority(Path keyStoreFile) {
+    this.keyStoreFile = keyStoreFile;
   }
 
   /**
    * Creates a certificate authority. Blocks for about a second.
    *
-   * @param folder an existing directory for the key store
+   * @param dir an existing directory for the key store
    * @param name a unique name
    */
-  public static TestCertificateAuthority create(Path folder, String name) {
-    TestCertificateAuthority made =
-        new TestCertificateAuthority(folder.resolve(name + "-authority.p12"));
-    made.generate(ROOT, "CN=" + name, "EC", List.of("-ext", "bc:c"));
-    return made;
+  public static TestCertificateAuthority create(Path dir, String name) {
+    TestCertificateAuthority authority =
+        new TestCertificateAuthority(dir.resolve(name + "-authority.p12"));
+    authority.generateKeyPair(ROOT_ALIAS, "CN=" + name, "EC", List.of("-ext", "bc:c"));
+    return authority;
   }
 
   /**
    * Issues a certificate with a new EC key. Blocks for about a second.
    *
    * @param name the subject's common name
-   * @param alternatives optional names such as {@code dns:localhost} or {@code ip:127.0.0.1}
+   * @param subjectAltNames optional names such as {@code dns:localhost} or {@code ip:127.0.0.1}
    */
-  public IssuedCertificate issue(String name, String... alternatives) {
-    return issueBy("EC", name, alternatives);
+  public IssuedCertificate issue(String name, String... subjectAltNames) {
+    return issueWithAlgorithm("EC", name, subjectAltNames);
   }
 
   /** Issues a certificate with a new {@code EC} or {@code RSA} key. */
-  public IssuedCertificate issueBy(String algorithm, String name, String... alternatives) {
-    List<String> more = new ArrayList<>(List.of("-signer", ROOT));
-    if (alternatives.length > 0) {
-      more.addAll(List.of("-ext", "san=" + String.join(",", alternatives)));
+  public IssuedCertificate issueWithAlgorithm(
+      String algorithm, String name, String... subjectAltNames) {
+    List<String> extraArgs = new ArrayList<>(List.of("-signer", ROOT_ALIAS));
+    if (subjectAltNames.length > 0) {
+      extraArgs.addAll(List.of("-ext", "san=" + String.join(",", subjectAltNames)));
     }
-    generate(name, "CN=" + name, algorithm, more);
-    return IssuedCertificate.from(store, name);
+    generateKeyPair(name, "CN=" + name, algorithm, extraArgs);
+    return IssuedCertificate.load(keyStoreFile, name);
   }
 
   /** Returns the CA certificate. */
   public IssuedCertificate root() {
-    return IssuedCertificate.from(store, ROOT);
+    return IssuedCertificate.load(keyStoreFile, ROOT_ALIAS);
   }
 
-  private void generate(String alias, String subject, String algorithm, List<String> more) {
+  private void generateKeyPair(
+      String alias, String subject, String algorithm, List<String> extraArgs) {
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -78,26 +80,27 @@ public final class TestCertificateAuthority {
                 "-keyalg",
                 algorithm,
                 "-validity",
-                Integer.toString(DAYS),
+                Integer.toString(VALIDITY_DAYS),
                 "-keystore",
-                store.toString(),
+                keyStoreFile.toString(),
                 "-storetype",
                 "PKCS12",
                 "-storepass",
                 PASSWORD));
-    command.addAll(more);
+    command.addAll(extraArgs);
     try {
-      Path output = Files.createTempFile(store.toAbsolutePath().getParent(), "keytool", ".out");
+      Path output =
+          Files.createTempFile(keyStoreFile.toAbsolutePath().getParent(), "keytool", ".out");
       Process keytool =
           new ProcessBuilder(command)
               .redirectErrorStream(true)
               .redirectOutput(output.toFile())
               .start();
-      boolean ended = keytool.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS);
-      if (!ended) {
+      boolean exited = keytool.waitFor(KEYTOOL_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      if (!exited) {
         keytool.destroyForcibly();
       }
-      if (!ended || keytool.exitValue() != 0) {
+      if (!exited || keytool.exitValue() != 0) {
         throw new IllegalStateException(
             "Expected keytool to make a key, it said: " + Files.readString(output));
       }

@@ -2,11 +2,11 @@
  * A real Kafka cluster on this machine: KRaft servers, one JVM each, from Maven artifacts.
  *
  * <p>A {@link dev.sluice.localcluster.LocalClusterConfig} says what is wanted; {@link
- * dev.sluice.localcluster.EmbeddedCluster#start} chooses free ports, writes one folder per server,
- * and starts a <em>supervisor</em>, a small JVM of ours that owns the servers. Everybody, the one
- * who started it as well as who attached later, commands servers by asking the supervisor over
- * loopback with a token out of a file that only its owner can read. So a server's restart is
- * finished even if the one who asked for it is killed in the middle.
+ * dev.sluice.localcluster.LocalCluster#start} chooses free ports, writes one folder per server, and
+ * starts a <em>supervisor</em>, a small JVM of ours that owns the servers. Everybody, the one who
+ * started it as well as who attached later, commands servers by asking the supervisor over loopback
+ * with a token out of a file that only its owner can read. So a server's restart is finished even
+ * if the one who asked for it is killed in the middle.
  *
  * <pre>
  *   owner ==stdin==> supervisor ==stdin==> server JVM, server JVM, ...

@@ -29,15 +29,15 @@ final class ResourceNameExtractor {
 
   private ResourceNameExtractor() {}
 
-  static List<String> of(ApiMessage request) {
-    return all(request).filter(Objects::nonNull).limit(MAX_NAMES).toList();
+  static List<String> extract(ApiMessage request) {
+    return allNames(request).filter(Objects::nonNull).limit(MAX_NAMES).toList();
   }
 
-  private static Stream<String> all(ApiMessage request) {
+  private static Stream<String> allNames(ApiMessage request) {
     return switch (request) {
       case CreateTopicsRequestData r -> r.topics().stream().map(topic -> topic.name());
       case CreatePartitionsRequestData r -> r.topics().stream().map(topic -> topic.name());
-      case DeleteTopicsRequestData r -> deleted(r);
+      case DeleteTopicsRequestData r -> deletedTopics(r);
       case DeleteRecordsRequestData r -> r.topics().stream().map(topic -> topic.name());
       case DeleteGroupsRequestData r -> r.groupsNames().stream();
       case OffsetDeleteRequestData r -> Stream.of(r.groupId());
@@ -47,15 +47,25 @@ final class ResourceNameExtractor {
       case AlterConfigsRequestData r ->
           r.resources().stream()
               .flatMap(
-                  each ->
-                      each.configs().stream()
-                          .map(key -> key(each.resourceType(), each.resourceName(), key.name())));
+                  resource ->
+                      resource.configs().stream()
+                          .map(
+                              config ->
+                                  formatConfigKey(
+                                      resource.resourceType(),
+                                      resource.resourceName(),
+                                      config.name())));
       case IncrementalAlterConfigsRequestData r ->
           r.resources().stream()
               .flatMap(
-                  each ->
-                      each.configs().stream()
-                          .map(key -> key(each.resourceType(), each.resourceName(), key.name())));
+                  resource ->
+                      resource.configs().stream()
+                          .map(
+                              config ->
+                                  formatConfigKey(
+                                      resource.resourceType(),
+                                      resource.resourceName(),
+                                      config.name())));
       case CreateAclsRequestData r ->
           r.creations().stream().map(acl -> acl.principal() + " on " + acl.resourceName());
       case DeleteAclsRequestData r ->
@@ -65,7 +75,7 @@ final class ResourceNameExtractor {
     };
   }
 
-  private static Stream<String> deleted(DeleteTopicsRequestData request) {
+  private static Stream<String> deletedTopics(DeleteTopicsRequestData request) {
     return Stream.concat(
         request.topicNames().stream(),
         request.topics().stream()
@@ -78,7 +88,7 @@ final class ResourceNameExtractor {
         request.upsertions().stream().map(user -> user.name()));
   }
 
-  private static String key(byte type, String resource, String key) {
+  private static String formatConfigKey(byte type, String resource, String key) {
     return ConfigResource.Type.forId(type) + " " + resource + " " + key;
   }
 }

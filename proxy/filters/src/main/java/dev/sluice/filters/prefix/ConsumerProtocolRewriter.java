@@ -29,27 +29,27 @@ final class ConsumerProtocolRewriter {
   private final boolean toBroker;
   private int addedBytes;
 
-  private ConsumerProtocolRewriter(Prefix prefix, boolean toBroker) {
-    this.prefix = prefix.text().getBytes(StandardCharsets.UTF_8);
+  private ConsumerProtocolRewriter(TenantPrefix prefix, boolean toBroker) {
+    this.prefix = prefix.value().getBytes(StandardCharsets.UTF_8);
     this.toBroker = toBroker;
   }
 
   /** Adds the prefix, and throws {@link InvalidRequestException} on malformed input. */
-  static ConsumerProtocolRewriter forRequest(Prefix prefix) {
+  static ConsumerProtocolRewriter forRequest(TenantPrefix prefix) {
     return new ConsumerProtocolRewriter(prefix, true);
   }
 
   /** Removes the prefix and other tenants' topics, and replaces malformed input with no bytes. */
-  static ConsumerProtocolRewriter forResponse(Prefix prefix) {
+  static ConsumerProtocolRewriter forResponse(TenantPrefix prefix) {
     return new ConsumerProtocolRewriter(prefix, false);
   }
 
-  byte[] subscription(byte[] bytes, @Nullable String protocolType) {
-    return rewrite(bytes, protocolType, Copier::subscription);
+  byte[] rewriteSubscription(byte[] bytes, @Nullable String protocolType) {
+    return rewrite(bytes, protocolType, Copier::copySubscription);
   }
 
-  byte[] assignment(byte[] bytes, @Nullable String protocolType) {
-    return rewrite(bytes, protocolType, Copier::assignment);
+  byte[] rewriteAssignment(byte[] bytes, @Nullable String protocolType) {
+    return rewrite(bytes, protocolType, Copier::copyAssignment);
   }
 
   /**
@@ -87,11 +87,11 @@ final class ConsumerProtocolRewriter {
     }
 
     /** Some clients omit the last fields of the version that they declare, which brokers accept. */
-    void subscription() {
-      topics(false);
-      userData();
+    void copySubscription() {
+      copyTopics(false);
+      copyUserData();
       if (version >= 1 && in.hasRemaining()) {
-        topics(true); // owned partitions
+        copyTopics(true); // owned partitions
       }
       if (version >= 2 && in.hasRemaining()) {
         write(read(Integer.BYTES)); // generation ID
@@ -101,9 +101,9 @@ final class ConsumerProtocolRewriter {
       }
     }
 
-    void assignment() {
-      topics(true);
-      userData();
+    void copyAssignment() {
+      copyTopics(true);
+      copyUserData();
     }
 
     byte[] finish(boolean strict) {
@@ -114,11 +114,11 @@ final class ConsumerProtocolRewriter {
       return Arrays.copyOf(out.array(), out.position());
     }
 
-    private void userData() {
+    private void copyUserData() {
       write(read(Integer.BYTES + Math.max(0L, in.duplicate().getInt())));
     }
 
-    private void topics(boolean withPartitions) {
+    private void copyTopics(boolean withPartitions) {
       int count = peekCount();
       int countIndex = out.position();
       write(read(Integer.BYTES));

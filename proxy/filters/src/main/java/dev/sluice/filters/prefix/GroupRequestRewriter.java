@@ -34,75 +34,78 @@ import org.jspecify.annotations.Nullable;
 final class GroupRequestRewriter {
 
   /** Later versions of OffsetCommit and OffsetFetch use topic IDs. */
-  static final int LAST_OFFSETS_BY_NAME = 9;
+  static final int LAST_OFFSET_TOPIC_NAME_VERSION = 9;
 
-  static final int FIRST_FETCH_OF_GROUPS = 8;
+  static final int FIRST_BATCHED_OFFSET_FETCH_VERSION = 8;
 
-  static final int FIRST_FIND_OF_KEYS = 4;
+  static final int FIRST_BATCHED_FIND_COORDINATOR_VERSION = 4;
 
-  private final Prefix prefix;
+  private final TenantPrefix prefix;
 
-  GroupRequestRewriter(Prefix prefix) {
+  GroupRequestRewriter(TenantPrefix prefix) {
     this.prefix = prefix;
   }
 
-  void addTo(RewriterTable rows) {
-    rows.add(ApiKeys.FIND_COORDINATOR, FindCoordinatorRequestData.class, this::findCoordinator)
-        .add(ApiKeys.OFFSET_COMMIT, OffsetCommitRequestData.class, this::commit)
-        .add(ApiKeys.OFFSET_FETCH, OffsetFetchRequestData.class, this::fetch)
-        .add(ApiKeys.OFFSET_DELETE, OffsetDeleteRequestData.class, this::delete)
+  void addTo(RewriterTable table) {
+    table
+        .add(ApiKeys.FIND_COORDINATOR, FindCoordinatorRequestData.class, this::findCoordinator)
+        .add(ApiKeys.OFFSET_COMMIT, OffsetCommitRequestData.class, this::offsetCommit)
+        .add(ApiKeys.OFFSET_FETCH, OffsetFetchRequestData.class, this::offsetFetch)
+        .add(ApiKeys.OFFSET_DELETE, OffsetDeleteRequestData.class, this::offsetDelete)
         .add(
             ApiKeys.DESCRIBE_GROUPS,
             DescribeGroupsRequestData.class,
-            (body, _) -> body.setGroups(prefix.out(body.groups())))
+            (body, _) -> body.setGroups(prefix.prepend(body.groups())))
         .add(
             ApiKeys.DELETE_GROUPS,
             DeleteGroupsRequestData.class,
-            (body, _) -> body.setGroupsNames(prefix.out(body.groupsNames())))
+            (body, _) -> body.setGroupsNames(prefix.prepend(body.groupsNames())))
         .add(
             ApiKeys.CONSUMER_GROUP_DESCRIBE,
             ConsumerGroupDescribeRequestData.class,
-            (body, _) -> body.setGroupIds(prefix.out(body.groupIds())))
-        .judge(
+            (body, _) -> body.setGroupIds(prefix.prepend(body.groupIds())))
+        .addShortCircuiting(
             ApiKeys.CONSUMER_GROUP_HEARTBEAT,
             ConsumerGroupHeartbeatRequestData.class,
             this::heartbeat);
-    addClassicTo(rows);
-    addShareTo(rows);
+    addClassicTo(table);
+    addShareTo(table);
   }
 
-  private void addClassicTo(RewriterTable rows) {
-    rows.judge(ApiKeys.JOIN_GROUP, JoinGroupRequestData.class, this::join)
-        .judge(ApiKeys.SYNC_GROUP, SyncGroupRequestData.class, this::sync)
+  private void addClassicTo(RewriterTable table) {
+    table
+        .addShortCircuiting(ApiKeys.JOIN_GROUP, JoinGroupRequestData.class, this::joinGroup)
+        .addShortCircuiting(ApiKeys.SYNC_GROUP, SyncGroupRequestData.class, this::syncGroup)
         .add(
             ApiKeys.HEARTBEAT,
             HeartbeatRequestData.class,
-            (body, _) -> body.setGroupId(prefix.out(body.groupId())))
+            (body, _) -> body.setGroupId(prefix.prepend(body.groupId())))
         .add(
             ApiKeys.LEAVE_GROUP,
             LeaveGroupRequestData.class,
-            (body, _) -> body.setGroupId(prefix.out(body.groupId())));
+            (body, _) -> body.setGroupId(prefix.prepend(body.groupId())));
   }
 
-  private void addShareTo(RewriterTable rows) {
-    rows.add(
+  private void addShareTo(RewriterTable table) {
+    table
+        .add(
             ApiKeys.SHARE_GROUP_HEARTBEAT,
             ShareGroupHeartbeatRequestData.class,
             (body, _) ->
-                body.setGroupId(prefix.out(body.groupId()))
-                    .setSubscribedTopicNames(prefix.outOrNull(body.subscribedTopicNames())))
+                body.setGroupId(prefix.prepend(body.groupId()))
+                    .setSubscribedTopicNames(prefix.prependOrNull(body.subscribedTopicNames())))
         .add(
             ApiKeys.SHARE_GROUP_DESCRIBE,
             ShareGroupDescribeRequestData.class,
-            (body, _) -> body.setGroupIds(prefix.out(body.groupIds())))
+            (body, _) -> body.setGroupIds(prefix.prepend(body.groupIds())))
         .add(
             ApiKeys.SHARE_FETCH,
             ShareFetchRequestData.class,
-            (body, _) -> body.setGroupId(prefix.outOrNull(body.groupId())))
+            (body, _) -> body.setGroupId(prefix.prependOrNull(body.groupId())))
         .add(
             ApiKeys.SHARE_ACKNOWLEDGE,
             ShareAcknowledgeRequestData.class,
-            (body, _) -> body.setGroupId(prefix.outOrNull(body.groupId())))
+            (body, _) -> body.setGroupId(prefix.prependOrNull(body.groupId())))
         .add(
             ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
             DescribeShareGroupOffsetsRequestData.class,
@@ -118,53 +121,54 @@ final class GroupRequestRewriter {
   }
 
   /** A coordinator key is a group ID, a transactional ID, or starts with a share group ID. */
-  private void findCoordinator(FindCoordinatorRequestData body, FilterContext exchange) {
-    if (exchange.apiVersion() < FIRST_FIND_OF_KEYS) {
-      body.setKey(prefix.out(body.key()));
+  private void findCoordinator(FindCoordinatorRequestData body, FilterContext context) {
+    if (context.apiVersion() < FIRST_BATCHED_FIND_COORDINATOR_VERSION) {
+      body.setKey(prefix.prepend(body.key()));
     } else {
-      body.setCoordinatorKeys(prefix.out(body.coordinatorKeys()));
+      body.setCoordinatorKeys(prefix.prepend(body.coordinatorKeys()));
     }
   }
 
-  private void commit(OffsetCommitRequestData body, FilterContext exchange) {
-    body.setGroupId(prefix.out(body.groupId()));
-    if (exchange.apiVersion() <= LAST_OFFSETS_BY_NAME) {
-      body.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));
+  private void offsetCommit(OffsetCommitRequestData body, FilterContext context) {
+    body.setGroupId(prefix.prepend(body.groupId()));
+    if (context.apiVersion() <= LAST_OFFSET_TOPIC_NAME_VERSION) {
+      body.topics().forEach(topic -> topic.setName(prefix.prependToTopic(topic.name())));
     }
   }
 
-  private void fetch(OffsetFetchRequestData body, FilterContext exchange) {
-    if (exchange.apiVersion() < FIRST_FETCH_OF_GROUPS) {
-      body.setGroupId(prefix.out(body.groupId()));
+  private void offsetFetch(OffsetFetchRequestData body, FilterContext context) {
+    if (context.apiVersion() < FIRST_BATCHED_OFFSET_FETCH_VERSION) {
+      body.setGroupId(prefix.prepend(body.groupId()));
       if (body.topics() != null) {
-        body.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));
+        body.topics().forEach(topic -> topic.setName(prefix.prependToTopic(topic.name())));
       }
       return;
     }
     for (var group : body.groups()) {
-      group.setGroupId(prefix.out(group.groupId()));
-      if (group.topics() != null && exchange.apiVersion() <= LAST_OFFSETS_BY_NAME) {
-        group.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));
+      group.setGroupId(prefix.prepend(group.groupId()));
+      if (group.topics() != null && context.apiVersion() <= LAST_OFFSET_TOPIC_NAME_VERSION) {
+        group.topics().forEach(topic -> topic.setName(prefix.prependToTopic(topic.name())));
       }
     }
   }
 
-  private void delete(OffsetDeleteRequestData body, FilterContext exchange) {
-    body.setGroupId(prefix.out(body.groupId()));
-    Prefix.rename(body.topics(), topic -> topic.setName(prefix.topicOut(topic.name())));
+  private void offsetDelete(OffsetDeleteRequestData body, FilterContext context) {
+    body.setGroupId(prefix.prepend(body.groupId()));
+    TenantPrefix.rename(body.topics(), topic -> topic.setName(prefix.prependToTopic(topic.name())));
   }
 
   /**
    * Also rewrites subscriptions, which the broker parses to retain the offsets of subscribed topics
    * and to migrate the group to the consumer protocol.
    */
-  private @Nullable ApiMessage join(JoinGroupRequestData body, FilterContext exchange) {
-    body.setGroupId(prefix.out(body.groupId()));
-    exchange.keep(body.protocolType()); // Responses do not include it before version 7.
+  private @Nullable ApiMessage joinGroup(JoinGroupRequestData body, FilterContext context) {
+    body.setGroupId(prefix.prepend(body.groupId()));
+    context.attach(body.protocolType()); // Responses do not include it before version 7.
     var rewriter = ConsumerProtocolRewriter.forRequest(prefix);
     try {
       for (var protocol : body.protocols()) {
-        protocol.setMetadata(rewriter.subscription(protocol.metadata(), body.protocolType()));
+        protocol.setMetadata(
+            rewriter.rewriteSubscription(protocol.metadata(), body.protocolType()));
       }
       return null;
     } catch (InvalidRequestException _) {
@@ -172,12 +176,12 @@ final class GroupRequestRewriter {
     }
   }
 
-  private @Nullable ApiMessage sync(SyncGroupRequestData body, FilterContext exchange) {
-    body.setGroupId(prefix.out(body.groupId()));
+  private @Nullable ApiMessage syncGroup(SyncGroupRequestData body, FilterContext context) {
+    body.setGroupId(prefix.prepend(body.groupId()));
     var rewriter = ConsumerProtocolRewriter.forRequest(prefix);
     try {
       for (var member : body.assignments()) {
-        member.setAssignment(rewriter.assignment(member.assignment(), body.protocolType()));
+        member.setAssignment(rewriter.rewriteAssignment(member.assignment(), body.protocolType()));
       }
       return null;
     } catch (InvalidRequestException _) {
@@ -186,15 +190,15 @@ final class GroupRequestRewriter {
   }
 
   private @Nullable ApiMessage heartbeat(
-      ConsumerGroupHeartbeatRequestData body, FilterContext exchange) {
-    body.setGroupId(prefix.out(body.groupId()))
-        .setSubscribedTopicNames(prefix.outOrNull(body.subscribedTopicNames()));
+      ConsumerGroupHeartbeatRequestData body, FilterContext context) {
+    body.setGroupId(prefix.prepend(body.groupId()))
+        .setSubscribedTopicNames(prefix.prependOrNull(body.subscribedTopicNames()));
     var regex = body.subscribedTopicRegex();
     if (regex == null || regex.isEmpty()) {
       return null;
     }
     try {
-      body.setSubscribedTopicRegex(PrefixedPattern.out(prefix, regex));
+      body.setSubscribedTopicRegex(PrefixedPattern.toBroker(prefix, regex));
       return null;
     } catch (PatternSyntaxException e) {
       return new ConsumerGroupHeartbeatResponseData()
@@ -206,22 +210,25 @@ final class GroupRequestRewriter {
   }
 
   private void describeShareOffsets(
-      DescribeShareGroupOffsetsRequestData body, FilterContext exchange) {
+      DescribeShareGroupOffsetsRequestData body, FilterContext context) {
     for (var group : body.groups()) {
-      group.setGroupId(prefix.out(group.groupId()));
+      group.setGroupId(prefix.prepend(group.groupId()));
       if (group.topics() != null) {
-        group.topics().forEach(topic -> topic.setTopicName(prefix.topicOut(topic.topicName())));
+        group
+            .topics()
+            .forEach(topic -> topic.setTopicName(prefix.prependToTopic(topic.topicName())));
       }
     }
   }
 
-  private void alterShareOffsets(AlterShareGroupOffsetsRequestData body, FilterContext exchange) {
-    body.setGroupId(prefix.out(body.groupId()));
-    Prefix.rename(body.topics(), topic -> topic.setTopicName(prefix.topicOut(topic.topicName())));
+  private void alterShareOffsets(AlterShareGroupOffsetsRequestData body, FilterContext context) {
+    body.setGroupId(prefix.prepend(body.groupId()));
+    TenantPrefix.rename(
+        body.topics(), topic -> topic.setTopicName(prefix.prependToTopic(topic.topicName())));
   }
 
-  private void deleteShareOffsets(DeleteShareGroupOffsetsRequestData body, FilterContext exchange) {
-    body.setGroupId(prefix.out(body.groupId()));
-    body.topics().forEach(topic -> topic.setTopicName(prefix.topicOut(topic.topicName())));
+  private void deleteShareOffsets(DeleteShareGroupOffsetsRequestData body, FilterContext context) {
+    body.setGroupId(prefix.prepend(body.groupId()));
+    body.topics().forEach(topic -> topic.setTopicName(prefix.prependToTopic(topic.topicName())));
   }
 }

@@ -24,55 +24,64 @@ import org.apache.kafka.common.protocol.ApiKeys;
 /** Strips the prefix in group responses and removes other tenants' groups and topics. */
 final class GroupResponseRewriter {
 
-  private final Prefix prefix;
+  private final TenantPrefix prefix;
 
-  GroupResponseRewriter(Prefix prefix) {
+  GroupResponseRewriter(TenantPrefix prefix) {
     this.prefix = prefix;
   }
 
-  void addTo(RewriterTable rows) {
-    rows.add(
+  void addTo(RewriterTable table) {
+    table
+        .add(
             ApiKeys.FIND_COORDINATOR,
             FindCoordinatorResponseData.class,
-            GroupRequestRewriter.FIRST_FIND_OF_KEYS,
+            GroupRequestRewriter.FIRST_BATCHED_FIND_COORDINATOR_VERSION,
             ApiKeys.FIND_COORDINATOR.latestVersion(),
-            (body, _) -> body.coordinators().forEach(each -> each.setKey(prefix.in(each.key()))))
+            (body, _) ->
+                body.coordinators()
+                    .forEach(coordinator -> coordinator.setKey(prefix.strip(coordinator.key()))))
         .add(
             ApiKeys.OFFSET_COMMIT,
             OffsetCommitResponseData.class,
             ApiKeys.OFFSET_COMMIT.oldestVersion(),
-            GroupRequestRewriter.LAST_OFFSETS_BY_NAME,
-            (body, _) -> body.topics().forEach(topic -> topic.setName(prefix.in(topic.name()))))
-        .add(ApiKeys.OFFSET_FETCH, OffsetFetchResponseData.class, this::fetch)
+            GroupRequestRewriter.LAST_OFFSET_TOPIC_NAME_VERSION,
+            (body, _) -> body.topics().forEach(topic -> topic.setName(prefix.strip(topic.name()))))
+        .add(ApiKeys.OFFSET_FETCH, OffsetFetchResponseData.class, this::offsetFetch)
         .add(
             ApiKeys.OFFSET_DELETE,
             OffsetDeleteResponseData.class,
             (body, _) ->
-                Prefix.rename(body.topics(), topic -> topic.setName(prefix.in(topic.name()))))
-        .add(ApiKeys.LIST_GROUPS, ListGroupsResponseData.class, this::list)
+                TenantPrefix.rename(
+                    body.topics(), topic -> topic.setName(prefix.strip(topic.name()))))
+        .add(ApiKeys.LIST_GROUPS, ListGroupsResponseData.class, this::listGroups)
         .add(
             ApiKeys.DELETE_GROUPS,
             DeleteGroupsResponseData.class,
             (body, _) ->
-                Prefix.rename(
-                    body.results(), group -> group.setGroupId(prefix.in(group.groupId()))))
+                TenantPrefix.rename(
+                    body.results(), group -> group.setGroupId(prefix.strip(group.groupId()))))
         .add(
             ApiKeys.CONSUMER_GROUP_DESCRIBE,
             ConsumerGroupDescribeResponseData.class,
-            this::describe);
-    addClassicTo(rows);
-    addShareTo(rows);
+            this::describeConsumerGroups);
+    addClassicTo(table);
+    addShareTo(table);
   }
 
-  private void addClassicTo(RewriterTable rows) {
-    rows.add(ApiKeys.JOIN_GROUP, JoinGroupResponseData.class, this::join)
-        .add(ApiKeys.SYNC_GROUP, SyncGroupResponseData.class, this::sync)
-        .add(ApiKeys.DESCRIBE_GROUPS, DescribeGroupsResponseData.class, this::describeClassic);
+  private void addClassicTo(RewriterTable table) {
+    table
+        .add(ApiKeys.JOIN_GROUP, JoinGroupResponseData.class, this::joinGroup)
+        .add(ApiKeys.SYNC_GROUP, SyncGroupResponseData.class, this::syncGroup)
+        .add(
+            ApiKeys.DESCRIBE_GROUPS, DescribeGroupsResponseData.class, this::describeClassicGroups);
   }
 
-  private void addShareTo(RewriterTable rows) {
-    rows.add(
-            ApiKeys.SHARE_GROUP_DESCRIBE, ShareGroupDescribeResponseData.class, this::describeShare)
+  private void addShareTo(RewriterTable table) {
+    table
+        .add(
+            ApiKeys.SHARE_GROUP_DESCRIBE,
+            ShareGroupDescribeResponseData.class,
+            this::describeShareGroups)
         .add(
             ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
             DescribeShareGroupOffsetsResponseData.class,
@@ -81,67 +90,71 @@ final class GroupResponseRewriter {
             ApiKeys.ALTER_SHARE_GROUP_OFFSETS,
             AlterShareGroupOffsetsResponseData.class,
             (body, _) ->
-                Prefix.rename(
-                    body.responses(), topic -> topic.setTopicName(prefix.in(topic.topicName()))))
+                TenantPrefix.rename(
+                    body.responses(), topic -> topic.setTopicName(prefix.strip(topic.topicName()))))
         .add(
             ApiKeys.DELETE_SHARE_GROUP_OFFSETS,
             DeleteShareGroupOffsetsResponseData.class,
             (body, _) ->
                 body.responses()
-                    .forEach(topic -> topic.setTopicName(prefix.in(topic.topicName()))));
+                    .forEach(topic -> topic.setTopicName(prefix.strip(topic.topicName()))));
   }
 
-  private void fetch(OffsetFetchResponseData body, FilterContext exchange) {
-    body.setTopics(prefix.own(body.topics(), OffsetFetchResponseTopic::name));
-    body.topics().forEach(topic -> topic.setName(prefix.in(topic.name())));
+  private void offsetFetch(OffsetFetchResponseData body, FilterContext context) {
+    body.setTopics(prefix.filterOwned(body.topics(), OffsetFetchResponseTopic::name));
+    body.topics().forEach(topic -> topic.setName(prefix.strip(topic.name())));
     for (var group : body.groups()) {
-      group.setGroupId(prefix.in(group.groupId()));
-      if (exchange.apiVersion() <= GroupRequestRewriter.LAST_OFFSETS_BY_NAME) {
-        group.setTopics(prefix.own(group.topics(), OffsetFetchResponseTopics::name));
-        group.topics().forEach(topic -> topic.setName(prefix.in(topic.name())));
+      group.setGroupId(prefix.strip(group.groupId()));
+      if (context.apiVersion() <= GroupRequestRewriter.LAST_OFFSET_TOPIC_NAME_VERSION) {
+        group.setTopics(prefix.filterOwned(group.topics(), OffsetFetchResponseTopics::name));
+        group.topics().forEach(topic -> topic.setName(prefix.strip(topic.name())));
       }
     }
   }
 
-  private void list(ListGroupsResponseData body, FilterContext exchange) {
-    body.setGroups(prefix.own(body.groups(), ListedGroup::groupId));
-    body.groups().forEach(group -> group.setGroupId(prefix.in(group.groupId())));
+  private void listGroups(ListGroupsResponseData body, FilterContext context) {
+    body.setGroups(prefix.filterOwned(body.groups(), ListedGroup::groupId));
+    body.groups().forEach(group -> group.setGroupId(prefix.strip(group.groupId())));
   }
 
   /** Only the group leader's response lists members. */
-  private void join(JoinGroupResponseData body, FilterContext exchange) {
+  private void joinGroup(JoinGroupResponseData body, FilterContext context) {
     var rewriter = ConsumerProtocolRewriter.forResponse(prefix);
     for (var member : body.members()) {
-      member.setMetadata(rewriter.subscription(member.metadata(), exchange.kept(String.class)));
+      member.setMetadata(
+          rewriter.rewriteSubscription(member.metadata(), context.attachment(String.class)));
     }
   }
 
-  private void sync(SyncGroupResponseData body, FilterContext exchange) {
+  private void syncGroup(SyncGroupResponseData body, FilterContext context) {
     body.setAssignment(
         ConsumerProtocolRewriter.forResponse(prefix)
-            .assignment(body.assignment(), body.protocolType()));
+            .rewriteAssignment(body.assignment(), body.protocolType()));
   }
 
-  private void describeClassic(DescribeGroupsResponseData body, FilterContext exchange) {
+  private void describeClassicGroups(DescribeGroupsResponseData body, FilterContext context) {
     var rewriter = ConsumerProtocolRewriter.forResponse(prefix);
     for (var group : body.groups()) {
-      group.setGroupId(prefix.in(group.groupId()));
+      group.setGroupId(prefix.strip(group.groupId()));
       for (var member : group.members()) {
         member
-            .setMemberMetadata(rewriter.subscription(member.memberMetadata(), group.protocolType()))
+            .setMemberMetadata(
+                rewriter.rewriteSubscription(member.memberMetadata(), group.protocolType()))
             .setMemberAssignment(
-                rewriter.assignment(member.memberAssignment(), group.protocolType()));
+                rewriter.rewriteAssignment(member.memberAssignment(), group.protocolType()));
       }
     }
   }
 
-  private void describe(ConsumerGroupDescribeResponseData body, FilterContext exchange) {
+  private void describeConsumerGroups(
+      ConsumerGroupDescribeResponseData body, FilterContext context) {
     for (var group : body.groups()) {
-      group.setGroupId(prefix.in(group.groupId()));
+      group.setGroupId(prefix.strip(group.groupId()));
       for (var member : group.members()) {
         member
-            .setSubscribedTopicNames(prefix.in(member.subscribedTopicNames()))
-            .setSubscribedTopicRegex(PrefixedPattern.in(prefix, member.subscribedTopicRegex()));
+            .setSubscribedTopicNames(prefix.strip(member.subscribedTopicNames()))
+            .setSubscribedTopicRegex(
+                PrefixedPattern.toClient(prefix, member.subscribedTopicRegex()));
         rename(member.assignment());
         rename(member.targetAssignment());
       }
@@ -150,38 +163,40 @@ final class GroupResponseRewriter {
 
   private void rename(ConsumerGroupDescribeResponseData.Assignment assignment) {
     assignment.setTopicPartitions(
-        prefix.own(
+        prefix.filterOwned(
             assignment.topicPartitions(),
             ConsumerGroupDescribeResponseData.TopicPartitions::topicName));
     for (var topic : assignment.topicPartitions()) {
-      topic.setTopicName(prefix.in(topic.topicName()));
+      topic.setTopicName(prefix.strip(topic.topicName()));
     }
   }
 
-  private void describeShare(ShareGroupDescribeResponseData body, FilterContext exchange) {
+  private void describeShareGroups(ShareGroupDescribeResponseData body, FilterContext context) {
     for (var group : body.groups()) {
-      group.setGroupId(prefix.in(group.groupId()));
+      group.setGroupId(prefix.strip(group.groupId()));
       for (var member : group.members()) {
-        member.setSubscribedTopicNames(prefix.in(member.subscribedTopicNames()));
+        member.setSubscribedTopicNames(prefix.strip(member.subscribedTopicNames()));
         var assignment = member.assignment();
         assignment.setTopicPartitions(
-            prefix.own(
+            prefix.filterOwned(
                 assignment.topicPartitions(),
                 ShareGroupDescribeResponseData.TopicPartitions::topicName));
         for (var topic : assignment.topicPartitions()) {
-          topic.setTopicName(prefix.in(topic.topicName()));
+          topic.setTopicName(prefix.strip(topic.topicName()));
         }
       }
     }
   }
 
   private void describeShareOffsets(
-      DescribeShareGroupOffsetsResponseData body, FilterContext exchange) {
+      DescribeShareGroupOffsetsResponseData body, FilterContext context) {
     for (var group : body.groups()) {
       group
-          .setGroupId(prefix.in(group.groupId()))
-          .setTopics(prefix.own(group.topics(), DescribeShareGroupOffsetsResponseTopic::topicName));
-      group.topics().forEach(topic -> topic.setTopicName(prefix.in(topic.topicName())));
+          .setGroupId(prefix.strip(group.groupId()))
+          .setTopics(
+              prefix.filterOwned(
+                  group.topics(), DescribeShareGroupOffsetsResponseTopic::topicName));
+      group.topics().forEach(topic -> topic.setTopicName(prefix.strip(topic.topicName())));
     }
   }
 }

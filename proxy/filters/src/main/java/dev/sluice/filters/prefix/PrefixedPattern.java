@@ -27,8 +27,8 @@ final class PrefixedPattern {
   private static final java.util.regex.Pattern REPETITION =
       java.util.regex.Pattern.compile("\\{(\\d{1,9})(?:,(\\d{1,9})?)?}");
 
-  private static final String OPEN = "\\E(?:";
-  private static final String EMPTY = "(?:)";
+  private static final String GROUP_START = "\\E(?:";
+  private static final String EMPTY_GROUP = "(?:)";
 
   private final String pattern;
   private final StringBuilder out = new StringBuilder();
@@ -42,12 +42,17 @@ final class PrefixedPattern {
    *
    * @throws PatternSyntaxException if the pattern is invalid or too expensive to compile
    */
-  static String out(Prefix prefix, String pattern) {
+  static String toBroker(TenantPrefix prefix, String pattern) {
     checkCost(List.of(pattern));
     Pattern.compile(pattern);
-    var out = "\\Q" + prefix.text() + OPEN + new PrefixedPattern(pattern).unanchored() + ")";
-    Pattern.compile(out);
-    return out;
+    var prefixed =
+        "\\Q"
+            + prefix.value()
+            + GROUP_START
+            + new PrefixedPattern(pattern).removeLeadingAnchors()
+            + ")";
+    Pattern.compile(prefixed);
+    return prefixed;
   }
 
   /**
@@ -71,19 +76,19 @@ final class PrefixedPattern {
     long unicodeClasses = pattern.split("\\\\[pP]", -1).length - 1L;
     long total = initial + pattern.length() + unicodeClasses * UNICODE_CLASS_COST;
     long operand = 0; // The cost of what a repetition at this position would repeat.
-    int at = 0;
-    while (at < pattern.length() && total <= MAX_COST && groupStarts.size() <= MAX_DEPTH) {
-      char c = pattern.charAt(at);
-      int end = c == '(' ? groupOpened(at) : elementEnd(at);
+    int index = 0;
+    while (index < pattern.length() && total <= MAX_COST && groupStarts.size() <= MAX_DEPTH) {
+      char c = pattern.charAt(index);
+      int end = c == '(' ? groupOpeningEnd(index) : elementEnd(index);
       if (c == '(') {
-        checkFlags(pattern.substring(at, end));
+        checkFlags(pattern.substring(index, end));
         if (pattern.charAt(end - 1) != ')') {
           groupStarts.push(total);
         }
       } else if (c == ')' && !groupStarts.isEmpty()) {
         total += 2;
         operand = total - groupStarts.pop();
-      } else if (c == '{' && repetition.region(at, pattern.length()).lookingAt()) {
+      } else if (c == '{' && repetition.region(index, pattern.length()).lookingAt()) {
         long count = Long.parseLong(repetition.group(repetition.group(2) == null ? 1 : 2));
         long expanded = (operand + 1) * Math.max(1, count);
         total += expanded - operand;
@@ -92,11 +97,11 @@ final class PrefixedPattern {
       } else if (c == '*' || c == '+' || c == '?') {
         total++;
         operand++;
-      } else if (!pattern.startsWith("\\Q\\E", at)) {
-        total += c == '[' ? 1 : end - at;
+      } else if (!pattern.startsWith("\\Q\\E", index)) {
+        total += c == '[' ? 1 : end - index;
         operand = 1;
       }
-      at = end;
+      index = end;
     }
     if (total > MAX_COST || groupStarts.size() > MAX_DEPTH) {
       throw new PatternSyntaxException("too complex; use fewer repetitions or groups", pattern);
@@ -114,71 +119,72 @@ final class PrefixedPattern {
   }
 
   /** Returns the pattern without the prefix, or null if it does not belong to the tenant. */
-  static @Nullable String in(Prefix prefix, @Nullable String pattern) {
-    var open = "\\Q" + prefix.text() + OPEN;
-    return pattern != null && pattern.startsWith(open) && pattern.endsWith(")")
-        ? pattern.substring(open.length(), pattern.length() - 1)
+  static @Nullable String toClient(TenantPrefix prefix, @Nullable String pattern) {
+    var head = "\\Q" + prefix.value() + GROUP_START;
+    return pattern != null && pattern.startsWith(head) && pattern.endsWith(")")
+        ? pattern.substring(head.length(), pattern.length() - 1)
         : null;
   }
 
   /**
    * Leading anchors cannot match after the prefix, and are redundant when entire names are matched.
    */
-  private String unanchored() {
-    alternatives(0, true);
+  private String removeLeadingAnchors() {
+    copyAlternatives(0, true);
     return out.toString();
   }
 
   /**
    * Copies alternatives up to the end of the enclosing group.
    *
-   * @param first whether the alternatives are at the start of the pattern
+   * @param leading whether the alternatives are at the start of the pattern
    * @return the index after the last copied character
    */
-  private int alternatives(int from, boolean first) {
-    int at = from;
-    boolean beginning = first;
-    while (at < pattern.length() && pattern.charAt(at) != ')') {
-      char c = pattern.charAt(at);
-      if (beginning && anchorLength(at) > 0) {
-        out.append(EMPTY);
-        at += anchorLength(at);
+  private int copyAlternatives(int from, boolean leading) {
+    int index = from;
+    boolean atStart = leading;
+    while (index < pattern.length() && pattern.charAt(index) != ')') {
+      char c = pattern.charAt(index);
+      if (atStart && anchorLength(index) > 0) {
+        out.append(EMPTY_GROUP);
+        index += anchorLength(index);
       } else if (c == '|') {
-        at = copy(at, at + 1);
-        beginning = first;
+        index = copy(index, index + 1);
+        atStart = leading;
       } else if (c == '(') {
-        int inside = copy(at, groupOpened(at));
+        int bodyStart = copy(index, groupOpeningEnd(index));
         boolean flagsOnly = out.charAt(out.length() - 1) == ')';
-        at = flagsOnly ? inside : closed(alternatives(inside, beginning));
-        beginning = beginning && flagsOnly;
+        index =
+            flagsOnly ? bodyStart : copyClosingParenthesis(copyAlternatives(bodyStart, atStart));
+        atStart = atStart && flagsOnly;
       } else {
-        at = copy(at, elementEnd(at));
-        beginning = false;
+        index = copy(index, elementEnd(index));
+        atStart = false;
       }
     }
-    return at;
+    return index;
   }
 
-  private int closed(int at) {
-    return at < pattern.length() ? copy(at, at + 1) : at;
+  private int copyClosingParenthesis(int index) {
+    return index < pattern.length() ? copy(index, index + 1) : index;
   }
 
-  private int anchorLength(int at) {
-    if (pattern.charAt(at) == '^') {
+  private int anchorLength(int index) {
+    if (pattern.charAt(index) == '^') {
       return 1;
     }
-    return pattern.startsWith("\\A", at) ? 2 : 0;
+    return pattern.startsWith("\\A", index) ? 2 : 0;
   }
 
   /**
    * Returns the index after {@code (}, {@code (?:}, {@code (?i:}, {@code (?P<name>} or {@code
    * (?i)}.
    */
-  private int groupOpened(int at) {
-    if (!pattern.startsWith("(?", at)) {
-      return at + 1;
+  private int groupOpeningEnd(int index) {
+    if (!pattern.startsWith("(?", index)) {
+      return index + 1;
     }
-    int end = at + 2;
+    int end = index + 2;
     while (end < pattern.length() && ":)>".indexOf(pattern.charAt(end)) < 0) {
       end++;
     }
@@ -186,20 +192,20 @@ final class PrefixedPattern {
   }
 
   /** Returns the index after a character, escape sequence, character class or quoted literal. */
-  private int elementEnd(int at) {
-    if (pattern.startsWith("\\Q", at)) {
-      int end = pattern.indexOf("\\E", at);
+  private int elementEnd(int index) {
+    if (pattern.startsWith("\\Q", index)) {
+      int end = pattern.indexOf("\\E", index);
       return end < 0 ? pattern.length() : end + 2;
     }
-    return switch (pattern.charAt(at)) {
-      case '\\' -> Math.min(at + 2, pattern.length());
-      case '[' -> classEnd(at);
-      default -> at + 1;
+    return switch (pattern.charAt(index)) {
+      case '\\' -> Math.min(index + 2, pattern.length());
+      case '[' -> classEnd(index);
+      default -> index + 1;
     };
   }
 
-  private int classEnd(int at) {
-    int end = at + 1;
+  private int classEnd(int index) {
+    int end = index + 1;
     if (pattern.startsWith("^", end)) {
       end++;
     }
@@ -217,12 +223,12 @@ final class PrefixedPattern {
     return Math.min(end + 1, pattern.length());
   }
 
-  private int classElementEnd(int at) {
-    if (pattern.startsWith("[:", at)) {
-      int end = pattern.indexOf(":]", at);
-      return end < 0 ? at + 1 : end + 2;
+  private int classElementEnd(int index) {
+    if (pattern.startsWith("[:", index)) {
+      int end = pattern.indexOf(":]", index);
+      return end < 0 ? index + 1 : end + 2;
     }
-    return Math.min(at + (pattern.charAt(at) == '\\' ? 2 : 1), pattern.length());
+    return Math.min(index + (pattern.charAt(index) == '\\' ? 2 : 1), pattern.length());
   }
 
   private int copy(int from, int to) {

@@ -22,35 +22,36 @@ import org.jspecify.annotations.Nullable;
 final class ResourceRequestRewriter {
 
   /** A share group configuration whose value is a topic name (KIP-1191). */
-  static final String DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
+  static final String DEAD_LETTER_TOPIC_CONFIG = "errors.deadletterqueue.topic.name";
 
   /**
    * The results of a DeleteAcls request by filter position, with null for each forwarded filter.
    */
-  record RefusedFilters(List<@Nullable DeleteAclsFilterResult> results) {}
+  record RejectedFilters(List<@Nullable DeleteAclsFilterResult> results) {}
 
-  private final Prefix prefix;
-  private final AclResourceMapper acls;
+  private final TenantPrefix prefix;
+  private final AclResourceMapper aclMapper;
 
-  ResourceRequestRewriter(Prefix prefix) {
+  ResourceRequestRewriter(TenantPrefix prefix) {
     this.prefix = prefix;
-    this.acls = new AclResourceMapper(prefix);
+    this.aclMapper = new AclResourceMapper(prefix);
   }
 
-  void addTo(RewriterTable rows) {
-    rows.add(ApiKeys.DESCRIBE_CONFIGS, DescribeConfigsRequestData.class, this::describeConfigs)
+  void addTo(RewriterTable table) {
+    table
+        .add(ApiKeys.DESCRIBE_CONFIGS, DescribeConfigsRequestData.class, this::describeConfigs)
         .add(ApiKeys.ALTER_CONFIGS, AlterConfigsRequestData.class, this::alterConfigs)
         .add(
             ApiKeys.INCREMENTAL_ALTER_CONFIGS,
             IncrementalAlterConfigsRequestData.class,
-            this::incrementConfigs)
+            this::incrementalAlterConfigs)
         .add(ApiKeys.CREATE_ACLS, CreateAclsRequestData.class, this::createAcls)
         .add(ApiKeys.DESCRIBE_ACLS, DescribeAclsRequestData.class, this::describeAcls)
-        .judge(ApiKeys.DELETE_ACLS, DeleteAclsRequestData.class, this::deleteAcls);
+        .addShortCircuiting(ApiKeys.DELETE_ACLS, DeleteAclsRequestData.class, this::deleteAcls);
   }
 
   /** Returns whether the names of this configuration resource type carry a tenant prefix. */
-  static boolean isNamed(byte type) {
+  static boolean isTenantScoped(byte type) {
     return switch (ConfigResource.Type.forId(type)) {
       case TOPIC, GROUP -> true;
       // A newer broker may know the type, so it is confined to the prefix.
@@ -61,108 +62,109 @@ final class ResourceRequestRewriter {
 
   static boolean isDeadLetterTopic(byte type, String key, @Nullable String value) {
     return type == ConfigResource.Type.GROUP.id()
-        && key.equals(DEAD_LETTER_TOPIC)
+        && key.equals(DEAD_LETTER_TOPIC_CONFIG)
         && value != null
         && !value.isEmpty();
   }
 
-  private void describeConfigs(DescribeConfigsRequestData body, FilterContext exchange) {
+  private void describeConfigs(DescribeConfigsRequestData body, FilterContext context) {
     for (var resource : body.resources()) {
-      if (isNamed(resource.resourceType())) {
-        resource.setResourceName(prefix.out(resource.resourceName()));
+      if (isTenantScoped(resource.resourceType())) {
+        resource.setResourceName(prefix.prepend(resource.resourceName()));
       }
     }
   }
 
-  private void alterConfigs(AlterConfigsRequestData body, FilterContext exchange) {
-    Prefix.rename(
+  private void alterConfigs(AlterConfigsRequestData body, FilterContext context) {
+    TenantPrefix.rename(
         body.resources(),
         resource -> {
           byte type = resource.resourceType();
-          if (isNamed(type)) {
-            resource.setResourceName(prefix.out(resource.resourceName()));
+          if (isTenantScoped(type)) {
+            resource.setResourceName(prefix.prepend(resource.resourceName()));
           }
           for (var config : resource.configs()) {
             if (isDeadLetterTopic(type, config.name(), config.value())) {
-              config.setValue(prefix.out(config.value()));
+              config.setValue(prefix.prepend(config.value()));
             }
           }
         });
   }
 
-  private void incrementConfigs(IncrementalAlterConfigsRequestData body, FilterContext exchange) {
-    Prefix.rename(
+  private void incrementalAlterConfigs(
+      IncrementalAlterConfigsRequestData body, FilterContext context) {
+    TenantPrefix.rename(
         body.resources(),
         resource -> {
           byte type = resource.resourceType();
-          if (isNamed(type)) {
-            resource.setResourceName(prefix.out(resource.resourceName()));
+          if (isTenantScoped(type)) {
+            resource.setResourceName(prefix.prepend(resource.resourceName()));
           }
           for (var config : resource.configs()) {
             if (isDeadLetterTopic(type, config.name(), config.value())) {
-              config.setValue(prefix.out(config.value()));
+              config.setValue(prefix.prepend(config.value()));
             }
           }
         });
   }
 
-  private void createAcls(CreateAclsRequestData body, FilterContext exchange) {
+  private void createAcls(CreateAclsRequestData body, FilterContext context) {
     for (var acl : body.creations()) {
-      if (AclResourceMapper.isNamed(acl.resourceType())) {
-        var out =
-            acls.out(
+      if (AclResourceMapper.isTenantScoped(acl.resourceType())) {
+        var mapped =
+            aclMapper.toBroker(
                 new AclResourceMapper.Resource(
                     acl.resourceType(), acl.resourceName(), acl.resourcePatternType()));
-        acl.setResourceName(out.name()).setResourcePatternType(out.pattern());
+        acl.setResourceName(mapped.name()).setResourcePatternType(mapped.patternType());
       }
     }
   }
 
-  private void describeAcls(DescribeAclsRequestData body, FilterContext exchange) {
+  private void describeAcls(DescribeAclsRequestData body, FilterContext context) {
     if (body.resourceNameFilter() != null) {
-      var out =
-          acls.out(
+      var mapped =
+          aclMapper.toBroker(
               new AclResourceMapper.Resource(
                   body.resourceTypeFilter(), body.resourceNameFilter(), body.patternTypeFilter()));
-      body.setResourceNameFilter(out.name()).setPatternTypeFilter(out.pattern());
+      body.setResourceNameFilter(mapped.name()).setPatternTypeFilter(mapped.patternType());
     }
   }
 
   /** Rejects filters that could delete other tenants' ACLs, and forwards the rest. */
-  private @Nullable ApiMessage deleteAcls(DeleteAclsRequestData body, FilterContext exchange) {
+  private @Nullable ApiMessage deleteAcls(DeleteAclsRequestData body, FilterContext context) {
     var results = new ArrayList<@Nullable DeleteAclsFilterResult>();
-    var safe = new ArrayList<DeleteAclsFilter>();
+    var allowed = new ArrayList<DeleteAclsFilter>();
     for (var filter : body.filters()) {
       if (AclResourceMapper.isWithinTenant(
           filter.resourceTypeFilter(), filter.resourceNameFilter(), filter.patternTypeFilter())) {
         results.add(null);
-        safe.add(out(filter));
+        allowed.add(toBroker(filter));
       } else {
-        results.add(refused());
+        results.add(rejectedResult());
       }
     }
-    if (safe.isEmpty() && !results.isEmpty()) {
+    if (allowed.isEmpty() && !results.isEmpty()) {
       return new DeleteAclsResponseData().setFilterResults(results);
     }
-    body.setFilters(safe);
-    exchange.keep(new RefusedFilters(results));
+    body.setFilters(allowed);
+    context.attach(new RejectedFilters(results));
     return null;
   }
 
-  private DeleteAclsFilter out(DeleteAclsFilter filter) {
+  private DeleteAclsFilter toBroker(DeleteAclsFilter filter) {
     if (filter.resourceNameFilter() == null) {
       return filter;
     }
-    var out =
-        acls.out(
+    var mapped =
+        aclMapper.toBroker(
             new AclResourceMapper.Resource(
                 filter.resourceTypeFilter(),
                 filter.resourceNameFilter(),
                 filter.patternTypeFilter()));
-    return filter.setResourceNameFilter(out.name()).setPatternTypeFilter(out.pattern());
+    return filter.setResourceNameFilter(mapped.name()).setPatternTypeFilter(mapped.patternType());
   }
 
-  private static DeleteAclsFilterResult refused() {
+  private static DeleteAclsFilterResult rejectedResult() {
     return new DeleteAclsFilterResult()
         .setErrorCode(Errors.INVALID_REQUEST.code())
         .setErrorMessage(

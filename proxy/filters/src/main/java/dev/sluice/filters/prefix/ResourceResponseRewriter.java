@@ -18,21 +18,22 @@ import org.apache.kafka.common.protocol.ApiKeys;
 /** Strips the prefix from resource names in configuration and ACL responses. */
 final class ResourceResponseRewriter {
 
-  private final Prefix prefix;
-  private final AclResourceMapper acls;
+  private final TenantPrefix prefix;
+  private final AclResourceMapper aclMapper;
 
-  ResourceResponseRewriter(Prefix prefix) {
+  ResourceResponseRewriter(TenantPrefix prefix) {
     this.prefix = prefix;
-    this.acls = new AclResourceMapper(prefix);
+    this.aclMapper = new AclResourceMapper(prefix);
   }
 
-  void addTo(RewriterTable rows) {
-    rows.add(ApiKeys.DESCRIBE_CONFIGS, DescribeConfigsResponseData.class, this::describeConfigs)
+  void addTo(RewriterTable table) {
+    table
+        .add(ApiKeys.DESCRIBE_CONFIGS, DescribeConfigsResponseData.class, this::describeConfigs)
         .add(ApiKeys.ALTER_CONFIGS, AlterConfigsResponseData.class, this::alterConfigs)
         .add(
             ApiKeys.INCREMENTAL_ALTER_CONFIGS,
             IncrementalAlterConfigsResponseData.class,
-            this::incrementConfigs)
+            this::incrementalAlterConfigs)
         .add(
             ApiKeys.LIST_CONFIG_RESOURCES,
             ListConfigResourcesResponseData.class,
@@ -41,10 +42,10 @@ final class ResourceResponseRewriter {
         .add(ApiKeys.DELETE_ACLS, DeleteAclsResponseData.class, this::deleteAcls);
   }
 
-  private void describeConfigs(DescribeConfigsResponseData body, FilterContext exchange) {
+  private void describeConfigs(DescribeConfigsResponseData body, FilterContext context) {
     for (var result : body.results()) {
-      if (ResourceRequestRewriter.isNamed(result.resourceType())) {
-        result.setResourceName(prefix.in(result.resourceName()));
+      if (ResourceRequestRewriter.isTenantScoped(result.resourceType())) {
+        result.setResourceName(prefix.strip(result.resourceName()));
       }
       for (var config : result.configs()) {
         rename(result.resourceType(), config);
@@ -54,93 +55,95 @@ final class ResourceResponseRewriter {
 
   private void rename(byte type, DescribeConfigsResourceResult config) {
     if (ResourceRequestRewriter.isDeadLetterTopic(type, config.name(), config.value())) {
-      config.setValue(prefix.in(config.value()));
+      config.setValue(prefix.strip(config.value()));
     }
     for (var synonym : config.synonyms()) {
       if (ResourceRequestRewriter.isDeadLetterTopic(type, synonym.name(), synonym.value())) {
-        synonym.setValue(prefix.in(synonym.value()));
+        synonym.setValue(prefix.strip(synonym.value()));
       }
     }
   }
 
-  private void alterConfigs(AlterConfigsResponseData body, FilterContext exchange) {
+  private void alterConfigs(AlterConfigsResponseData body, FilterContext context) {
     for (var response : body.responses()) {
-      if (ResourceRequestRewriter.isNamed(response.resourceType())) {
-        response.setResourceName(prefix.in(response.resourceName()));
+      if (ResourceRequestRewriter.isTenantScoped(response.resourceType())) {
+        response.setResourceName(prefix.strip(response.resourceName()));
       }
     }
   }
 
-  private void incrementConfigs(IncrementalAlterConfigsResponseData body, FilterContext exchange) {
+  private void incrementalAlterConfigs(
+      IncrementalAlterConfigsResponseData body, FilterContext context) {
     for (var response : body.responses()) {
-      if (ResourceRequestRewriter.isNamed(response.resourceType())) {
-        response.setResourceName(prefix.in(response.resourceName()));
+      if (ResourceRequestRewriter.isTenantScoped(response.resourceType())) {
+        response.setResourceName(prefix.strip(response.resourceName()));
       }
     }
   }
 
-  private void listResources(ListConfigResourcesResponseData body, FilterContext exchange) {
-    var own = new ArrayList<ListConfigResourcesResponseData.ConfigResource>();
+  private void listResources(ListConfigResourcesResponseData body, FilterContext context) {
+    var visible = new ArrayList<ListConfigResourcesResponseData.ConfigResource>();
     for (var resource : body.configResources()) {
-      if (!ResourceRequestRewriter.isNamed(resource.resourceType())) {
-        own.add(resource);
+      if (!ResourceRequestRewriter.isTenantScoped(resource.resourceType())) {
+        visible.add(resource);
       } else if (prefix.owns(resource.resourceName())) {
-        own.add(resource.setResourceName(prefix.in(resource.resourceName())));
+        visible.add(resource.setResourceName(prefix.strip(resource.resourceName())));
       }
     }
-    body.setConfigResources(own);
+    body.setConfigResources(visible);
   }
 
-  private void describeAcls(DescribeAclsResponseData body, FilterContext exchange) {
-    var own = new ArrayList<DescribeAclsResource>();
-    for (var each : body.resources()) {
-      var in =
-          acls.in(
+  private void describeAcls(DescribeAclsResponseData body, FilterContext context) {
+    var visible = new ArrayList<DescribeAclsResource>();
+    for (var resource : body.resources()) {
+      var mapped =
+          aclMapper.toClient(
               new AclResourceMapper.Resource(
-                  each.resourceType(), each.resourceName(), each.patternType()));
-      if (in != null) {
-        own.add(each.setResourceName(in.name()).setPatternType(in.pattern()));
+                  resource.resourceType(), resource.resourceName(), resource.patternType()));
+      if (mapped != null) {
+        visible.add(resource.setResourceName(mapped.name()).setPatternType(mapped.patternType()));
       }
     }
-    body.setResources(own);
+    body.setResources(visible);
   }
 
-  private void deleteAcls(DeleteAclsResponseData body, FilterContext exchange) {
+  private void deleteAcls(DeleteAclsResponseData body, FilterContext context) {
     for (var result : body.filterResults()) {
-      result.setMatchingAcls(in(result.matchingAcls()));
+      result.setMatchingAcls(toClient(result.matchingAcls()));
     }
-    var refused = exchange.kept(ResourceRequestRewriter.RefusedFilters.class);
-    if (refused != null) {
-      body.setFilterResults(merged(refused, body.filterResults()));
+    var rejected = context.attachment(ResourceRequestRewriter.RejectedFilters.class);
+    if (rejected != null) {
+      body.setFilterResults(merge(rejected, body.filterResults()));
     }
   }
 
-  private List<DeleteAclsMatchingAcl> in(List<DeleteAclsMatchingAcl> matching) {
-    var own = new ArrayList<DeleteAclsMatchingAcl>();
-    for (var each : matching) {
-      var in =
-          acls.in(
+  private List<DeleteAclsMatchingAcl> toClient(List<DeleteAclsMatchingAcl> matchingAcls) {
+    var visible = new ArrayList<DeleteAclsMatchingAcl>();
+    for (var acl : matchingAcls) {
+      var mapped =
+          aclMapper.toClient(
               new AclResourceMapper.Resource(
-                  each.resourceType(), each.resourceName(), each.patternType()));
-      if (in != null) {
-        own.add(each.setResourceName(in.name()).setPatternType(in.pattern()));
+                  acl.resourceType(), acl.resourceName(), acl.patternType()));
+      if (mapped != null) {
+        visible.add(acl.setResourceName(mapped.name()).setPatternType(mapped.patternType()));
       }
     }
-    return own;
+    return visible;
   }
 
   /**
    * Interleaves the rejections with the broker's results, in the order of the request's filters.
    */
-  private static List<DeleteAclsFilterResult> merged(
-      ResourceRequestRewriter.RefusedFilters refused, List<DeleteAclsFilterResult> answered) {
+  private static List<DeleteAclsFilterResult> merge(
+      ResourceRequestRewriter.RejectedFilters rejected,
+      List<DeleteAclsFilterResult> brokerResults) {
     var merged = new ArrayList<DeleteAclsFilterResult>();
-    var next = answered.iterator();
-    for (var result : refused.results()) {
+    var iterator = brokerResults.iterator();
+    for (var result : rejected.results()) {
       if (result != null) {
         merged.add(result);
-      } else if (next.hasNext()) {
-        merged.add(next.next());
+      } else if (iterator.hasNext()) {
+        merged.add(iterator.next());
       }
     }
     return merged;

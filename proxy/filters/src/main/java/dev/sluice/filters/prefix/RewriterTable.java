@@ -13,65 +13,68 @@ final class RewriterTable {
 
   /** Rewrites a message in place. */
   @FunctionalInterface
-  interface Renaming<M> {
-    void rename(M body, FilterContext exchange);
+  interface Rewriter<M> {
+    void rewrite(M body, FilterContext context);
   }
 
   /** Rewrites a request in place or responds to it. */
   @FunctionalInterface
-  interface Judgement<M> {
+  interface ShortCircuitRewriter<M> {
     /** Returns a short-circuit response, or null to forward the request. */
-    @Nullable ApiMessage answer(M body, FilterContext exchange);
+    @Nullable ApiMessage rewrite(M body, FilterContext context);
   }
 
   /** The inclusive range of versions in which an API contains names. */
-  record Range(ApiKeys key, int oldest, int newest) {}
+  record VersionRange(ApiKeys key, int minVersion, int maxVersion) {}
 
-  private record Row<M extends ApiMessage>(Range range, Class<M> type, Judgement<M> judgement) {
+  private record Entry<M extends ApiMessage>(
+      VersionRange range, Class<M> type, ShortCircuitRewriter<M> rewriter) {
 
-    @Nullable ApiMessage answer(ApiMessage body, FilterContext exchange) {
-      short version = exchange.apiVersion();
-      return version < range.oldest() || version > range.newest()
+    @Nullable ApiMessage rewrite(ApiMessage body, FilterContext context) {
+      short version = context.apiVersion();
+      return version < range.minVersion() || version > range.maxVersion()
           ? null
-          : judgement.answer(type.cast(body), exchange);
+          : rewriter.rewrite(type.cast(body), context);
     }
   }
 
-  private final Map<ApiKeys, Row<?>> byKey = new EnumMap<>(ApiKeys.class);
+  private final Map<ApiKeys, Entry<?>> entries = new EnumMap<>(ApiKeys.class);
 
   /** Registers a rewriter for all versions of an API. */
-  <M extends ApiMessage> RewriterTable add(ApiKeys key, Class<M> type, Renaming<M> renaming) {
-    return add(key, type, key.oldestVersion(), key.latestVersion(), renaming);
+  <M extends ApiMessage> RewriterTable add(ApiKeys key, Class<M> type, Rewriter<M> rewriter) {
+    return add(key, type, key.oldestVersion(), key.latestVersion(), rewriter);
   }
 
   /** Registers a rewriter for an inclusive range of versions. */
   <M extends ApiMessage> RewriterTable add(
-      ApiKeys key, Class<M> type, int oldest, int newest, Renaming<M> renaming) {
+      ApiKeys key, Class<M> type, int minVersion, int maxVersion, Rewriter<M> rewriter) {
     return put(
-        new Row<>(
-            new Range(key, oldest, newest),
+        new Entry<>(
+            new VersionRange(key, minVersion, maxVersion),
             type,
-            (body, exchange) -> {
-              renaming.rename(body, exchange);
+            (body, context) -> {
+              rewriter.rewrite(body, context);
               return null;
             }));
   }
 
   /** Registers a rewriter that may respond to requests, for all versions of an API. */
-  <M extends ApiMessage> RewriterTable judge(ApiKeys key, Class<M> type, Judgement<M> judgement) {
+  <M extends ApiMessage> RewriterTable addShortCircuiting(
+      ApiKeys key, Class<M> type, ShortCircuitRewriter<M> rewriter) {
     return put(
-        new Row<>(new Range(key, key.oldestVersion(), key.latestVersion()), type, judgement));
+        new Entry<>(
+            new VersionRange(key, key.oldestVersion(), key.latestVersion()), type, rewriter));
   }
 
-  private RewriterTable put(Row<?> row) {
-    if (byKey.put(row.range().key(), row) != null) {
-      throw new IllegalStateException("expected one row, found two: " + row.range().key());
+  private RewriterTable put(Entry<?> entry) {
+    if (entries.put(entry.range().key(), entry) != null) {
+      throw new IllegalStateException("expected one row, found two: " + entry.range().key());
     }
     return this;
   }
 
-  List<Range> ranges() {
-    return byKey.values().stream().map(Row::range).toList();
+  List<VersionRange> ranges() {
+    return entries.values().stream().map(Entry::range).toList();
   }
 
   /**
@@ -79,8 +82,8 @@ final class RewriterTable {
    *
    * @return a short-circuit response, or null to forward the message
    */
-  @Nullable ApiMessage apply(ApiMessage body, FilterContext exchange) {
-    var row = byKey.get(ApiKeys.forId(exchange.header().apiKey()));
-    return row == null ? null : row.answer(body, exchange);
+  @Nullable ApiMessage apply(ApiMessage body, FilterContext context) {
+    var entry = entries.get(ApiKeys.forId(context.header().apiKey()));
+    return entry == null ? null : entry.rewrite(body, context);
   }
 }

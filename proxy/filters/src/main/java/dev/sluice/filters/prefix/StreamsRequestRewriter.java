@@ -17,37 +17,38 @@ import org.jspecify.annotations.Nullable;
 /** Adds the prefix to group IDs and topology topics in streams group requests (KIP-1071). */
 final class StreamsRequestRewriter {
 
-  private final Prefix prefix;
+  private final TenantPrefix prefix;
 
-  StreamsRequestRewriter(Prefix prefix) {
+  StreamsRequestRewriter(TenantPrefix prefix) {
     this.prefix = prefix;
   }
 
-  void addTo(RewriterTable rows) {
-    rows.judge(
+  void addTo(RewriterTable table) {
+    table
+        .addShortCircuiting(
             ApiKeys.STREAMS_GROUP_HEARTBEAT,
             StreamsGroupHeartbeatRequestData.class,
             this::heartbeat)
         .add(
             ApiKeys.STREAMS_GROUP_DESCRIBE,
             StreamsGroupDescribeRequestData.class,
-            (body, _) -> body.setGroupIds(prefix.out(body.groupIds())))
+            (body, _) -> body.setGroupIds(prefix.prepend(body.groupIds())))
         .add(
             ApiKeys.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE,
             StreamsGroupTopologyDescriptionUpdateRequestData.class,
-            this::describeTopology);
+            this::updateTopologyDescription);
   }
 
   private @Nullable ApiMessage heartbeat(
-      StreamsGroupHeartbeatRequestData body, FilterContext exchange) {
-    body.setGroupId(prefix.out(body.groupId()));
+      StreamsGroupHeartbeatRequestData body, FilterContext context) {
+    body.setGroupId(prefix.prepend(body.groupId()));
     if (body.topology() == null) {
       return null;
     }
     try {
       PrefixedPattern.checkCost(
           body.topology().subtopologies().stream()
-              .flatMap(part -> part.sourceTopicRegex().stream())
+              .flatMap(subtopology -> subtopology.sourceTopicRegex().stream())
               .toList());
       body.topology().subtopologies().forEach(this::rename);
       return null;
@@ -60,26 +61,31 @@ final class StreamsRequestRewriter {
     }
   }
 
-  private void rename(Subtopology part) {
-    part.setSourceTopics(prefix.out(part.sourceTopics()))
-        .setRepartitionSinkTopics(prefix.out(part.repartitionSinkTopics()));
-    part.stateChangelogTopics().forEach(topic -> topic.setName(prefix.out(topic.name())));
-    part.repartitionSourceTopics().forEach(topic -> topic.setName(prefix.out(topic.name())));
+  private void rename(Subtopology subtopology) {
+    subtopology
+        .setSourceTopics(prefix.prepend(subtopology.sourceTopics()))
+        .setRepartitionSinkTopics(prefix.prepend(subtopology.repartitionSinkTopics()));
+    subtopology
+        .stateChangelogTopics()
+        .forEach(topic -> topic.setName(prefix.prepend(topic.name())));
+    subtopology
+        .repartitionSourceTopics()
+        .forEach(topic -> topic.setName(prefix.prepend(topic.name())));
     var patterns = new ArrayList<String>();
-    for (var pattern : part.sourceTopicRegex()) {
-      patterns.add(PrefixedPattern.out(prefix, pattern));
+    for (var pattern : subtopology.sourceTopicRegex()) {
+      patterns.add(PrefixedPattern.toBroker(prefix, pattern));
     }
-    part.setSourceTopicRegex(patterns);
+    subtopology.setSourceTopicRegex(patterns);
   }
 
-  private void describeTopology(
-      StreamsGroupTopologyDescriptionUpdateRequestData body, FilterContext exchange) {
-    body.setGroupId(prefix.out(body.groupId()));
+  private void updateTopologyDescription(
+      StreamsGroupTopologyDescriptionUpdateRequestData body, FilterContext context) {
+    body.setGroupId(prefix.prepend(body.groupId()));
     if (body.topologyDescription() == null) {
       return;
     }
-    for (var part : body.topologyDescription().subtopologies()) {
-      part.nodes().forEach(this::rename);
+    for (var subtopology : body.topologyDescription().subtopologies()) {
+      subtopology.nodes().forEach(this::rename);
     }
     for (var store : body.topologyDescription().globalStores()) {
       rename(store.source());
@@ -88,7 +94,7 @@ final class StreamsRequestRewriter {
   }
 
   private void rename(TopologyDescriptionNode node) {
-    node.setSourceTopics(prefix.out(node.sourceTopics()))
-        .setSinkTopic(prefix.outOrNull(node.sinkTopic()));
+    node.setSourceTopics(prefix.prepend(node.sourceTopics()))
+        .setSinkTopic(prefix.prependOrNull(node.sinkTopic()));
   }
 }

@@ -14,14 +14,15 @@ import org.jspecify.annotations.Nullable;
 /** Strips the prefix from group IDs and topology topics in streams group responses (KIP-1071). */
 final class StreamsResponseRewriter {
 
-  private final Prefix prefix;
+  private final TenantPrefix prefix;
 
-  StreamsResponseRewriter(Prefix prefix) {
+  StreamsResponseRewriter(TenantPrefix prefix) {
     this.prefix = prefix;
   }
 
-  void addTo(RewriterTable rows) {
-    rows.add(
+  void addTo(RewriterTable table) {
+    table
+        .add(
             ApiKeys.STREAMS_GROUP_HEARTBEAT,
             StreamsGroupHeartbeatResponseData.class,
             this::heartbeat)
@@ -29,26 +30,26 @@ final class StreamsResponseRewriter {
             ApiKeys.STREAMS_GROUP_DESCRIBE, StreamsGroupDescribeResponseData.class, this::describe);
   }
 
-  private void heartbeat(StreamsGroupHeartbeatResponseData body, FilterContext exchange) {
+  private void heartbeat(StreamsGroupHeartbeatResponseData body, FilterContext context) {
     if (body.partitionsByUserEndpoint() == null) {
       return;
     }
     for (var endpoint : body.partitionsByUserEndpoint()) {
       endpoint
-          .setActivePartitions(in(endpoint.activePartitions()))
-          .setStandbyPartitions(in(endpoint.standbyPartitions()));
+          .setActivePartitions(toClient(endpoint.activePartitions()))
+          .setStandbyPartitions(toClient(endpoint.standbyPartitions()));
     }
   }
 
-  private List<TopicPartition> in(List<TopicPartition> topics) {
-    var own = prefix.own(topics, TopicPartition::topic);
-    own.forEach(topic -> topic.setTopic(prefix.in(topic.topic())));
-    return own;
+  private List<TopicPartition> toClient(List<TopicPartition> topics) {
+    var owned = prefix.filterOwned(topics, TopicPartition::topic);
+    owned.forEach(topic -> topic.setTopic(prefix.strip(topic.topic())));
+    return owned;
   }
 
-  private void describe(StreamsGroupDescribeResponseData body, FilterContext exchange) {
+  private void describe(StreamsGroupDescribeResponseData body, FilterContext context) {
     for (var group : body.groups()) {
-      group.setGroupId(prefix.in(group.groupId()));
+      group.setGroupId(prefix.strip(group.groupId()));
       if (group.topology() != null) {
         group.topology().subtopologies().forEach(this::rename);
       }
@@ -56,19 +57,22 @@ final class StreamsResponseRewriter {
     }
   }
 
-  private void rename(Subtopology part) {
-    part.setSourceTopics(prefix.in(part.sourceTopics()))
-        .setRepartitionSinkTopics(prefix.in(part.repartitionSinkTopics()));
-    part.stateChangelogTopics().forEach(topic -> topic.setName(prefix.in(topic.name())));
-    part.repartitionSourceTopics().forEach(topic -> topic.setName(prefix.in(topic.name())));
+  private void rename(Subtopology subtopology) {
+    subtopology
+        .setSourceTopics(prefix.strip(subtopology.sourceTopics()))
+        .setRepartitionSinkTopics(prefix.strip(subtopology.repartitionSinkTopics()));
+    subtopology.stateChangelogTopics().forEach(topic -> topic.setName(prefix.strip(topic.name())));
+    subtopology
+        .repartitionSourceTopics()
+        .forEach(topic -> topic.setName(prefix.strip(topic.name())));
   }
 
   private void rename(@Nullable TopologyDescription description) {
     if (description == null) {
       return;
     }
-    for (var part : description.subtopologies()) {
-      part.nodes().forEach(this::rename);
+    for (var subtopology : description.subtopologies()) {
+      subtopology.nodes().forEach(this::rename);
     }
     for (var store : description.globalStores()) {
       rename(store.source());
@@ -77,7 +81,7 @@ final class StreamsResponseRewriter {
   }
 
   private void rename(TopologyDescriptionNode node) {
-    node.setSourceTopics(prefix.in(node.sourceTopics()))
-        .setSinkTopic(prefix.inOrNull(node.sinkTopic()));
+    node.setSourceTopics(prefix.strip(node.sourceTopics()))
+        .setSinkTopic(prefix.stripOrNull(node.sinkTopic()));
   }
 }

@@ -47,16 +47,16 @@ record TopicIdField<T>(
 
   /** The messages that have topic IDs but no names, and so are not decoded for renaming. */
   static final ApiSelector MESSAGES_WITHOUT_NAMES =
-      ApiSelector.NOTHING
-          .andRequests(ApiKeys.FETCH)
-          .andResponses(ApiKeys.PRODUCE)
-          .andResponses(ApiKeys.FETCH)
-          .andResponses(ApiKeys.OFFSET_COMMIT)
-          .andResponses(ApiKeys.TXN_OFFSET_COMMIT)
-          .andResponses(ApiKeys.CONSUMER_GROUP_HEARTBEAT)
-          .andResponses(ApiKeys.SHARE_GROUP_HEARTBEAT)
-          .andResponses(ApiKeys.SHARE_FETCH)
-          .andResponses(ApiKeys.SHARE_ACKNOWLEDGE);
+      ApiSelector.NONE
+          .withRequests(ApiKeys.FETCH)
+          .withResponses(ApiKeys.PRODUCE)
+          .withResponses(ApiKeys.FETCH)
+          .withResponses(ApiKeys.OFFSET_COMMIT)
+          .withResponses(ApiKeys.TXN_OFFSET_COMMIT)
+          .withResponses(ApiKeys.CONSUMER_GROUP_HEARTBEAT)
+          .withResponses(ApiKeys.SHARE_GROUP_HEARTBEAT)
+          .withResponses(ApiKeys.SHARE_FETCH)
+          .withResponses(ApiKeys.SHARE_ACKNOWLEDGE);
 
   /**
    * Returns a message's topic ID fields. Group descriptions are omitted because {@link
@@ -171,13 +171,13 @@ record TopicIdField<T>(
 
   /** Keeps only the matching topics and returns whether any was removed. */
   boolean retain(BiPredicate<Uuid, String> allowed) {
-    return Prefix.retain(topics, topic -> allowed.test(getId.apply(topic), name(topic)));
+    return TenantPrefix.retain(topics, topic -> allowed.test(getId.apply(topic), name(topic)));
   }
 
   void replace(Map<Uuid, Uuid> replacements) {
     Function<T, Uuid> newId = getId.andThen(id -> replacements.getOrDefault(id, id));
     if (topics.stream().anyMatch(topic -> !newId.apply(topic).equals(getId.apply(topic)))) {
-      Prefix.rename(topics, topic -> setId.accept(topic, newId.apply(topic)));
+      TenantPrefix.rename(topics, topic -> setId.accept(topic, newId.apply(topic)));
     }
   }
 

@@ -26,15 +26,15 @@ final class TopicIdGuard {
   /** Maps each ID that was sent to the broker to the ID in the client's request. */
   private record RequestedIds(Map<Uuid, Uuid> originals) {}
 
-  private final Prefix prefix;
+  private final TenantPrefix prefix;
   private final TopicOwnership ownership;
 
-  TopicIdGuard(Prefix prefix) {
+  TopicIdGuard(TenantPrefix prefix) {
     this.prefix = prefix;
     this.ownership = new TopicOwnership(prefix);
   }
 
-  CompletionStage<RequestFilterResult> onRequest(FilterContext exchange, ApiMessage request) {
+  CompletionStage<RequestFilterResult> onRequest(FilterContext context, ApiMessage request) {
     var fields = TopicIdField.of(request);
     var ids = new HashSet<Uuid>();
     fields.forEach(field -> field.forEach((id, _) -> ids.add(id)));
@@ -43,27 +43,27 @@ final class TopicIdGuard {
       return RequestFilterResult.forward(request);
     }
     return ownership
-        .owned(ids, exchange.upstream())
+        .findOwned(ids, context.upstream())
         .thenApply(
             owned -> {
               var replacements = new HashMap<Uuid, Uuid>();
               var originals = new HashMap<Uuid, Uuid>();
               for (var id : ids) {
-                var sent = owned.contains(id) ? id : Uuid.randomUuid();
-                replacements.put(id, sent);
-                originals.put(sent, id);
+                var sentId = owned.contains(id) ? id : Uuid.randomUuid();
+                replacements.put(id, sentId);
+                originals.put(sentId, id);
               }
               fields.forEach(field -> field.replace(replacements));
-              exchange.keep(new RequestedIds(originals));
+              context.attach(new RequestedIds(originals));
               return new Forward(request);
             });
   }
 
-  CompletionStage<ApiMessage> onResponse(FilterContext exchange, ApiMessage response) {
+  CompletionStage<ApiMessage> onResponse(FilterContext context, ApiMessage response) {
     if (response instanceof MetadataResponseData metadata) {
       ownership.update(metadata);
     }
-    var requested = exchange.kept(RequestedIds.class);
+    var requested = context.attachment(RequestedIds.class);
     Map<Uuid, Uuid> originals = requested == null ? Map.of() : requested.originals();
     var fields = TopicIdField.of(response);
     var unverified = new HashSet<Uuid>();
@@ -76,7 +76,7 @@ final class TopicIdGuard {
           });
     }
     return ownership
-        .owned(unverified, exchange.upstream())
+        .findOwned(unverified, context.upstream())
         .thenApply(
             owned -> {
               boolean removed = false;

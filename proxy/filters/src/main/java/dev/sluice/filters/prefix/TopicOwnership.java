@@ -26,15 +26,15 @@ final class TopicOwnership {
   /** The first Metadata version in which brokers look topics up by ID. */
   private static final short METADATA_VERSION = 12;
 
-  private final Prefix prefix;
+  private final TenantPrefix prefix;
   private final Set<Uuid> cache = ConcurrentHashMap.newKeySet();
 
-  TopicOwnership(Prefix prefix) {
+  TopicOwnership(TenantPrefix prefix) {
     this.prefix = prefix;
   }
 
   /** Returns the IDs that the tenant owns, and queries the broker for those that are not cached. */
-  CompletionStage<Set<Uuid>> owned(Set<Uuid> ids, FilterKafkaClient broker) {
+  CompletionStage<Set<Uuid>> findOwned(Set<Uuid> ids, FilterKafkaClient broker) {
     var owned = new HashSet<Uuid>();
     var unknown = new ArrayList<MetadataRequestData.MetadataRequestTopic>();
     for (var id : ids) {
@@ -53,7 +53,7 @@ final class TopicOwnership {
                   unknown.subList(from, Math.min(unknown.size(), from + MAX_IDS_PER_LOOKUP)));
       result =
           result
-              .thenCompose(_ -> broker.ask(request, METADATA_VERSION))
+              .thenCompose(_ -> broker.send(request, METADATA_VERSION))
               .thenApply(
                   response -> {
                     owned.addAll(update((MetadataResponseData) response));

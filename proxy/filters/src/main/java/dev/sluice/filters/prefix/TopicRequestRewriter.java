@@ -28,20 +28,21 @@ import org.jspecify.annotations.Nullable;
 final class TopicRequestRewriter {
 
   /** Later versions of Produce and Fetch use topic IDs. */
-  static final int LAST_BY_NAME = 12;
+  static final int LAST_TOPIC_NAME_VERSION = 12;
 
   /** The first version of DeleteTopics that accepts topic IDs. */
-  static final int FIRST_DELETE_BY_ID = 6;
+  static final int FIRST_DELETE_BY_ID_VERSION = 6;
 
-  private final Prefix prefix;
+  private final TenantPrefix prefix;
 
-  TopicRequestRewriter(Prefix prefix) {
+  TopicRequestRewriter(TenantPrefix prefix) {
     this.prefix = prefix;
   }
 
-  void addTo(RewriterTable rows) {
-    rows.add(ApiKeys.PRODUCE, ProduceRequestData.class, this::produce)
-        .add(ApiKeys.FETCH, FetchRequestData.class, 4, LAST_BY_NAME, this::fetch)
+  void addTo(RewriterTable table) {
+    table
+        .add(ApiKeys.PRODUCE, ProduceRequestData.class, this::produce)
+        .add(ApiKeys.FETCH, FetchRequestData.class, 4, LAST_TOPIC_NAME_VERSION, this::fetch)
         .add(ApiKeys.LIST_OFFSETS, ListOffsetsRequestData.class, this::listOffsets)
         .add(ApiKeys.METADATA, MetadataRequestData.class, this::metadata)
         .add(ApiKeys.DELETE_RECORDS, DeleteRecordsRequestData.class, this::deleteRecords)
@@ -52,21 +53,24 @@ final class TopicRequestRewriter {
             ApiKeys.OFFSET_FOR_LEADER_EPOCH,
             OffsetForLeaderEpochRequestData.class,
             this::offsetForLeaderEpoch)
-        .add(ApiKeys.DESCRIBE_PRODUCERS, DescribeProducersRequestData.class, this::producers)
+        .add(
+            ApiKeys.DESCRIBE_PRODUCERS, DescribeProducersRequestData.class, this::describeProducers)
         .add(
             ApiKeys.DESCRIBE_TOPIC_PARTITIONS,
             DescribeTopicPartitionsRequestData.class,
             this::describeTopicPartitions);
-    addPlacementTo(rows);
+    addPlacementTo(table);
   }
 
   /** Registers the APIs for replica placement and leadership. */
-  private void addPlacementTo(RewriterTable rows) {
-    rows.judge(ApiKeys.ELECT_LEADERS, ElectLeadersRequestData.class, this::electLeaders)
+  private void addPlacementTo(RewriterTable table) {
+    table
+        .addShortCircuiting(
+            ApiKeys.ELECT_LEADERS, ElectLeadersRequestData.class, this::electLeaders)
         .add(
             ApiKeys.ALTER_PARTITION_REASSIGNMENTS,
             AlterPartitionReassignmentsRequestData.class,
-            this::reassign)
+            this::alterReassignments)
         .add(
             ApiKeys.LIST_PARTITION_REASSIGNMENTS,
             ListPartitionReassignmentsRequestData.class,
@@ -75,102 +79,109 @@ final class TopicRequestRewriter {
             ApiKeys.ALTER_REPLICA_LOG_DIRS,
             AlterReplicaLogDirsRequestData.class,
             this::alterLogDirs)
-        .add(ApiKeys.DESCRIBE_LOG_DIRS, DescribeLogDirsRequestData.class, this::logDirs);
+        .add(ApiKeys.DESCRIBE_LOG_DIRS, DescribeLogDirsRequestData.class, this::describeLogDirs);
   }
 
-  private void produce(ProduceRequestData body, FilterContext exchange) {
-    body.setTransactionalId(prefix.outOrNull(body.transactionalId()));
-    if (exchange.apiVersion() <= LAST_BY_NAME) {
-      Prefix.rename(body.topicData(), topic -> topic.setName(prefix.topicOut(topic.name())));
+  private void produce(ProduceRequestData body, FilterContext context) {
+    body.setTransactionalId(prefix.prependOrNull(body.transactionalId()));
+    if (context.apiVersion() <= LAST_TOPIC_NAME_VERSION) {
+      TenantPrefix.rename(
+          body.topicData(), topic -> topic.setName(prefix.prependToTopic(topic.name())));
     }
   }
 
-  private void fetch(FetchRequestData body, FilterContext exchange) {
-    body.topics().forEach(topic -> topic.setTopic(prefix.topicOut(topic.topic())));
-    body.forgottenTopicsData().forEach(topic -> topic.setTopic(prefix.topicOut(topic.topic())));
+  private void fetch(FetchRequestData body, FilterContext context) {
+    body.topics().forEach(topic -> topic.setTopic(prefix.prependToTopic(topic.topic())));
+    body.forgottenTopicsData()
+        .forEach(topic -> topic.setTopic(prefix.prependToTopic(topic.topic())));
   }
 
-  private void listOffsets(ListOffsetsRequestData body, FilterContext exchange) {
-    body.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));
+  private void listOffsets(ListOffsetsRequestData body, FilterContext context) {
+    body.topics().forEach(topic -> topic.setName(prefix.prependToTopic(topic.name())));
   }
 
-  private void metadata(MetadataRequestData body, FilterContext exchange) {
+  private void metadata(MetadataRequestData body, FilterContext context) {
     if (body.topics() == null) {
       return;
     }
     for (var topic : body.topics()) {
-      topic.setName(prefix.topicOut(topic.name()));
+      topic.setName(prefix.prependToTopic(topic.name()));
     }
   }
 
-  private void deleteRecords(DeleteRecordsRequestData body, FilterContext exchange) {
-    body.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));
+  private void deleteRecords(DeleteRecordsRequestData body, FilterContext context) {
+    body.topics().forEach(topic -> topic.setName(prefix.prependToTopic(topic.name())));
   }
 
-  private void createTopics(CreateTopicsRequestData body, FilterContext exchange) {
-    Prefix.rename(body.topics(), topic -> topic.setName(prefix.topicOut(topic.name())));
+  private void createTopics(CreateTopicsRequestData body, FilterContext context) {
+    TenantPrefix.rename(body.topics(), topic -> topic.setName(prefix.prependToTopic(topic.name())));
   }
 
-  private void deleteTopics(DeleteTopicsRequestData body, FilterContext exchange) {
-    body.setTopicNames(prefix.out(body.topicNames()));
-    body.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));
+  private void deleteTopics(DeleteTopicsRequestData body, FilterContext context) {
+    body.setTopicNames(prefix.prepend(body.topicNames()));
+    body.topics().forEach(topic -> topic.setName(prefix.prependToTopic(topic.name())));
   }
 
-  private void createPartitions(CreatePartitionsRequestData body, FilterContext exchange) {
-    Prefix.rename(body.topics(), topic -> topic.setName(prefix.topicOut(topic.name())));
+  private void createPartitions(CreatePartitionsRequestData body, FilterContext context) {
+    TenantPrefix.rename(body.topics(), topic -> topic.setName(prefix.prependToTopic(topic.name())));
   }
 
-  private void offsetForLeaderEpoch(OffsetForLeaderEpochRequestData body, FilterContext exchange) {
-    Prefix.rename(body.topics(), topic -> topic.setTopic(prefix.topicOut(topic.topic())));
+  private void offsetForLeaderEpoch(OffsetForLeaderEpochRequestData body, FilterContext context) {
+    TenantPrefix.rename(
+        body.topics(), topic -> topic.setTopic(prefix.prependToTopic(topic.topic())));
   }
 
-  private void producers(DescribeProducersRequestData body, FilterContext exchange) {
-    Prefix.rename(body.topics(), topic -> topic.setName(prefix.topicOut(topic.name())));
+  private void describeProducers(DescribeProducersRequestData body, FilterContext context) {
+    TenantPrefix.rename(body.topics(), topic -> topic.setName(prefix.prependToTopic(topic.name())));
   }
 
   /** Brokers list topics in name order, so a request for all topics starts at the prefix. */
   private void describeTopicPartitions(
-      DescribeTopicPartitionsRequestData body, FilterContext exchange) {
-    body.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));
+      DescribeTopicPartitionsRequestData body, FilterContext context) {
+    body.topics().forEach(topic -> topic.setName(prefix.prependToTopic(topic.name())));
     if (body.cursor() != null) {
-      body.cursor().setTopicName(prefix.out(body.cursor().topicName()));
+      body.cursor().setTopicName(prefix.prepend(body.cursor().topicName()));
     } else if (body.topics().isEmpty()) {
-      body.setCursor(new Cursor().setTopicName(prefix.text()));
+      body.setCursor(new Cursor().setTopicName(prefix.value()));
     }
   }
 
-  private @Nullable ApiMessage electLeaders(ElectLeadersRequestData body, FilterContext exchange) {
+  private @Nullable ApiMessage electLeaders(ElectLeadersRequestData body, FilterContext context) {
     if (body.topicPartitions() == null) {
       // Null means every partition of every tenant. Version 0 has no top-level error code.
-      if (exchange.apiVersion() == 0) {
+      if (context.apiVersion() == 0) {
         throw new IllegalArgumentException(
             "A tenant's ElectLeaders request must name its partitions");
       }
       return new ElectLeadersResponseData()
           .setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
     }
-    Prefix.rename(body.topicPartitions(), topic -> topic.setTopic(prefix.topicOut(topic.topic())));
+    TenantPrefix.rename(
+        body.topicPartitions(), topic -> topic.setTopic(prefix.prependToTopic(topic.topic())));
     return null;
   }
 
-  private void reassign(AlterPartitionReassignmentsRequestData body, FilterContext exchange) {
-    body.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));
+  private void alterReassignments(
+      AlterPartitionReassignmentsRequestData body, FilterContext context) {
+    body.topics().forEach(topic -> topic.setName(prefix.prependToTopic(topic.name())));
   }
 
   private void listReassignments(
-      ListPartitionReassignmentsRequestData body, FilterContext exchange) {
+      ListPartitionReassignmentsRequestData body, FilterContext context) {
     if (body.topics() != null) {
-      body.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));
+      body.topics().forEach(topic -> topic.setName(prefix.prependToTopic(topic.name())));
     }
   }
 
-  private void alterLogDirs(AlterReplicaLogDirsRequestData body, FilterContext exchange) {
+  private void alterLogDirs(AlterReplicaLogDirsRequestData body, FilterContext context) {
     for (var dir : body.dirs()) {
-      Prefix.rename(dir.topics(), topic -> topic.setName(prefix.topicOut(topic.name())));
+      TenantPrefix.rename(
+          dir.topics(), topic -> topic.setName(prefix.prependToTopic(topic.name())));
     }
   }
 
-  private void logDirs(DescribeLogDirsRequestData body, FilterContext exchange) {
-    Prefix.rename(body.topics(), topic -> topic.setTopic(prefix.topicOut(topic.topic())));
+  private void describeLogDirs(DescribeLogDirsRequestData body, FilterContext context) {
+    TenantPrefix.rename(
+        body.topics(), topic -> topic.setTopic(prefix.prependToTopic(topic.topic())));
   }
 }

@@ -25,16 +25,17 @@ import org.apache.kafka.common.protocol.ApiKeys;
 /** Strips the prefix from topic names in responses and removes other tenants' topics. */
 final class TopicResponseRewriter {
 
-  private final Prefix prefix;
+  private final TenantPrefix prefix;
 
-  TopicResponseRewriter(Prefix prefix) {
+  TopicResponseRewriter(TenantPrefix prefix) {
     this.prefix = prefix;
   }
 
-  void addTo(RewriterTable rows) {
-    int byName = TopicRequestRewriter.LAST_BY_NAME;
-    rows.add(ApiKeys.PRODUCE, ProduceResponseData.class, 3, byName, this::produce)
-        .add(ApiKeys.FETCH, FetchResponseData.class, 4, byName, this::fetch)
+  void addTo(RewriterTable table) {
+    int maxVersion = TopicRequestRewriter.LAST_TOPIC_NAME_VERSION;
+    table
+        .add(ApiKeys.PRODUCE, ProduceResponseData.class, 3, maxVersion, this::produce)
+        .add(ApiKeys.FETCH, FetchResponseData.class, 4, maxVersion, this::fetch)
         .add(ApiKeys.LIST_OFFSETS, ListOffsetsResponseData.class, this::listOffsets)
         .add(ApiKeys.METADATA, MetadataResponseData.class, this::metadata)
         .add(ApiKeys.DELETE_RECORDS, DeleteRecordsResponseData.class, this::deleteRecords)
@@ -45,21 +46,25 @@ final class TopicResponseRewriter {
             ApiKeys.OFFSET_FOR_LEADER_EPOCH,
             OffsetForLeaderEpochResponseData.class,
             this::offsetForLeaderEpoch)
-        .add(ApiKeys.DESCRIBE_PRODUCERS, DescribeProducersResponseData.class, this::producers)
+        .add(
+            ApiKeys.DESCRIBE_PRODUCERS,
+            DescribeProducersResponseData.class,
+            this::describeProducers)
         .add(
             ApiKeys.DESCRIBE_TOPIC_PARTITIONS,
             DescribeTopicPartitionsResponseData.class,
             this::describeTopicPartitions);
-    addPlacementTo(rows);
+    addPlacementTo(table);
   }
 
   /** Registers the APIs for replica placement and leadership. */
-  private void addPlacementTo(RewriterTable rows) {
-    rows.add(ApiKeys.ELECT_LEADERS, ElectLeadersResponseData.class, this::electLeaders)
+  private void addPlacementTo(RewriterTable table) {
+    table
+        .add(ApiKeys.ELECT_LEADERS, ElectLeadersResponseData.class, this::electLeaders)
         .add(
             ApiKeys.ALTER_PARTITION_REASSIGNMENTS,
             AlterPartitionReassignmentsResponseData.class,
-            this::reassign)
+            this::alterReassignments)
         .add(
             ApiKeys.LIST_PARTITION_REASSIGNMENTS,
             ListPartitionReassignmentsResponseData.class,
@@ -68,97 +73,101 @@ final class TopicResponseRewriter {
             ApiKeys.ALTER_REPLICA_LOG_DIRS,
             AlterReplicaLogDirsResponseData.class,
             this::alterLogDirs)
-        .add(ApiKeys.DESCRIBE_LOG_DIRS, DescribeLogDirsResponseData.class, this::logDirs);
+        .add(ApiKeys.DESCRIBE_LOG_DIRS, DescribeLogDirsResponseData.class, this::describeLogDirs);
   }
 
-  private void produce(ProduceResponseData body, FilterContext exchange) {
-    Prefix.rename(body.responses(), topic -> topic.setName(prefix.in(topic.name())));
+  private void produce(ProduceResponseData body, FilterContext context) {
+    TenantPrefix.rename(body.responses(), topic -> topic.setName(prefix.strip(topic.name())));
   }
 
-  private void fetch(FetchResponseData body, FilterContext exchange) {
-    body.responses().forEach(topic -> topic.setTopic(prefix.in(topic.topic())));
+  private void fetch(FetchResponseData body, FilterContext context) {
+    body.responses().forEach(topic -> topic.setTopic(prefix.strip(topic.topic())));
   }
 
-  private void listOffsets(ListOffsetsResponseData body, FilterContext exchange) {
-    body.topics().forEach(topic -> topic.setName(prefix.in(topic.name())));
+  private void listOffsets(ListOffsetsResponseData body, FilterContext context) {
+    body.topics().forEach(topic -> topic.setName(prefix.strip(topic.name())));
   }
 
-  private void metadata(MetadataResponseData body, FilterContext exchange) {
+  private void metadata(MetadataResponseData body, FilterContext context) {
     // A topic that was requested by an unknown ID has no name.
-    Prefix.rename(
+    TenantPrefix.rename(
         body.topics(),
-        topic -> topic.setName(topic.name() == null ? null : prefix.in(topic.name())));
+        topic -> topic.setName(topic.name() == null ? null : prefix.strip(topic.name())));
   }
 
-  private void deleteRecords(DeleteRecordsResponseData body, FilterContext exchange) {
-    Prefix.rename(body.topics(), topic -> topic.setName(prefix.in(topic.name())));
+  private void deleteRecords(DeleteRecordsResponseData body, FilterContext context) {
+    TenantPrefix.rename(body.topics(), topic -> topic.setName(prefix.strip(topic.name())));
   }
 
-  private void createTopics(CreateTopicsResponseData body, FilterContext exchange) {
-    Prefix.rename(body.topics(), topic -> topic.setName(prefix.in(topic.name())));
+  private void createTopics(CreateTopicsResponseData body, FilterContext context) {
+    TenantPrefix.rename(body.topics(), topic -> topic.setName(prefix.strip(topic.name())));
   }
 
   /** A topic that was requested by an unknown ID has no name. */
-  private void deleteTopics(DeleteTopicsResponseData body, FilterContext exchange) {
-    boolean byIds = exchange.apiVersion() >= TopicRequestRewriter.FIRST_DELETE_BY_ID;
-    Prefix.rename(
+  private void deleteTopics(DeleteTopicsResponseData body, FilterContext context) {
+    boolean supportsIds = context.apiVersion() >= TopicRequestRewriter.FIRST_DELETE_BY_ID_VERSION;
+    TenantPrefix.rename(
         body.responses(),
-        topic -> topic.setName(byIds ? prefix.inOrNull(topic.name()) : prefix.in(topic.name())));
+        topic ->
+            topic.setName(
+                supportsIds ? prefix.stripOrNull(topic.name()) : prefix.strip(topic.name())));
   }
 
-  private void createPartitions(CreatePartitionsResponseData body, FilterContext exchange) {
-    body.results().forEach(topic -> topic.setName(prefix.in(topic.name())));
+  private void createPartitions(CreatePartitionsResponseData body, FilterContext context) {
+    body.results().forEach(topic -> topic.setName(prefix.strip(topic.name())));
   }
 
-  private void offsetForLeaderEpoch(OffsetForLeaderEpochResponseData body, FilterContext exchange) {
-    Prefix.rename(body.topics(), topic -> topic.setTopic(prefix.in(topic.topic())));
+  private void offsetForLeaderEpoch(OffsetForLeaderEpochResponseData body, FilterContext context) {
+    TenantPrefix.rename(body.topics(), topic -> topic.setTopic(prefix.strip(topic.topic())));
   }
 
-  private void producers(DescribeProducersResponseData body, FilterContext exchange) {
-    body.topics().forEach(topic -> topic.setName(prefix.in(topic.name())));
+  private void describeProducers(DescribeProducersResponseData body, FilterContext context) {
+    body.topics().forEach(topic -> topic.setName(prefix.strip(topic.name())));
   }
 
   /** Ends the pagination when the cursor reaches another tenant's topic. */
   private void describeTopicPartitions(
-      DescribeTopicPartitionsResponseData body, FilterContext exchange) {
-    Prefix.retain(body.topics(), topic -> topic.name() == null || isNamed(topic.name()));
-    Prefix.rename(body.topics(), topic -> topic.setName(prefix.inOrNull(topic.name())));
+      DescribeTopicPartitionsResponseData body, FilterContext context) {
+    TenantPrefix.retain(
+        body.topics(), topic -> topic.name() == null || isTenantTopic(topic.name()));
+    TenantPrefix.rename(body.topics(), topic -> topic.setName(prefix.stripOrNull(topic.name())));
     var next = body.nextCursor();
     if (next != null) {
       body.setNextCursor(
-          prefix.owns(next.topicName()) ? next.setTopicName(prefix.in(next.topicName())) : null);
+          prefix.owns(next.topicName()) ? next.setTopicName(prefix.strip(next.topicName())) : null);
     }
   }
 
   /** Excludes the bare prefix, which is only the initial cursor of a listing. */
-  private boolean isNamed(String name) {
-    return prefix.owns(name) && !name.equals(prefix.text());
+  private boolean isTenantTopic(String name) {
+    return prefix.owns(name) && !name.equals(prefix.value());
   }
 
-  private void electLeaders(ElectLeadersResponseData body, FilterContext exchange) {
+  private void electLeaders(ElectLeadersResponseData body, FilterContext context) {
     body.setReplicaElectionResults(
-        prefix.own(body.replicaElectionResults(), ReplicaElectionResult::topic));
-    body.replicaElectionResults().forEach(topic -> topic.setTopic(prefix.in(topic.topic())));
+        prefix.filterOwned(body.replicaElectionResults(), ReplicaElectionResult::topic));
+    body.replicaElectionResults().forEach(topic -> topic.setTopic(prefix.strip(topic.topic())));
   }
 
-  private void reassign(AlterPartitionReassignmentsResponseData body, FilterContext exchange) {
-    body.responses().forEach(topic -> topic.setName(prefix.in(topic.name())));
+  private void alterReassignments(
+      AlterPartitionReassignmentsResponseData body, FilterContext context) {
+    body.responses().forEach(topic -> topic.setName(prefix.strip(topic.name())));
   }
 
   private void listReassignments(
-      ListPartitionReassignmentsResponseData body, FilterContext exchange) {
-    body.setTopics(prefix.own(body.topics(), OngoingTopicReassignment::name));
-    body.topics().forEach(topic -> topic.setName(prefix.in(topic.name())));
+      ListPartitionReassignmentsResponseData body, FilterContext context) {
+    body.setTopics(prefix.filterOwned(body.topics(), OngoingTopicReassignment::name));
+    body.topics().forEach(topic -> topic.setName(prefix.strip(topic.name())));
   }
 
-  private void alterLogDirs(AlterReplicaLogDirsResponseData body, FilterContext exchange) {
-    body.results().forEach(topic -> topic.setTopicName(prefix.in(topic.topicName())));
+  private void alterLogDirs(AlterReplicaLogDirsResponseData body, FilterContext context) {
+    body.results().forEach(topic -> topic.setTopicName(prefix.strip(topic.topicName())));
   }
 
-  private void logDirs(DescribeLogDirsResponseData body, FilterContext exchange) {
+  private void describeLogDirs(DescribeLogDirsResponseData body, FilterContext context) {
     for (var dir : body.results()) {
-      dir.setTopics(prefix.own(dir.topics(), DescribeLogDirsTopic::name));
-      dir.topics().forEach(topic -> topic.setName(prefix.in(topic.name())));
+      dir.setTopics(prefix.filterOwned(dir.topics(), DescribeLogDirsTopic::name));
+      dir.topics().forEach(topic -> topic.setName(prefix.strip(topic.name())));
     }
   }
 }

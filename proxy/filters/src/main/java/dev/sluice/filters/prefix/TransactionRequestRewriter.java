@@ -20,79 +20,83 @@ import org.jspecify.annotations.Nullable;
 final class TransactionRequestRewriter {
 
   /** The first version of AddPartitionsToTxn that carries several transactions. */
-  static final int FIRST_BATCHED = 4;
+  static final int FIRST_BATCHED_VERSION = 4;
 
   /** Later versions of TxnOffsetCommit use topic IDs. */
-  static final int LAST_COMMIT_BY_NAME = 5;
+  static final int LAST_COMMIT_TOPIC_NAME_VERSION = 5;
 
-  private final Prefix prefix;
+  private final TenantPrefix prefix;
 
-  TransactionRequestRewriter(Prefix prefix) {
+  TransactionRequestRewriter(TenantPrefix prefix) {
     this.prefix = prefix;
   }
 
-  void addTo(RewriterTable rows) {
-    rows.add(
+  void addTo(RewriterTable table) {
+    table
+        .add(
             ApiKeys.INIT_PRODUCER_ID,
             InitProducerIdRequestData.class,
-            (body, _) -> body.setTransactionalId(prefix.outOrNull(body.transactionalId())))
+            (body, _) -> body.setTransactionalId(prefix.prependOrNull(body.transactionalId())))
         .add(
             ApiKeys.ADD_PARTITIONS_TO_TXN, AddPartitionsToTxnRequestData.class, this::addPartitions)
         .add(
             ApiKeys.ADD_OFFSETS_TO_TXN,
             AddOffsetsToTxnRequestData.class,
             (body, _) ->
-                body.setTransactionalId(prefix.out(body.transactionalId()))
-                    .setGroupId(prefix.out(body.groupId())))
+                body.setTransactionalId(prefix.prepend(body.transactionalId()))
+                    .setGroupId(prefix.prepend(body.groupId())))
         .add(
             ApiKeys.END_TXN,
             EndTxnRequestData.class,
-            (body, _) -> body.setTransactionalId(prefix.out(body.transactionalId())))
+            (body, _) -> body.setTransactionalId(prefix.prepend(body.transactionalId())))
         .add(ApiKeys.TXN_OFFSET_COMMIT, TxnOffsetCommitRequestData.class, this::commitOffsets)
         .add(ApiKeys.WRITE_TXN_MARKERS, WriteTxnMarkersRequestData.class, this::writeMarkers)
         .add(
             ApiKeys.DESCRIBE_TRANSACTIONS,
             DescribeTransactionsRequestData.class,
-            (body, _) -> body.setTransactionalIds(prefix.out(body.transactionalIds())))
-        .judge(ApiKeys.LIST_TRANSACTIONS, ListTransactionsRequestData.class, this::list);
+            (body, _) -> body.setTransactionalIds(prefix.prepend(body.transactionalIds())))
+        .addShortCircuiting(
+            ApiKeys.LIST_TRANSACTIONS, ListTransactionsRequestData.class, this::listTransactions);
   }
 
-  private void addPartitions(AddPartitionsToTxnRequestData body, FilterContext exchange) {
-    if (exchange.apiVersion() < FIRST_BATCHED) {
-      body.setV3AndBelowTransactionalId(prefix.out(body.v3AndBelowTransactionalId()));
-      Prefix.rename(body.v3AndBelowTopics(), topic -> topic.setName(prefix.topicOut(topic.name())));
+  private void addPartitions(AddPartitionsToTxnRequestData body, FilterContext context) {
+    if (context.apiVersion() < FIRST_BATCHED_VERSION) {
+      body.setV3AndBelowTransactionalId(prefix.prepend(body.v3AndBelowTransactionalId()));
+      TenantPrefix.rename(
+          body.v3AndBelowTopics(), topic -> topic.setName(prefix.prependToTopic(topic.name())));
       return;
     }
-    Prefix.rename(
+    TenantPrefix.rename(
         body.transactions(),
         transaction -> {
-          transaction.setTransactionalId(prefix.out(transaction.transactionalId()));
-          Prefix.rename(
-              transaction.topics(), topic -> topic.setName(prefix.topicOut(topic.name())));
+          transaction.setTransactionalId(prefix.prepend(transaction.transactionalId()));
+          TenantPrefix.rename(
+              transaction.topics(), topic -> topic.setName(prefix.prependToTopic(topic.name())));
         });
   }
 
-  private void commitOffsets(TxnOffsetCommitRequestData body, FilterContext exchange) {
-    body.setTransactionalId(prefix.out(body.transactionalId()))
-        .setGroupId(prefix.out(body.groupId()));
-    if (exchange.apiVersion() <= LAST_COMMIT_BY_NAME) {
-      body.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));
+  private void commitOffsets(TxnOffsetCommitRequestData body, FilterContext context) {
+    body.setTransactionalId(prefix.prepend(body.transactionalId()))
+        .setGroupId(prefix.prepend(body.groupId()));
+    if (context.apiVersion() <= LAST_COMMIT_TOPIC_NAME_VERSION) {
+      body.topics().forEach(topic -> topic.setName(prefix.prependToTopic(topic.name())));
     }
   }
 
-  private void writeMarkers(WriteTxnMarkersRequestData body, FilterContext exchange) {
+  private void writeMarkers(WriteTxnMarkersRequestData body, FilterContext context) {
     for (var marker : body.markers()) {
-      marker.topics().forEach(topic -> topic.setName(prefix.topicOut(topic.name())));
+      marker.topics().forEach(topic -> topic.setName(prefix.prependToTopic(topic.name())));
     }
   }
 
-  private @Nullable ApiMessage list(ListTransactionsRequestData body, FilterContext exchange) {
+  private @Nullable ApiMessage listTransactions(
+      ListTransactionsRequestData body, FilterContext context) {
     var pattern = body.transactionalIdPattern();
     if (pattern == null || pattern.isEmpty()) {
       return null;
     }
     try {
-      body.setTransactionalIdPattern(PrefixedPattern.out(prefix, pattern));
+      body.setTransactionalIdPattern(PrefixedPattern.toBroker(prefix, pattern));
       return null;
     } catch (PatternSyntaxException _) {
       return new ListTransactionsResponseData()

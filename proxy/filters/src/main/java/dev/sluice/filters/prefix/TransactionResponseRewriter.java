@@ -13,14 +13,15 @@ import org.apache.kafka.common.protocol.ApiKeys;
  */
 final class TransactionResponseRewriter {
 
-  private final Prefix prefix;
+  private final TenantPrefix prefix;
 
-  TransactionResponseRewriter(Prefix prefix) {
+  TransactionResponseRewriter(TenantPrefix prefix) {
     this.prefix = prefix;
   }
 
-  void addTo(RewriterTable rows) {
-    rows.add(
+  void addTo(RewriterTable table) {
+    table
+        .add(
             ApiKeys.ADD_PARTITIONS_TO_TXN,
             AddPartitionsToTxnResponseData.class,
             this::addPartitions)
@@ -28,45 +29,50 @@ final class TransactionResponseRewriter {
             ApiKeys.TXN_OFFSET_COMMIT,
             TxnOffsetCommitResponseData.class,
             0,
-            TransactionRequestRewriter.LAST_COMMIT_BY_NAME,
-            (body, _) -> body.topics().forEach(topic -> topic.setName(prefix.in(topic.name()))))
+            TransactionRequestRewriter.LAST_COMMIT_TOPIC_NAME_VERSION,
+            (body, _) -> body.topics().forEach(topic -> topic.setName(prefix.strip(topic.name()))))
         .add(ApiKeys.WRITE_TXN_MARKERS, WriteTxnMarkersResponseData.class, this::writeMarkers)
-        .add(ApiKeys.DESCRIBE_TRANSACTIONS, DescribeTransactionsResponseData.class, this::describe)
-        .add(ApiKeys.LIST_TRANSACTIONS, ListTransactionsResponseData.class, this::list);
+        .add(
+            ApiKeys.DESCRIBE_TRANSACTIONS,
+            DescribeTransactionsResponseData.class,
+            this::describeTransactions)
+        .add(ApiKeys.LIST_TRANSACTIONS, ListTransactionsResponseData.class, this::listTransactions);
   }
 
-  private void addPartitions(AddPartitionsToTxnResponseData body, FilterContext exchange) {
-    Prefix.rename(body.resultsByTopicV3AndBelow(), topic -> topic.setName(prefix.in(topic.name())));
-    Prefix.rename(
+  private void addPartitions(AddPartitionsToTxnResponseData body, FilterContext context) {
+    TenantPrefix.rename(
+        body.resultsByTopicV3AndBelow(), topic -> topic.setName(prefix.strip(topic.name())));
+    TenantPrefix.rename(
         body.resultsByTransaction(),
         transaction -> {
-          transaction.setTransactionalId(prefix.in(transaction.transactionalId()));
-          Prefix.rename(
-              transaction.topicResults(), topic -> topic.setName(prefix.in(topic.name())));
+          transaction.setTransactionalId(prefix.strip(transaction.transactionalId()));
+          TenantPrefix.rename(
+              transaction.topicResults(), topic -> topic.setName(prefix.strip(topic.name())));
         });
   }
 
-  private void writeMarkers(WriteTxnMarkersResponseData body, FilterContext exchange) {
+  private void writeMarkers(WriteTxnMarkersResponseData body, FilterContext context) {
     for (var marker : body.markers()) {
-      marker.topics().forEach(topic -> topic.setName(prefix.in(topic.name())));
+      marker.topics().forEach(topic -> topic.setName(prefix.strip(topic.name())));
     }
   }
 
-  private void describe(DescribeTransactionsResponseData body, FilterContext exchange) {
+  private void describeTransactions(DescribeTransactionsResponseData body, FilterContext context) {
     for (var transaction : body.transactionStates()) {
-      transaction.setTransactionalId(prefix.in(transaction.transactionalId()));
-      Prefix.retain(transaction.topics(), topic -> prefix.owns(topic.topic()));
-      Prefix.rename(transaction.topics(), topic -> topic.setTopic(prefix.in(topic.topic())));
+      transaction.setTransactionalId(prefix.strip(transaction.transactionalId()));
+      TenantPrefix.retain(transaction.topics(), topic -> prefix.owns(topic.topic()));
+      TenantPrefix.rename(
+          transaction.topics(), topic -> topic.setTopic(prefix.strip(topic.topic())));
     }
   }
 
-  private void list(ListTransactionsResponseData body, FilterContext exchange) {
+  private void listTransactions(ListTransactionsResponseData body, FilterContext context) {
     body.setTransactionStates(
-        prefix.own(
+        prefix.filterOwned(
             body.transactionStates(),
             ListTransactionsResponseData.TransactionState::transactionalId));
     for (var transaction : body.transactionStates()) {
-      transaction.setTransactionalId(prefix.in(transaction.transactionalId()));
+      transaction.setTransactionalId(prefix.strip(transaction.transactionalId()));
     }
   }
 }

@@ -25,70 +25,84 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Checks the rewriter against the serialization code of Kafka's consumer. */
 class ConsumerProtocolRewriterTest {
 
-  private static final Prefix PREFIX = new Prefix("team-a.");
+  private static final TenantPrefix PREFIX = new TenantPrefix("team-a.");
 
   @ParameterizedTest
   @ValueSource(shorts = {0, 1, 2, 3})
-  void a_subscription_gets_the_prefix_and_loses_it_again(short version) {
-    var plain = bytes(ConsumerProtocol.serializeSubscription(subscription("orders"), version));
-    var out = ConsumerProtocolRewriter.forRequest(PREFIX).subscription(plain, "consumer");
-    var read = ConsumerProtocol.deserializeSubscription(ByteBuffer.wrap(out));
-    assertThat(read.topics()).containsExactly("team-a.orders");
-    assertThat(read.userData()).isEqualTo(ByteBuffer.wrap(new byte[] {1, 2}));
+  void shouldRoundTripSubscription(short version) {
+    var original = bytes(ConsumerProtocol.serializeSubscription(subscription("orders"), version));
+    var prefixed =
+        ConsumerProtocolRewriter.forRequest(PREFIX).rewriteSubscription(original, "consumer");
+    var decoded = ConsumerProtocol.deserializeSubscription(ByteBuffer.wrap(prefixed));
+    assertThat(decoded.topics()).containsExactly("team-a.orders");
+    assertThat(decoded.userData()).isEqualTo(ByteBuffer.wrap(new byte[] {1, 2}));
     if (version >= 1) {
-      assertThat(read.ownedPartitions()).containsExactly(new TopicPartition("team-a.orders", 7));
+      assertThat(decoded.ownedPartitions()).containsExactly(new TopicPartition("team-a.orders", 7));
     }
-    assertThat(ConsumerProtocolRewriter.forResponse(PREFIX).subscription(out, "consumer"))
-        .isEqualTo(plain);
+    assertThat(
+            ConsumerProtocolRewriter.forResponse(PREFIX).rewriteSubscription(prefixed, "consumer"))
+        .isEqualTo(original);
   }
 
   @ParameterizedTest
   @ValueSource(shorts = {0, 1, 2, 3})
-  void an_assignment_gets_the_prefix_and_loses_it_again(short version) {
+  void shouldRoundTripAssignment(short version) {
     var assignment =
         new Assignment(
             List.of(new TopicPartition("orders", 0), new TopicPartition("orders", 1)),
             ByteBuffer.wrap(new byte[] {3}));
-    var plain = bytes(ConsumerProtocol.serializeAssignment(assignment, version));
-    var out = ConsumerProtocolRewriter.forRequest(PREFIX).assignment(plain, "consumer");
-    assertThat(ConsumerProtocol.deserializeAssignment(ByteBuffer.wrap(out)).partitions())
+    var original = bytes(ConsumerProtocol.serializeAssignment(assignment, version));
+    var prefixed =
+        ConsumerProtocolRewriter.forRequest(PREFIX).rewriteAssignment(original, "consumer");
+    assertThat(ConsumerProtocol.deserializeAssignment(ByteBuffer.wrap(prefixed)).partitions())
         .containsExactly(
             new TopicPartition("team-a.orders", 0), new TopicPartition("team-a.orders", 1));
-    assertThat(ConsumerProtocolRewriter.forResponse(PREFIX).assignment(out, "consumer"))
-        .isEqualTo(plain);
+    assertThat(ConsumerProtocolRewriter.forResponse(PREFIX).rewriteAssignment(prefixed, "consumer"))
+        .isEqualTo(original);
   }
 
   @Test
-  void the_topics_of_other_tenants_are_left_out() {
-    var theirs = bytes(ConsumerProtocol.serializeSubscription(subscription("team-b.x"), (short) 3));
-    var in = ConsumerProtocolRewriter.forResponse(PREFIX).subscription(theirs, "consumer");
-    var read = ConsumerProtocol.deserializeSubscription(ByteBuffer.wrap(in));
-    assertThat(read.topics()).isEmpty();
-    assertThat(read.ownedPartitions()).isEmpty();
+  void shouldRemoveOtherTenantsTopics() {
+    var foreign =
+        bytes(ConsumerProtocol.serializeSubscription(subscription("team-b.x"), (short) 3));
+    var stripped =
+        ConsumerProtocolRewriter.forResponse(PREFIX).rewriteSubscription(foreign, "consumer");
+    var decoded = ConsumerProtocol.deserializeSubscription(ByteBuffer.wrap(stripped));
+    assertThat(decoded.topics()).isEmpty();
+    assertThat(decoded.ownedPartitions()).isEmpty();
   }
 
   @Test
-  void what_a_later_version_adds_at_the_end_stays() {
-    var known = bytes(ConsumerProtocol.serializeSubscription(subscription("orders"), (short) 3));
-    var later = ByteBuffer.allocate(known.length + 3).put(known).put(new byte[] {7, 8, 9}).array();
-    later[1] = 4;
-    var out = ConsumerProtocolRewriter.forRequest(PREFIX).subscription(later, "consumer");
-    assertThat(out).endsWith(7, 8, 9).hasSize(later.length + 2 * PREFIX.text().length());
-    assertThat(ConsumerProtocolRewriter.forResponse(PREFIX).subscription(out, "consumer"))
-        .isEqualTo(later);
+  void shouldPreserveFieldsAppendedByFutureVersion() {
+    var currentVersion =
+        bytes(ConsumerProtocol.serializeSubscription(subscription("orders"), (short) 3));
+    var futureVersion =
+        ByteBuffer.allocate(currentVersion.length + 3)
+            .put(currentVersion)
+            .put(new byte[] {7, 8, 9})
+            .array();
+    futureVersion[1] = 4;
+    var prefixed =
+        ConsumerProtocolRewriter.forRequest(PREFIX).rewriteSubscription(futureVersion, "consumer");
+    assertThat(prefixed)
+        .endsWith(7, 8, 9)
+        .hasSize(futureVersion.length + 2 * PREFIX.value().length());
+    assertThat(
+            ConsumerProtocolRewriter.forResponse(PREFIX).rewriteSubscription(prefixed, "consumer"))
+        .isEqualTo(futureVersion);
   }
 
   @ParameterizedTest
-  @MethodSource("others")
+  @MethodSource("unparseableBytes")
   void shouldPassUnparseableBytesOnlyIfProtocolIsNotConsumer(byte[] bytes) {
     var request = ConsumerProtocolRewriter.forRequest(PREFIX);
-    assertThat(request.assignment(bytes, null)).isSameAs(bytes);
-    assertThat(request.subscription(bytes, "connect")).isSameAs(bytes);
-    assertThatThrownBy(() -> request.subscription(bytes, "consumer"))
+    assertThat(request.rewriteAssignment(bytes, null)).isSameAs(bytes);
+    assertThat(request.rewriteSubscription(bytes, "connect")).isSameAs(bytes);
+    assertThatThrownBy(() -> request.rewriteSubscription(bytes, "consumer"))
         .isInstanceOf(InvalidRequestException.class);
-    assertThatThrownBy(() -> request.assignment(bytes, "consumer"))
+    assertThatThrownBy(() -> request.rewriteAssignment(bytes, "consumer"))
         .isInstanceOf(InvalidRequestException.class);
-    assertThat(ConsumerProtocolRewriter.forResponse(PREFIX).assignment(bytes, "consumer"))
+    assertThat(ConsumerProtocolRewriter.forResponse(PREFIX).rewriteAssignment(bytes, "consumer"))
         .isEmpty();
   }
 
@@ -106,7 +120,8 @@ class ConsumerProtocolRewriterTest {
     var bytes = bytes(ConsumerProtocol.serializeSubscription(subscription("orders"), (short) 0));
     bytes[1] = 1;
     var sent =
-        ByteBuffer.wrap(ConsumerProtocolRewriter.forRequest(PREFIX).subscription(bytes, "consumer"))
+        ByteBuffer.wrap(
+                ConsumerProtocolRewriter.forRequest(PREFIX).rewriteSubscription(bytes, "consumer"))
             .position(Short.BYTES);
     assertThat(ConsumerProtocol.deserializeSubscription(sent, (short) 0).topics())
         .containsExactly("team-a.orders");
@@ -124,7 +139,8 @@ class ConsumerProtocolRewriterTest {
         var mutated = Arrays.copyOf(valid, valid.length + 1);
         mutated[index] = (byte) value;
         var sent =
-            ByteBuffer.wrap(ConsumerProtocolRewriter.forRequest(PREFIX).assignment(mutated, null));
+            ByteBuffer.wrap(
+                ConsumerProtocolRewriter.forRequest(PREFIX).rewriteAssignment(mutated, null));
         try {
           assertThat(ConsumerProtocol.deserializeAssignment(sent).partitions())
               .allMatch(partition -> PREFIX.owns(partition.topic()));
@@ -137,7 +153,7 @@ class ConsumerProtocolRewriterTest {
     assertThat(parsed).isPositive();
   }
 
-  static Stream<byte[]> others() {
+  static Stream<byte[]> unparseableBytes() {
     var url = "http://worker-1:8083/".getBytes(StandardCharsets.UTF_8);
     var connect = ByteBuffer.allocate(4 + url.length + 8);
     connect.putShort((short) 0).putShort((short) url.length).put(url).putLong(42);

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(value = 10, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class HostileInputTest {
-  private final TopicPrefix filter = new TopicPrefix(new Prefix("a."));
+  private final TopicPrefixFilter filter = new TopicPrefixFilter(new TenantPrefix("a."));
 
   @ParameterizedTest
   @ValueSource(

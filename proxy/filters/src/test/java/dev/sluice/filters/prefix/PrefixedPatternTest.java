@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Matches entire names with RE2/J, as brokers do. */
 class PrefixedPatternTest {
 
-  private static final Prefix PREFIX = new Prefix("team-a.");
+  private static final TenantPrefix PREFIX = new TenantPrefix("team-a.");
 
   private static final List<String> NAMES =
       List.of(
@@ -61,13 +61,13 @@ class PrefixedPatternTest {
         "(?m)^a$",
         "^(?:ab|c)*"
       })
-  void it_matches_the_same_of_the_tenants_names_and_nobody_elses(String pattern) {
-    var plain = Pattern.compile(pattern);
-    var prefixed = Pattern.compile(PrefixedPattern.out(PREFIX, pattern));
+  void shouldMatchSameNamesOnlyUnderPrefix(String pattern) {
+    var original = Pattern.compile(pattern);
+    var prefixed = Pattern.compile(PrefixedPattern.toBroker(PREFIX, pattern));
     for (var name : NAMES) {
       assertThat(prefixed.matches("team-a." + name))
           .as("%s of %s", prefixed, name)
-          .isEqualTo(plain.matches(name));
+          .isEqualTo(original.matches(name));
       assertThat(prefixed.matches(name)).as("%s of %s", prefixed, name).isFalse();
       assertThat(prefixed.matches("team-b." + name)).as("%s of %s", prefixed, name).isFalse();
     }
@@ -75,41 +75,42 @@ class PrefixedPatternTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"x)|(?:.*", "x)|(.*", ")", "(", "a)|.*", "[a", "a\\", "*", "(?=a)b"})
-  void what_is_no_expression_by_itself_does_not_become_one(String pattern) {
-    assertThatThrownBy(() -> PrefixedPattern.out(PREFIX, pattern))
+  void shouldRejectPatternThatIsInvalidOnItsOwn(String pattern) {
+    assertThatThrownBy(() -> PrefixedPattern.toBroker(PREFIX, pattern))
         .isInstanceOf(PatternSyntaxException.class);
   }
 
   @Test
-  void an_open_quotation_cannot_take_the_bracket_in() {
-    assertThatThrownBy(() -> PrefixedPattern.out(PREFIX, "\\Qa"))
+  void shouldRejectUnterminatedQuote() {
+    assertThatThrownBy(() -> PrefixedPattern.toBroker(PREFIX, "\\Qa"))
         .isInstanceOf(PatternSyntaxException.class);
   }
 
   @Test
-  void a_pattern_has_a_bound() {
-    var most = "a".repeat(PrefixedPattern.MAX_LENGTH);
-    assertThat(PrefixedPattern.out(PREFIX, most)).endsWith(most + ")");
-    assertThatThrownBy(() -> PrefixedPattern.out(PREFIX, most + "a"))
+  void shouldLimitPatternLength() {
+    var longest = "a".repeat(PrefixedPattern.MAX_LENGTH);
+    assertThat(PrefixedPattern.toBroker(PREFIX, longest)).endsWith(longest + ")");
+    assertThatThrownBy(() -> PrefixedPattern.toBroker(PREFIX, longest + "a"))
         .isInstanceOf(PatternSyntaxException.class)
         .hasMessageContaining("at most 4096 characters");
   }
 
   @Test
-  void brackets_nest_to_the_bound() {
+  void shouldNotOverflowStackOnDeepNesting() {
     int depth = PrefixedPattern.MAX_LENGTH / 2 - 1;
     var nested = "(".repeat(depth) + "a" + ")".repeat(depth);
     try {
-      assertThat(PrefixedPattern.out(PREFIX, nested)).contains(nested);
+      assertThat(PrefixedPattern.toBroker(PREFIX, nested)).contains(nested);
     } catch (PatternSyntaxException e) {
       assertThat(e.getMessage()).as("rejection").contains("too complex");
     }
   }
 
   @Test
-  void the_tenant_is_told_its_own() {
-    assertThat(PrefixedPattern.in(PREFIX, PrefixedPattern.out(PREFIX, "a|b"))).isEqualTo("a|b");
-    assertThat(PrefixedPattern.in(PREFIX, "team-b.*")).isNull();
-    assertThat(PrefixedPattern.in(PREFIX, null)).isNull();
+  void shouldReturnOnlyOwnPatternsToClient() {
+    assertThat(PrefixedPattern.toClient(PREFIX, PrefixedPattern.toBroker(PREFIX, "a|b")))
+        .isEqualTo("a|b");
+    assertThat(PrefixedPattern.toClient(PREFIX, "team-b.*")).isNull();
+    assertThat(PrefixedPattern.toClient(PREFIX, null)).isNull();
   }
 }

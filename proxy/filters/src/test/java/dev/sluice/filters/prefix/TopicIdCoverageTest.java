@@ -42,36 +42,38 @@ class TopicIdCoverageTest {
   private static final Uuid MISSING = new Uuid(3, 3);
   private static final Map<Uuid, String> TOPICS = Map.of(OWN, "a.t", FOREIGN, "b.t");
 
-  private final TopicPrefix filter = newFilter();
+  private final TopicPrefixFilter filter = newFilter();
 
-  private record IdField(ApiKeys api, Specification spec, short version, String path) {
+  private record IdField(ApiKeys api, KafkaMessageSpec spec, short version, String path) {
     /** Returns a message with the ID in this field, and the name in the fields next to it. */
     ApiMessage message(Uuid id, String name) {
-      return spec.read(
+      return spec.fromJson(
           spec.withUuids(field -> field.equals(path) ? id : OWN)
-              .filled(version, text -> parent(text.path()).equals(parent(path)) ? name : "a.t"),
+              .populate(version, text -> parent(text.path()).equals(parent(path)) ? name : "a.t"),
           version);
     }
 
     String json(ApiMessage message) {
       var _ = MessageUtil.toByteBufferAccessor(message, version);
-      return spec.written(message, version).toString();
+      return spec.toJson(message, version).toString();
     }
   }
 
   @TestFactory
   Stream<DynamicTest> shouldForwardOnlyOwnedIds() {
     return forEachField(
-        Specification::request,
+        KafkaMessageSpec::request,
         field -> {
-          assertThat(newFilter().wanted().request(field.api().id, field.version())).isTrue();
+          assertThat(newFilter().selector().matchesRequest(field.api().id, field.version()))
+              .isTrue();
           for (var id : List.of(OWN, FOREIGN, MISSING)) {
             var sent =
                 field.json(
-                    forwarded(
+                    awaitForwarded(
                         newFilter()
                             .onRequest(
-                                exchange(field.api(), field.version(), TopicIdCoverageTest::lookUp),
+                                newContext(
+                                    field.api(), field.version(), TopicIdCoverageTest::lookUp),
                                 field.message(id, "t"))));
             assertThat(sent.contains(id.toString())).as(sent).isEqualTo(id.equals(OWN));
           }
@@ -81,17 +83,18 @@ class TopicIdCoverageTest {
   @TestFactory
   Stream<DynamicTest> shouldReturnOnlyOwnedIds() {
     return forEachField(
-        Specification::response,
+        KafkaMessageSpec::response,
         field -> {
-          assertThat(newFilter().wanted().response(field.api().id, field.version())).isTrue();
+          assertThat(newFilter().selector().matchesResponse(field.api().id, field.version()))
+              .isTrue();
           TOPICS.forEach(
               (id, name) -> {
                 var returned =
                     field.json(
-                        forwarded(
+                        awaitForwarded(
                             newFilter()
                                 .onResponse(
-                                    exchange(
+                                    newContext(
                                         field.api(), field.version(), TopicIdCoverageTest::lookUp),
                                     field.message(id, name))));
                 assertThat(returned.contains(id.toString())).as(returned).isEqualTo(id.equals(OWN));
@@ -101,10 +104,10 @@ class TopicIdCoverageTest {
 
   @Test
   void shouldReportForeignIdAsUnknown() {
-    var exchange = exchange(ApiKeys.METADATA, 12, TopicIdCoverageTest::lookUp);
-    var sent = forwarded(filter.onRequest(exchange, byId(FOREIGN)));
+    var context = newContext(ApiKeys.METADATA, 12, TopicIdCoverageTest::lookUp);
+    var sent = awaitForwarded(filter.onRequest(context, byId(FOREIGN)));
     assertThat(
-            ((MetadataResponseData) forwarded(filter.onResponse(exchange, metadata(sent))))
+            ((MetadataResponseData) awaitForwarded(filter.onResponse(context, metadata(sent))))
                 .topics())
         .containsExactly(
             new MetadataResponseTopic()
@@ -116,10 +119,11 @@ class TopicIdCoverageTest {
   @Test
   void shouldCacheOnlyOwnedIdsAndFailWhenLookupFails() {
     for (var id : List.of(OWN, MISSING)) {
-      forwarded(
-          filter.onRequest(exchange(ApiKeys.METADATA, 12, TopicIdCoverageTest::lookUp), byId(id)));
+      awaitForwarded(
+          filter.onRequest(
+              newContext(ApiKeys.METADATA, 12, TopicIdCoverageTest::lookUp), byId(id)));
     }
-    assertThat(forwarded(sendWithoutBroker(OWN))).isEqualTo(byId(OWN));
+    assertThat(awaitForwarded(sendWithoutBroker(OWN))).isEqualTo(byId(OWN));
     assertThat(sendWithoutBroker(MISSING)).isCompletedExceptionally();
   }
 
@@ -132,18 +136,20 @@ class TopicIdCoverageTest {
                 .setName("a.t")
                 .setTopicId(FOREIGN)
                 .setErrorCode(Errors.INVALID_REQUEST.code()));
-    forwarded(filter.onResponse(exchange(ApiKeys.METADATA, 11, FilterKafkaClient.NOBODY), echo));
+    awaitForwarded(
+        filter.onResponse(newContext(ApiKeys.METADATA, 11, FilterKafkaClient.UNAVAILABLE), echo));
     assertThat(sendWithoutBroker(FOREIGN)).isCompletedExceptionally();
   }
 
   private CompletionStage<RequestFilterResult> sendWithoutBroker(Uuid id) {
-    return filter.onRequest(exchange(ApiKeys.METADATA, 12, FilterKafkaClient.NOBODY), byId(id));
+    return filter.onRequest(
+        newContext(ApiKeys.METADATA, 12, FilterKafkaClient.UNAVAILABLE), byId(id));
   }
 
   private static Stream<DynamicTest> forEachField(
-      Function<ApiKeys, Specification> direction, Consumer<IdField> check) {
+      Function<ApiKeys, KafkaMessageSpec> direction, Consumer<IdField> check) {
     var fields = new ArrayList<IdField>();
-    for (var api : EveryNameTest.offered().toList()) {
+    for (var api : NameFieldCoverageTest.clientApis().toList()) {
       var spec = direction.apply(api);
       for (short version : api.allVersions()) {
         spec.withUuids(
@@ -153,7 +159,7 @@ class TopicIdCoverageTest {
                   }
                   return OWN;
                 })
-            .filled(version, _ -> "");
+            .populate(version, _ -> "");
       }
     }
     assertThat(fields).isNotEmpty();
@@ -191,15 +197,15 @@ class TopicIdCoverageTest {
     return response;
   }
 
-  private static TopicPrefix newFilter() {
-    return new TopicPrefix(new Prefix("a."));
+  private static TopicPrefixFilter newFilter() {
+    return new TopicPrefixFilter(new TenantPrefix("a."));
   }
 
-  private static <V> ApiMessage forwarded(CompletionStage<V> result) {
+  private static <V> ApiMessage awaitForwarded(CompletionStage<V> result) {
     return ((Forward) result.toCompletableFuture().join()).body();
   }
 
-  private static FilterContext exchange(ApiKeys api, int version, FilterKafkaClient broker) {
+  private static FilterContext newContext(ApiKeys api, int version, FilterKafkaClient broker) {
     return new FilterContext(
         new RequestHeader(api.id, (short) version, 1, "client"),
         InetSocketAddress.createUnresolved("client", 1),

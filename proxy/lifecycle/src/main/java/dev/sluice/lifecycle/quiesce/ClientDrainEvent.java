@@ -7,17 +7,17 @@ public sealed interface ClientDrainEvent {
   long at();
 
   /** Another connection of the client must be quiesced. */
-  record Joined(long at, ConnectionKey link) implements ClientDrainEvent {}
+  record ConnectionAdded(long at, ConnectionKey key) implements ClientDrainEvent {}
 
   /** A connection of the client closed. */
-  record ConnectionClosed(long at, long connection) implements ClientDrainEvent {}
+  record ConnectionClosed(long at, long connectionId) implements ClientDrainEvent {}
 
   /** The client reconnected to a node and received a response. */
-  record ReturnAnswered(long at, int node) implements ClientDrainEvent {}
+  record ClientReconnected(long at, int nodeId) implements ClientDrainEvent {}
 
   /** The timer fired. Early or spurious timers are harmless. */
-  record TimerRang(long at) implements ClientDrainEvent {}
+  record TimerExpired(long at) implements ClientDrainEvent {}
 
   /** All connections must start quiescing by an earlier deadline. */
-  record MarkBySooner(long at, long markBy) implements ClientDrainEvent {}
+  record DeadlineTightened(long at, long startDeadline) implements ClientDrainEvent {}
 }

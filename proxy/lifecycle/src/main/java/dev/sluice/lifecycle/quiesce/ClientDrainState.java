@@ -6,61 +6,61 @@ import java.util.SortedSet;
 /**
  * The progress of quiescing one client's connections node by node.
  *
- * @param ahead the nodes whose connections have not started quiescing, in order
- * @param waitsRanOut how often the drain moved on before the client had reconnected
+ * @param remainingNodes the nodes whose connections have not started quiescing, in order
+ * @param reconnectTimeouts how often the drain moved on before the client had reconnected
  */
 public record ClientDrainState(
     ConnectionKey.ClientKey client,
-    List<Stop> ahead,
-    Standing standing,
+    List<NodeConnections> remainingNodes,
+    Progress progress,
     DrainPacing pacing,
-    int waitsRanOut) {
+    int reconnectTimeouts) {
 
   public ClientDrainState {
-    ahead = List.copyOf(ahead);
+    remainingNodes = List.copyOf(remainingNodes);
   }
 
   /** Returns when all remaining connections start quiescing, in nanoseconds. */
-  long markBy() {
-    return pacing.markBy();
+  long startDeadline() {
+    return pacing.startDeadline();
   }
 
   /** Returns whether all of the client's connections have started quiescing. */
   public boolean isDone() {
-    return standing instanceof Standing.Done;
+    return progress instanceof Progress.Done;
   }
 
   /** The client's connections to one node. */
-  public record Stop(int node, List<Long> connections) {
-    public Stop {
-      connections = List.copyOf(connections);
+  public record NodeConnections(int nodeId, List<Long> connectionIds) {
+    public NodeConnections {
+      connectionIds = List.copyOf(connectionIds);
     }
   }
 
   /** The condition the drain is waiting for. */
-  public sealed interface Standing {
+  public sealed interface Progress {
 
     /** Waiting for the client's staggered start time. */
-    record NotBegun(long beginAt) implements Standing {}
+    record NotStarted(long startAt) implements Progress {}
 
     /**
      * Waiting for the connections to a node to close.
      *
      * @param open the IDs of the connections that are still open
-     * @param returned whether the client has received a response from this node through the new
+     * @param reconnected whether the client has received a response from this node through the new
      *     generation
-     * @param until when to move on to the next node regardless
+     * @param deadline when to move on to the next node regardless
      */
-    record Closing(int node, SortedSet<Long> open, boolean returned, long until)
-        implements Standing {}
+    record Closing(int nodeId, SortedSet<Long> open, boolean reconnected, long deadline)
+        implements Progress {}
 
     /** Waiting for the client to reconnect to the node and receive a response. */
-    record AwaitingReturn(int node, long until) implements Standing {}
+    record AwaitingReconnect(int nodeId, long deadline) implements Progress {}
 
     /** Waiting for the reconnected client to register that the node is up. */
-    record Settling(long until) implements Standing {}
+    record Settling(long deadline) implements Progress {}
 
     /** All connections have started quiescing. */
-    record Done() implements Standing {}
+    record Done() implements Progress {}
   }
 }

@@ -3,10 +3,10 @@ package dev.sluice.lifecycle.quiesce;
 /**
  * Identifies a connection for drain ordering.
  *
- * @param connection an ID that is unique within the drain
- * @param node the broker's node ID, or {@link #BOOTSTRAP}
+ * @param connectionId an ID that is unique within the drain
+ * @param nodeId the broker's node ID, or {@link #BOOTSTRAP}
  */
-public record ConnectionKey(long connection, ClientKey client, int node) {
+public record ConnectionKey(long connectionId, ClientKey client, int nodeId) {
 
   /** The node ID of a bootstrap connection, which clients are not expected to reopen. */
   public static final int BOOTSTRAP = -1;

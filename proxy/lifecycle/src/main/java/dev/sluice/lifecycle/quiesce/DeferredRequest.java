@@ -4,11 +4,11 @@ package dev.sluice.lifecycle.quiesce;
 public sealed interface DeferredRequest {
 
   /** No request is deferred. */
-  record Nothing() implements DeferredRequest {}
+  record None() implements DeferredRequest {}
 
   /** A request that expects a response. */
-  record Asking(RequestSummary request) implements DeferredRequest {}
+  record Regular(RequestSummary request) implements DeferredRequest {}
 
   /** A produce request with {@code acks=0}. */
-  record OneWay() implements DeferredRequest {}
+  record AcksZero() implements DeferredRequest {}
 }

@@ -1,7 +1,7 @@
 package dev.sluice.lifecycle.quiesce;
 
-import dev.sluice.lifecycle.quiesce.ClientDrainState.Standing;
-import dev.sluice.lifecycle.quiesce.ClientDrainState.Stop;
+import dev.sluice.lifecycle.quiesce.ClientDrainState.NodeConnections;
+import dev.sluice.lifecycle.quiesce.ClientDrainState.Progress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -17,7 +17,7 @@ import java.util.TreeSet;
  * <p>Each client is drained node by node so that it always has a broker available. Clients are
  * drained independently, with staggered starts.
  *
- * <p>Each node gets an equal share of the remaining time. At {@link DrainPacing#markBy}, all
+ * <p>Each node gets an equal share of the remaining time. At {@link DrainPacing#startDeadline}, all
  * remaining connections start quiescing regardless of client behavior.
  */
 public final class DrainOrder {
@@ -28,203 +28,239 @@ public final class DrainOrder {
   /** The maximum time over which client starts are spread. */
   public static final Duration MAX_SPREAD = Duration.ofSeconds(1);
 
-  private static final int PAUSES_TO_CLOSE = 4;
+  private static final int THROTTLE_PERIODS_TO_CLOSE = 4;
 
-  private static final Standing DONE = new Standing.Done();
+  private static final Progress DONE = new Progress.Done();
 
   private DrainOrder() {}
 
   /**
    * The result of an event.
    *
-   * @param marks the IDs of the connections to start quiescing now, in order
-   * @param ringAt when to send {@link ClientDrainEvent.TimerRang}; empty when done
+   * @param toQuiesce the IDs of the connections to start quiescing now, in order
+   * @param timerAt when to send {@link ClientDrainEvent.TimerExpired}; empty when done
    */
-  public record Step(ClientDrainState tour, List<Long> marks, OptionalLong ringAt) {
-    public Step {
-      marks = List.copyOf(marks);
+  public record Result(ClientDrainState state, List<Long> toQuiesce, OptionalLong timerAt) {
+    public Result {
+      toQuiesce = List.copyOf(toQuiesce);
     }
   }
 
   /** Returns the latest time a connection can start quiescing and close within the grace period. */
-  public static long markBy(QuiesceOptions terms) {
-    return terms.grace() - PAUSES_TO_CLOSE * terms.pause();
+  public static long startDeadline(QuiesceOptions options) {
+    return options.graceDeadline() - THROTTLE_PERIODS_TO_CLOSE * options.throttleNanos();
   }
 
   /**
    * Returns the initial result for each client, sorted by client.
    *
-   * @param chance determines the staggered start times
+   * @param seed determines the staggered start times
    */
-  public static List<Step> begin(
-      long at, Collection<ConnectionKey> links, DrainPacing pacing, long chance) {
+  public static List<Result> start(
+      long now, Collection<ConnectionKey> keys, DrainPacing pacing, long seed) {
     SortedMap<ConnectionKey.ClientKey, SortedMap<Integer, List<Long>>> clients = new TreeMap<>();
-    for (var link : links) {
+    for (var key : keys) {
       clients
-          .computeIfAbsent(link.client(), _ -> new TreeMap<>())
-          .computeIfAbsent(link.node(), _ -> new ArrayList<>())
-          .add(link.connection());
+          .computeIfAbsent(key.client(), _ -> new TreeMap<>())
+          .computeIfAbsent(key.nodeId(), _ -> new ArrayList<>())
+          .add(key.connectionId());
     }
-    long spread = spread(clients.size(), Math.max(0, pacing.markBy() - at));
-    var steps = new ArrayList<Step>();
+    long spread = spread(clients.size(), Math.max(0, pacing.startDeadline() - now));
+    var results = new ArrayList<Result>();
     clients.forEach(
         (client, nodes) -> {
-          var ahead = new ArrayList<Stop>();
-          nodes.forEach((node, ids) -> ahead.add(new Stop(node, ids.stream().sorted().toList())));
-          long beginAt = at + (long) (spread * fraction(chance, steps.size()));
-          var tour = new ClientDrainState(client, ahead, new Standing.NotBegun(beginAt), pacing, 0);
-          steps.add(on(tour, new ClientDrainEvent.TimerRang(at)));
+          var remainingNodes = new ArrayList<NodeConnections>();
+          nodes.forEach(
+              (nodeId, ids) ->
+                  remainingNodes.add(new NodeConnections(nodeId, ids.stream().sorted().toList())));
+          long startAt = now + (long) (spread * jitter(seed, results.size()));
+          var state =
+              new ClientDrainState(
+                  client, remainingNodes, new Progress.NotStarted(startAt), pacing, 0);
+          results.add(handle(state, new ClientDrainEvent.TimerExpired(now)));
         });
-    return steps;
+    return results;
   }
 
   /** Returns the result of an event in the given state. Never throws. */
-  public static Step on(ClientDrainState tour, ClientDrainEvent event) {
+  public static Result handle(ClientDrainState state, ClientDrainEvent event) {
     return switch (event) {
-      case ClientDrainEvent.TimerRang(long at) -> goOn(tour, at);
-      case ClientDrainEvent.Joined(long at, ConnectionKey link) -> goOn(with(tour, link, at), at);
-      case ClientDrainEvent.ConnectionClosed(long at, long connection) ->
-          goOn(without(tour, connection), at);
-      case ClientDrainEvent.ReturnAnswered(long at, int node) -> goOn(returned(tour, node), at);
-      case ClientDrainEvent.MarkBySooner(long at, long markBy) ->
-          goOn(
-              markBy - tour.markBy() < 0
+      case ClientDrainEvent.TimerExpired(long now) -> advance(state, now);
+      case ClientDrainEvent.ConnectionAdded(long now, ConnectionKey key) ->
+          advance(withConnection(state, key, now), now);
+      case ClientDrainEvent.ConnectionClosed(long now, long connectionId) ->
+          advance(withoutConnection(state, connectionId), now);
+      case ClientDrainEvent.ClientReconnected(long now, int nodeId) ->
+          advance(onReconnected(state, nodeId), now);
+      case ClientDrainEvent.DeadlineTightened(long now, long startDeadline) ->
+          advance(
+              startDeadline - state.startDeadline() < 0
                   ? new ClientDrainState(
-                      tour.client(),
-                      tour.ahead(),
-                      tour.standing(),
-                      tour.pacing().markBy(markBy),
-                      tour.waitsRanOut())
-                  : tour,
-              at);
+                      state.client(),
+                      state.remainingNodes(),
+                      state.progress(),
+                      state.pacing().withStartDeadline(startDeadline),
+                      state.reconnectTimeouts())
+                  : state,
+              now);
     };
   }
 
-  private static Step goOn(ClientDrainState tour, long at) {
-    boolean overdue = at - tour.markBy() >= 0;
-    return switch (tour.standing()) {
-      case Standing.Done _ -> new Step(tour, List.of(), OptionalLong.empty());
-      case Standing.NotBegun(long beginAt) ->
-          overdue || at - beginAt >= 0 ? next(tour, at, 0) : waitFor(tour, beginAt);
-      case Standing.Closing(int node, var open, boolean returned, long until) -> {
-        if (overdue || at - until >= 0) {
-          yield next(tour, at, 1);
+  private static Result advance(ClientDrainState state, long now) {
+    boolean overdue = now - state.startDeadline() >= 0;
+    return switch (state.progress()) {
+      case Progress.Done _ -> new Result(state, List.of(), OptionalLong.empty());
+      case Progress.NotStarted(long startAt) ->
+          overdue || now - startAt >= 0
+              ? quiesceNextNode(state, now, 0)
+              : waitUntil(state, startAt);
+      case Progress.Closing(int nodeId, var open, boolean reconnected, long deadline) -> {
+        if (overdue || now - deadline >= 0) {
+          yield quiesceNextNode(state, now, 1);
         }
         if (!open.isEmpty()) {
-          yield waitFor(tour, until);
+          yield waitUntil(state, deadline);
         }
-        if (node == ConnectionKey.BOOTSTRAP) {
-          yield next(tour, at, 0);
+        if (nodeId == ConnectionKey.BOOTSTRAP) {
+          yield quiesceNextNode(state, now, 0);
         }
-        if (returned) {
+        if (reconnected) {
           var settling =
-              new Standing.Settling(soonest(until, at + QuiesceLimits.RETURN_SETTLES.toNanos()));
-          yield waitFor(with(tour, settling), settling.until());
+              new Progress.Settling(
+                  earliest(deadline, now + QuiesceLimits.RECONNECT_SETTLE_TIME.toNanos()));
+          yield waitUntil(withProgress(state, settling), settling.deadline());
         }
-        long wait = at + tour.pacing().reconnectWait();
-        var awaiting = new Standing.AwaitingReturn(node, soonest(until, wait));
-        yield waitFor(with(tour, awaiting), awaiting.until());
+        long reconnectDeadline = now + state.pacing().reconnectWaitNanos();
+        var awaiting =
+            new Progress.AwaitingReconnect(nodeId, earliest(deadline, reconnectDeadline));
+        yield waitUntil(withProgress(state, awaiting), awaiting.deadline());
       }
-      case Standing.AwaitingReturn(_, long until) ->
-          overdue || at - until >= 0 ? next(tour, at, 1) : waitFor(tour, until);
-      case Standing.Settling(long until) ->
-          overdue || at - until >= 0 ? next(tour, at, 0) : waitFor(tour, until);
+      case Progress.AwaitingReconnect(_, long deadline) ->
+          overdue || now - deadline >= 0
+              ? quiesceNextNode(state, now, 1)
+              : waitUntil(state, deadline);
+      case Progress.Settling(long deadline) ->
+          overdue || now - deadline >= 0
+              ? quiesceNextNode(state, now, 0)
+              : waitUntil(state, deadline);
     };
   }
 
-  private static long soonest(long one, long other) {
-    return one - other < 0 ? one : other;
+  private static long earliest(long first, long second) {
+    return first - second < 0 ? first : second;
   }
 
-  private static Step waitFor(ClientDrainState tour, long until) {
-    boolean first = tour.markBy() - until < 0;
-    return new Step(tour, List.of(), OptionalLong.of(first ? tour.markBy() : until));
+  private static Result waitUntil(ClientDrainState state, long deadline) {
+    boolean capped = state.startDeadline() - deadline < 0;
+    return new Result(state, List.of(), OptionalLong.of(capped ? state.startDeadline() : deadline));
   }
 
   /** Starts quiescing the next node's connections, or all remaining ones if time has run out. */
-  private static Step next(ClientDrainState tour, long at, int ranOut) {
-    var ahead = tour.ahead();
-    int waits = ahead.isEmpty() ? tour.waitsRanOut() : tour.waitsRanOut() + ranOut;
-    long left = tour.markBy() - at;
-    if (ahead.size() <= 1 || left <= 0) {
-      var marks = ahead.stream().flatMap(stop -> stop.connections().stream()).toList();
-      return new Step(
-          new ClientDrainState(tour.client(), List.of(), DONE, tour.pacing(), waits),
-          marks,
+  private static Result quiesceNextNode(ClientDrainState state, long now, int newTimeouts) {
+    var remainingNodes = state.remainingNodes();
+    int timeouts =
+        remainingNodes.isEmpty()
+            ? state.reconnectTimeouts()
+            : state.reconnectTimeouts() + newTimeouts;
+    long remainingNanos = state.startDeadline() - now;
+    if (remainingNodes.size() <= 1 || remainingNanos <= 0) {
+      var toQuiesce =
+          remainingNodes.stream().flatMap(node -> node.connectionIds().stream()).toList();
+      return new Result(
+          new ClientDrainState(state.client(), List.of(), DONE, state.pacing(), timeouts),
+          toQuiesce,
           OptionalLong.empty());
     }
-    var stop = ahead.getFirst();
-    long until = at + left / ahead.size();
+    var node = remainingNodes.getFirst();
+    long deadline = now + remainingNanos / remainingNodes.size();
     var closing =
-        new Standing.Closing(stop.node(), new TreeSet<>(stop.connections()), false, until);
-    return new Step(
+        new Progress.Closing(node.nodeId(), new TreeSet<>(node.connectionIds()), false, deadline);
+    return new Result(
         new ClientDrainState(
-            tour.client(), ahead.subList(1, ahead.size()), closing, tour.pacing(), waits),
-        stop.connections(),
-        OptionalLong.of(until));
+            state.client(),
+            remainingNodes.subList(1, remainingNodes.size()),
+            closing,
+            state.pacing(),
+            timeouts),
+        node.connectionIds(),
+        OptionalLong.of(deadline));
   }
 
   /**
    * Adds a connection in node order. If the drain was done, the client first gets time to reconnect
    * to the last node.
    */
-  private static ClientDrainState with(ClientDrainState tour, ConnectionKey link, long at) {
-    SortedMap<Integer, List<Long>> ahead = new TreeMap<>();
-    tour.ahead().forEach(stop -> ahead.put(stop.node(), new ArrayList<>(stop.connections())));
-    ahead.computeIfAbsent(link.node(), _ -> new ArrayList<>()).add(link.connection());
-    var stops = new ArrayList<Stop>();
-    ahead.forEach((node, ids) -> stops.add(new Stop(node, ids)));
-    var standing =
-        tour.isDone() ? new Standing.NotBegun(at + tour.pacing().reconnectWait()) : tour.standing();
-    return new ClientDrainState(tour.client(), stops, standing, tour.pacing(), tour.waitsRanOut());
+  private static ClientDrainState withConnection(
+      ClientDrainState state, ConnectionKey key, long now) {
+    SortedMap<Integer, List<Long>> remainingNodes = new TreeMap<>();
+    state
+        .remainingNodes()
+        .forEach(node -> remainingNodes.put(node.nodeId(), new ArrayList<>(node.connectionIds())));
+    remainingNodes.computeIfAbsent(key.nodeId(), _ -> new ArrayList<>()).add(key.connectionId());
+    var nodes = new ArrayList<NodeConnections>();
+    remainingNodes.forEach((nodeId, ids) -> nodes.add(new NodeConnections(nodeId, ids)));
+    var progress =
+        state.isDone()
+            ? new Progress.NotStarted(now + state.pacing().reconnectWaitNanos())
+            : state.progress();
+    return new ClientDrainState(
+        state.client(), nodes, progress, state.pacing(), state.reconnectTimeouts());
   }
 
-  private static ClientDrainState without(ClientDrainState tour, long connection) {
-    var ahead = new ArrayList<Stop>();
-    for (var stop : tour.ahead()) {
-      var left = stop.connections().stream().filter(each -> each != connection).toList();
-      if (!left.isEmpty()) {
-        ahead.add(new Stop(stop.node(), left));
+  private static ClientDrainState withoutConnection(ClientDrainState state, long connectionId) {
+    var remainingNodes = new ArrayList<NodeConnections>();
+    for (var node : state.remainingNodes()) {
+      var remaining = node.connectionIds().stream().filter(id -> id != connectionId).toList();
+      if (!remaining.isEmpty()) {
+        remainingNodes.add(new NodeConnections(node.nodeId(), remaining));
       }
     }
-    var standing = tour.standing();
-    if (standing instanceof Standing.Closing(int node, var open, boolean returned, long until)) {
-      var rest = new TreeSet<>(open);
-      rest.remove(connection);
-      standing = new Standing.Closing(node, rest, returned, until);
+    var progress = state.progress();
+    if (progress
+        instanceof Progress.Closing(int nodeId, var open, boolean reconnected, long deadline)) {
+      var stillOpen = new TreeSet<>(open);
+      stillOpen.remove(connectionId);
+      progress = new Progress.Closing(nodeId, stillOpen, reconnected, deadline);
     }
-    return new ClientDrainState(tour.client(), ahead, standing, tour.pacing(), tour.waitsRanOut());
+    return new ClientDrainState(
+        state.client(), remainingNodes, progress, state.pacing(), state.reconnectTimeouts());
   }
 
-  private static ClientDrainState returned(ClientDrainState tour, int where) {
-    return switch (tour.standing()) {
-      case Standing.Closing(int node, var open, _, long until) when node == where ->
-          with(tour, new Standing.Closing(node, open, true, until));
-      case Standing.AwaitingReturn(int node, _) when node == where ->
-          with(tour, new Standing.Closing(node, new TreeSet<>(), true, tour.markBy()));
-      case Standing.Closing _,
-          Standing.AwaitingReturn _,
-          Standing.Settling _,
-          Standing.NotBegun _,
-          Standing.Done _ ->
-          tour;
+  private static ClientDrainState onReconnected(ClientDrainState state, int reconnectedNodeId) {
+    return switch (state.progress()) {
+      case Progress.Closing(int nodeId, var open, _, long deadline)
+          when nodeId == reconnectedNodeId ->
+          withProgress(state, new Progress.Closing(nodeId, open, true, deadline));
+      case Progress.AwaitingReconnect(int nodeId, _) when nodeId == reconnectedNodeId ->
+          withProgress(
+              state, new Progress.Closing(nodeId, new TreeSet<>(), true, state.startDeadline()));
+      case Progress.Closing _,
+          Progress.AwaitingReconnect _,
+          Progress.Settling _,
+          Progress.NotStarted _,
+          Progress.Done _ ->
+          state;
     };
   }
 
-  private static ClientDrainState with(ClientDrainState tour, Standing standing) {
+  private static ClientDrainState withProgress(ClientDrainState state, Progress progress) {
     return new ClientDrainState(
-        tour.client(), tour.ahead(), standing, tour.pacing(), tour.waitsRanOut());
+        state.client(),
+        state.remainingNodes(),
+        progress,
+        state.pacing(),
+        state.reconnectTimeouts());
   }
 
   /** Returns the window for client starts, at most a tenth of the available time. */
-  private static long spread(int clients, long time) {
-    long wanted = (clients - 1L) * SPREAD_PER_CLIENT.toNanos();
-    return Math.min(Math.min(wanted, MAX_SPREAD.toNanos()), time / 10);
+  private static long spread(int clients, long availableNanos) {
+    long idealNanos = (clients - 1L) * SPREAD_PER_CLIENT.toNanos();
+    return Math.min(Math.min(idealNanos, MAX_SPREAD.toNanos()), availableNanos / 10);
   }
 
   /** Returns a uniform value in [0, 1) using the SplitMix64 finalizer (Steele, Lea, Flood 2014). */
-  private static double fraction(long chance, int client) {
-    long mixed = chance + (client + 1L) * 0x9E37_79B9_7F4A_7C15L;
+  private static double jitter(long seed, int clientIndex) {
+    long mixed = seed + (clientIndex + 1L) * 0x9E37_79B9_7F4A_7C15L;
     mixed = (mixed ^ (mixed >>> 30)) * 0xBF58_476D_1CE4_E5B9L;
     mixed = (mixed ^ (mixed >>> 27)) * 0x94D0_49BB_1331_11EBL;
     return ((mixed ^ (mixed >>> 31)) >>> 11) * 0x1.0p-53;

@@ -3,12 +3,13 @@ package dev.sluice.lifecycle.quiesce;
 /**
  * Timing settings for {@link DrainOrder}.
  *
- * @param markBy when all remaining connections start quiescing, in nanoseconds
- * @param reconnectWait how long to wait for a client to reconnect to a node and receive a response
+ * @param startDeadline when all remaining connections start quiescing, in nanoseconds
+ * @param reconnectWaitNanos how long to wait for a client to reconnect to a node and receive a
+ *     response
  */
-public record DrainPacing(long markBy, long reconnectWait) {
+public record DrainPacing(long startDeadline, long reconnectWaitNanos) {
 
-  DrainPacing markBy(long sooner) {
-    return new DrainPacing(sooner, reconnectWait);
+  DrainPacing withStartDeadline(long deadline) {
+    return new DrainPacing(deadline, reconnectWaitNanos);
   }
 }

@@ -4,9 +4,9 @@ package dev.sluice.lifecycle.quiesce;
  * A request whose response has not been written to the client's socket.
  *
  * @param readAt when its first byte was read, in nanoseconds
- * @param answerAt when the local response is due; only meaningful while the request is held
+ * @param respondAt when the local response is due; only meaningful while the request is held
  */
-public record PendingRequest(RequestSummary request, Stage stage, long readAt, long answerAt) {
+public record PendingRequest(RequestSummary request, Stage stage, long readAt, long respondAt) {
 
   /** The processing stage of a request. */
   public enum Stage {
@@ -15,9 +15,9 @@ public record PendingRequest(RequestSummary request, Stage stage, long readAt, l
     /** Never forwarded; waiting for a local response. */
     HELD,
     /** The response is being streamed to the client. */
-    ANSWERING,
+    RESPONDING,
     /** The complete response has been passed to the client channel. */
-    ANSWERED,
+    RESPONSE_QUEUED,
     /** No response will be sent. */
     ABANDONED
   }
@@ -27,12 +27,12 @@ public record PendingRequest(RequestSummary request, Stage stage, long readAt, l
     return new PendingRequest(request, stage, readAt, readAt);
   }
 
-  PendingRequest at(Stage next) {
-    return new PendingRequest(request, next, readAt, answerAt);
+  PendingRequest withStage(Stage next) {
+    return new PendingRequest(request, next, readAt, respondAt);
   }
 
   /** Returns whether the broker may delay the response past the deadline. */
-  boolean outlasts(long end) {
-    return readAt + request.maxWait() - end > 0;
+  boolean mayWaitBeyond(long deadline) {
+    return readAt + request.maxWaitNanos() - deadline > 0;
   }
 }

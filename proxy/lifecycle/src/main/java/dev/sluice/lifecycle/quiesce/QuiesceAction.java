@@ -6,34 +6,34 @@ public sealed interface QuiesceAction {
   /** Forwards the current request to the broker. */
   record Forward() implements QuiesceAction {}
 
-  /** Holds the current request without forwarding it. {@link Answer} follows later. */
-  record Hold(long number) implements QuiesceAction {}
+  /** Holds the current request without forwarding it. {@link RespondLocally} follows later. */
+  record Hold(long sequence) implements QuiesceAction {}
 
   /**
    * Leaves the current request and everything after it unread. The runtime reports it again after
-   * {@link ResumeReading} or {@link SendEnd}.
+   * {@link ResumeReading} or {@link ShutdownOutput}.
    */
-  record Park() implements QuiesceAction {}
+  record Defer() implements QuiesceAction {}
 
   /** Reads and discards the current request without responding. */
   record Discard() implements QuiesceAction {}
 
   /**
-   * Sends a local response, then reports {@link QuiesceEvent.Answered}. If the request was
+   * Sends a local response, then reports {@link QuiesceEvent.ResponseQueued}. If the request was
    * forwarded, the broker's response is dropped later.
    *
-   * @param throttle the throttle time to set, or 0 for none
+   * @param throttleNanos the throttle time to set, or 0 for none
    */
-  record Answer(long number, long throttle) implements QuiesceAction {}
+  record RespondLocally(long sequence, long throttleNanos) implements QuiesceAction {}
 
   /** Forwards the current response unchanged. */
-  record Pass(long number) implements QuiesceAction {}
+  record ForwardResponse(long sequence) implements QuiesceAction {}
 
   /** Forwards the current response with its {@code throttle_time_ms} replaced. */
-  record Stamp(long number, long throttle) implements QuiesceAction {}
+  record ThrottleResponse(long sequence, long throttleNanos) implements QuiesceAction {}
 
   /** Drops the current response because the request was answered locally. */
-  record Drop(long number) implements QuiesceAction {}
+  record DropResponse(long sequence) implements QuiesceAction {}
 
   /** Stops reading after the current frame. */
   record StopReading() implements QuiesceAction {}
@@ -48,11 +48,11 @@ public sealed interface QuiesceAction {
    * Shuts down output after pending writes and reads until EOF, starting with the deferred request.
    * The upstream connection stays open for late {@code acks=0} requests.
    */
-  record SendEnd() implements QuiesceAction {}
+  record ShutdownOutput() implements QuiesceAction {}
 
   /** Closes both channels after flushing pending upstream writes. */
   record Close() implements QuiesceAction {}
 
-  /** Schedules {@link QuiesceEvent.TimerRang}, replacing the previous timer. */
-  record RingAt(long at) implements QuiesceAction {}
+  /** Schedules {@link QuiesceEvent.TimerExpired}, replacing the previous timer. */
+  record ScheduleTimer(long at) implements QuiesceAction {}
 }

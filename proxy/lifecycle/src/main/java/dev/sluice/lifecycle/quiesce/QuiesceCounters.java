@@ -15,78 +15,80 @@ final class QuiesceCounters {
     this.report = report;
   }
 
-  void stamp() {
-    add(counting(1, 0, 0, 0, 0));
+  void recordThrottledResponse() {
+    add(counts(1, 0, 0, 0, 0));
   }
 
-  void earlyAnswer() {
-    add(counting(0, 1, 0, 0, 0));
+  void recordEarlyResponse() {
+    add(counts(0, 1, 0, 0, 0));
   }
 
-  void lateAnswerDropped() {
-    report = withLateAnswerDropped(report);
+  void recordLateResponseDropped() {
+    report = withLateResponseDropped(report);
   }
 
-  void oneWaysLost(int count) {
-    add(counting(0, 0, 0, count, 0));
+  void recordAcksZeroLost(int count) {
+    add(counts(0, 0, 0, count, 0));
   }
 
   /** Records that the connection closed with a partially read request. */
-  void endedWithinRequest() {
-    add(counting(0, 0, 0, 0, 1));
+  void recordPartialRequest() {
+    add(counts(0, 0, 0, 0, 1));
   }
 
-  void refused(RequestSummary request) {
-    add(byApi(one(request), new TreeMap<>()));
+  void recordRejected(RequestSummary request) {
+    add(byApi(singleCount(request), new TreeMap<>()));
   }
 
-  void unanswered(RequestSummary request) {
-    add(byApi(new TreeMap<>(), one(request)));
+  void recordUnanswered(RequestSummary request) {
+    add(byApi(new TreeMap<>(), singleCount(request)));
   }
 
-  boolean hasRefused() {
-    return !report.refused().isEmpty();
+  boolean hasRejected() {
+    return !report.rejected().isEmpty();
   }
 
   QuiesceReport report() {
     return report;
   }
 
-  QuiesceReport concluded(Optional<QuiesceOutcome> outcome, Duration took) {
+  QuiesceReport finalReport(Optional<QuiesceOutcome> outcome, Duration duration) {
     var outcomes = new TreeMap<QuiesceOutcome, Integer>();
-    outcome.ifPresent(how -> outcomes.put(how, 1));
+    outcome.ifPresent(value -> outcomes.put(value, 1));
     return report.plus(
-        new QuiesceReport(outcomes, 0, 0, 0, new TreeMap<>(), new TreeMap<>(), 0, 0, 0, took));
+        new QuiesceReport(outcomes, 0, 0, 0, new TreeMap<>(), new TreeMap<>(), 0, 0, 0, duration));
   }
 
-  static QuiesceReport withLateAnswerDropped(QuiesceReport report) {
-    return report.plus(counting(0, 0, 1, 0, 0));
+  static QuiesceReport withLateResponseDropped(QuiesceReport report) {
+    return report.plus(counts(0, 0, 1, 0, 0));
   }
 
-  private void add(QuiesceReport more) {
-    report = report.plus(more);
+  private void add(QuiesceReport delta) {
+    report = report.plus(delta);
   }
 
-  private static SortedMap<String, Integer> one(RequestSummary request) {
+  private static SortedMap<String, Integer> singleCount(RequestSummary request) {
     return new TreeMap<>(Map.of(request.api(), 1));
   }
 
-  private static QuiesceReport counting(int stamps, int early, int late, int oneWays, int within) {
+  private static QuiesceReport counts(
+      int throttled, int early, int late, int acksZeroLost, int partial) {
     return new QuiesceReport(
         new TreeMap<>(),
-        stamps,
+        throttled,
         early,
         late,
         new TreeMap<>(),
         new TreeMap<>(),
-        oneWays,
-        within,
+        acksZeroLost,
+        partial,
         0,
         Duration.ZERO);
   }
 
   private static QuiesceReport byApi(
-      SortedMap<String, Integer> refused, SortedMap<String, Integer> unanswered) {
-    return new QuiesceReport(new TreeMap<>(), 0, 0, 0, refused, unanswered, 0, 0, 0, Duration.ZERO);
+      SortedMap<String, Integer> rejected, SortedMap<String, Integer> unanswered) {
+    return new QuiesceReport(
+        new TreeMap<>(), 0, 0, 0, rejected, unanswered, 0, 0, 0, Duration.ZERO);
   }
 }

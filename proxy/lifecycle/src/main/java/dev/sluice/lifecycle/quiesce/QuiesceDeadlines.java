@@ -9,40 +9,42 @@ final class QuiesceDeadlines {
   private QuiesceDeadlines() {}
 
   /** Returns the next time a rule may apply without I/O, no later than the drain deadline. */
-  static long next(QuiesceResultBuilder turn) {
-    long next = turn.terms.deadline();
-    next = sooner(turn, next, turn.terms.grace());
-    if (turn.phase == QuiescePhase.HALF_CLOSED) {
-      return sooner(turn, next, turn.phaseSince() + QuiesceLimits.LINGER.toNanos());
+  static long next(QuiesceResultBuilder builder) {
+    long next = builder.options.deadline();
+    next = earliestPending(builder, next, builder.options.graceDeadline());
+    if (builder.phase == QuiescePhase.HALF_CLOSED) {
+      return earliestPending(
+          builder, next, builder.phaseSince() + QuiesceLimits.HALF_CLOSE_TIMEOUT.toNanos());
     }
-    var head = turn.head();
-    if (head.filter(each -> QuiescePhaseRules.answersAtOnce(turn, each)).isPresent()) {
-      return turn.at;
+    var head = builder.head();
+    if (head.filter(pending -> QuiescePhaseRules.needsImmediateTimer(builder, pending))
+        .isPresent()) {
+      return builder.now;
     }
     if (head.isPresent()) {
       var stage = head.get().stage();
       if (stage == Stage.HELD) {
-        next = sooner(turn, next, head.get().answerAt());
-      } else if (stage == Stage.FORWARDED && head.get().request().kind() == Kind.POLL) {
-        next = sooner(turn, next, QuiescePhaseRules.pollsEndBy(turn));
+        next = earliestPending(builder, next, head.get().respondAt());
+      } else if (stage == Stage.FORWARDED && head.get().request().kind() == Kind.FETCH) {
+        next = earliestPending(builder, next, QuiescePhaseRules.fetchDeadline(builder));
       }
     }
-    if (turn.pause instanceof ThrottleState.Running(_, long until)) {
-      next = sooner(turn, next, until);
-      next = sooner(turn, next, until - QuiesceLimits.CLOSE_MARGIN.toNanos() + 1);
+    if (builder.throttle instanceof ThrottleState.Active(_, long until)) {
+      next = earliestPending(builder, next, until);
+      next = earliestPending(builder, next, until - QuiesceLimits.CLOSE_MARGIN.toNanos() + 1);
     }
-    if (turn.phase == QuiescePhase.MARKED) {
-      next = sooner(turn, next, QuiescePhaseRules.patienceEndsAt(turn));
+    if (builder.phase == QuiescePhase.AWAITING_THROTTLE) {
+      next = earliestPending(builder, next, QuiescePhaseRules.throttleWaitDeadline(builder));
     }
-    if (turn.isEmpty() && turn.whole) {
-      next = sooner(turn, next, QuiescePhaseRules.idleAt(turn));
-      next = sooner(turn, next, QuiescePhaseRules.silentAt(turn));
+    if (builder.isEmpty() && builder.atFrameBoundary) {
+      next = earliestPending(builder, next, QuiescePhaseRules.idleAt(builder));
+      next = earliestPending(builder, next, QuiescePhaseRules.earliestCloseAt(builder));
     }
     return next;
   }
 
   /** Returns the earlier time, ignoring a candidate that has already passed. */
-  private static long sooner(QuiesceResultBuilder turn, long one, long other) {
-    return turn.isPast(other) || other - one > 0 ? one : other;
+  private static long earliestPending(QuiesceResultBuilder builder, long current, long candidate) {
+    return builder.isPast(candidate) || candidate - current > 0 ? current : candidate;
   }
 }

@@ -1,247 +1,263 @@
 package dev.sluice.lifecycle.quiesce;
 
-import dev.sluice.lifecycle.quiesce.ClientTraits.Courtesy;
+import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
 import dev.sluice.lifecycle.quiesce.PendingRequest.Stage;
-import dev.sluice.lifecycle.quiesce.QuiesceEvent.ResponseCame;
-import dev.sluice.lifecycle.quiesce.QuiesceOptions.Way;
+import dev.sluice.lifecycle.quiesce.QuiesceEvent.ResponseReceived;
+import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
 import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
-import dev.sluice.lifecycle.quiesce.RequestSummary.WhenLate;
+import dev.sluice.lifecycle.quiesce.RequestSummary.LateRequestPolicy;
 
 /** Applies an event to the state and decides how to handle the request or response it reports. */
 final class QuiesceEventApplier {
 
   private QuiesceEventApplier() {}
 
-  static void take(QuiesceResultBuilder turn, QuiesceEvent event) {
+  static void apply(QuiesceResultBuilder builder, QuiesceEvent event) {
     switch (event) {
-      case QuiesceEvent.Marked marked -> tighten(turn, marked.terms());
-      case QuiesceEvent.TermsTightened tightened -> tighten(turn, tightened.terms());
-      case QuiesceEvent.RequestRead read -> request(turn, read.request());
-      case QuiesceEvent.OneWayRead _ -> oneWay(turn);
+      case QuiesceEvent.QuiesceRequested requested -> tighten(builder, requested.options());
+      case QuiesceEvent.OptionsTightened tightened -> tighten(builder, tightened.options());
+      case QuiesceEvent.RequestRead read -> onRequest(builder, read.request());
+      case QuiesceEvent.AcksZeroRead _ -> onAcksZeroRequest(builder);
       case QuiesceEvent.BytesRead read -> {
-        moved(turn);
-        turn.whole = read.whole();
+        recordRead(builder);
+        builder.atFrameBoundary = read.atFrameBoundary();
       }
-      case QuiesceEvent.OneWaysWritten written -> {
-        turn.oneWays = Math.max(0, turn.oneWays - written.count());
-        greet(turn);
+      case QuiesceEvent.AcksZeroWritten written -> {
+        builder.acksZeroCount = Math.max(0, builder.acksZeroCount - written.count());
+        markEstablished(builder);
       }
-      case ResponseCame came -> response(turn, came);
-      case QuiesceEvent.Answered answered ->
-          turn.find(answered.number())
-              .filter(each -> each.stage() == Stage.ANSWERING)
-              .ifPresent(each -> turn.advance(each, Stage.ANSWERED));
-      case QuiesceEvent.Written written -> written(turn, written.upTo());
-      case QuiesceEvent.TimerRang _ -> {}
-      case QuiesceEvent.ClientEnded _ -> turn.clientEnded = true;
-      case QuiesceEvent.ClientLost _ ->
-          turn.close(QuiesceOutcome.CLIENT_LEFT, QuiesceReason.CLIENT_LEFT);
-      case QuiesceEvent.UpstreamEnded _ -> upstreamEnded(turn);
-      case QuiesceEvent.SwitchMade made -> switchMade(turn, made.renewed());
-      case QuiesceEvent.SwitchFailed _ -> switchFailed(turn);
+      case ResponseReceived response -> onResponse(builder, response);
+      case QuiesceEvent.ResponseQueued queued ->
+          builder
+              .find(queued.sequence())
+              .filter(pending -> pending.stage() == Stage.RESPONDING)
+              .ifPresent(pending -> builder.setStage(pending, Stage.RESPONSE_QUEUED));
+      case QuiesceEvent.ResponsesWritten written ->
+          onResponsesWritten(builder, written.endSequence());
+      case QuiesceEvent.TimerExpired _ -> {}
+      case QuiesceEvent.ClientInputClosed _ -> builder.clientInputClosed = true;
+      case QuiesceEvent.ClientDisconnected _ ->
+          builder.close(QuiesceOutcome.CLIENT_LEFT, QuiesceReason.CLIENT_CLOSED);
+      case QuiesceEvent.UpstreamClosed _ -> onUpstreamClosed(builder);
+      case QuiesceEvent.SwitchCompleted completed ->
+          onSwitchCompleted(builder, completed.reconnected());
+      case QuiesceEvent.SwitchFailed _ -> onSwitchFailed(builder);
     }
   }
 
-  private static void moved(QuiesceResultBuilder turn) {
-    turn.readAt = turn.at;
-    turn.movedAt = turn.at;
+  private static void recordRead(QuiesceResultBuilder builder) {
+    builder.lastReadAt = builder.now;
+    builder.lastActivityAt = builder.now;
   }
 
-  private static void tighten(QuiesceResultBuilder turn, QuiesceOptions terms) {
-    var before = turn.terms.way();
-    turn.terms = turn.terms.tightenedBy(terms);
-    turn.note(QuiesceReason.TIGHTENED);
-    if (before.stays() && !turn.terms.way().stays()) {
-      if (turn.phase == QuiescePhase.STILLING) {
-        turn.resumeReading();
+  private static void tighten(QuiesceResultBuilder builder, QuiesceOptions options) {
+    var previousMode = builder.options.mode();
+    builder.options = builder.options.tightenedBy(options);
+    builder.setReason(QuiesceReason.OPTIONS_TIGHTENED);
+    if (previousMode.keepsClientConnection() && !builder.options.mode().keepsClientConnection()) {
+      if (builder.phase == QuiescePhase.AWAITING_IN_FLIGHT) {
+        builder.resumeReading();
       }
-      if (turn.isIn(QuiescePhase.STILLING, QuiescePhase.STAYING)) {
-        QuiescePhaseRules.begin(turn);
+      if (builder.isIn(QuiescePhase.AWAITING_IN_FLIGHT, QuiescePhase.SWITCH_DEFERRED)) {
+        QuiescePhaseRules.enterInitialPhase(builder);
       }
     }
   }
 
-  private static void request(QuiesceResultBuilder turn, RequestSummary request) {
-    turn.reads(request);
-    if (turn.isIn(QuiescePhase.STILLING, QuiescePhase.STILL)) {
-      turn.park(new DeferredRequest.Asking(request), QuiesceReason.STILLS);
+  private static void onRequest(QuiesceResultBuilder builder, RequestSummary request) {
+    builder.setCurrentRequest(request);
+    if (builder.isIn(QuiescePhase.AWAITING_IN_FLIGHT, QuiescePhase.SWITCHING)) {
+      builder.defer(new DeferredRequest.Regular(request), QuiesceReason.AWAITING_IN_FLIGHT);
       return;
     }
-    boolean offends = offends(turn);
-    moved(turn);
-    if (request.isSharing()) {
-      turn.client = turn.client.seenSharing();
+    boolean violatesThrottle = violatesThrottle(builder);
+    recordRead(builder);
+    if (request.isShareGroupRequest()) {
+      builder.client = builder.client.asShareConsumer();
     }
-    switch (turn.phase) {
-      case SHAKING_HANDS, MARKED, PAUSING -> admit(turn, request);
-      case REFUSING -> admitLate(turn, request);
-      case OPEN, SWITCHED, STAYING, STILLING, STILL, UNREAD -> forward(turn, request);
+    switch (builder.phase) {
+      case HANDSHAKING, AWAITING_THROTTLE, THROTTLED -> admit(builder, request);
+      case REJECTING -> admitWhileRejecting(builder, request);
+      case OPEN, SWITCHED, SWITCH_DEFERRED, AWAITING_IN_FLIGHT, SWITCHING, READ_SUSPENDED ->
+          forward(builder, request);
       case HALF_CLOSED, CLOSED -> {
-        turn.act(QuiesceReason.OVER, new QuiesceAction.Discard());
-        turn.tally.unanswered(request);
+        builder.addAction(QuiesceReason.CLOSING, new QuiesceAction.Discard());
+        builder.counters.recordUnanswered(request);
       }
     }
-    if (offends && turn.phase == QuiescePhase.PAUSING) {
-      turn.stopReading(QuiescePhase.UNREAD, QuiesceReason.DOES_NOT_PAUSE);
+    if (violatesThrottle && builder.phase == QuiescePhase.THROTTLED) {
+      builder.stopReading(QuiescePhase.READ_SUSPENDED, QuiesceReason.THROTTLE_IGNORED);
     }
   }
 
   /** Returns whether the request was probably sent after the client had seen the throttle. */
-  private static boolean offends(QuiesceResultBuilder turn) {
-    return turn.phase == QuiescePhase.PAUSING
-        && turn.client.courtesy() == Courtesy.UNKNOWN
-        && turn.pause instanceof ThrottleState.Running(long since, long until)
-        && !turn.isPast(until)
-        && turn.isPast(since + turn.client.stragglers());
+  private static boolean violatesThrottle(QuiesceResultBuilder builder) {
+    return builder.phase == QuiescePhase.THROTTLED
+        && builder.client.throttleBehavior() == ThrottleBehavior.UNKNOWN
+        && builder.throttle instanceof ThrottleState.Active(long since, long until)
+        && !builder.isPast(until)
+        && builder.isPast(since + builder.client.inTransitNanos());
   }
 
-  private static void admit(QuiesceResultBuilder turn, RequestSummary request) {
-    long pollsEndBy = turn.terms.pollsEndBy();
-    boolean answerable = request.whenLate() == WhenLate.ANSWERED;
-    boolean outlasts = request.isPoll() && turn.at + request.maxWait() - pollsEndBy > 0;
-    boolean stuck = turn.late.stream().anyMatch(each -> each.outlasts(pollsEndBy));
-    if (answerable && request.isPoll() && (outlasts || stuck)) {
-      hold(turn, request, turn.pauseLength() / 2, QuiesceReason.HELD_POLL);
-    } else if (answerable && stuck) {
-      turn.enter(QuiescePhase.REFUSING, QuiesceReason.REFUSES);
-      admitLate(turn, request);
+  private static void admit(QuiesceResultBuilder builder, RequestSummary request) {
+    long fetchDeadline = builder.options.fetchDeadline();
+    boolean canRespondLocally = request.latePolicy() == LateRequestPolicy.RESPOND_LOCALLY;
+    boolean exceedsDeadline =
+        request.isFetch() && builder.now + request.maxWaitNanos() - fetchDeadline > 0;
+    boolean upstreamBlocked =
+        builder.answeredEarly.stream().anyMatch(pending -> pending.mayWaitBeyond(fetchDeadline));
+    if (canRespondLocally && request.isFetch() && (exceedsDeadline || upstreamBlocked)) {
+      hold(builder, request, builder.throttleNanos() / 2, QuiesceReason.FETCH_HELD);
+    } else if (canRespondLocally && upstreamBlocked) {
+      builder.enter(QuiescePhase.REJECTING, QuiesceReason.REJECTED);
+      admitWhileRejecting(builder, request);
     } else {
-      forward(turn, request);
+      forward(builder, request);
     }
   }
 
   /**
    * Applies from the first rejection on, so that a later request cannot overtake a rejected one.
    */
-  private static void admitLate(QuiesceResultBuilder turn, RequestSummary request) {
-    switch (request.whenLate()) {
-      case ANSWERED -> hold(turn, request, turn.pauseLength(), QuiesceReason.REFUSES);
-      case FORWARDED -> forward(turn, request);
-      case CLOSED -> {
-        turn.take(request, Stage.ABANDONED, turn.at);
-        turn.act(QuiesceReason.CANNOT_BE_REFUSED, new QuiesceAction.Discard());
-        turn.stopReading(QuiescePhase.UNREAD, QuiesceReason.CANNOT_BE_REFUSED);
+  private static void admitWhileRejecting(QuiesceResultBuilder builder, RequestSummary request) {
+    switch (request.latePolicy()) {
+      case RESPOND_LOCALLY ->
+          hold(builder, request, builder.throttleNanos(), QuiesceReason.REJECTED);
+      case FORWARD -> forward(builder, request);
+      case CLOSE -> {
+        builder.addInFlight(request, Stage.ABANDONED, builder.now);
+        builder.addAction(QuiesceReason.NOT_REJECTABLE, new QuiesceAction.Discard());
+        builder.stopReading(QuiescePhase.READ_SUSPENDED, QuiesceReason.NOT_REJECTABLE);
       }
     }
   }
 
-  private static void forward(QuiesceResultBuilder turn, RequestSummary request) {
-    if (turn.upstreamEnded || turn.has(Stage.ABANDONED)) {
-      turn.take(request, Stage.ABANDONED, turn.at);
-      turn.act(QuiesceReason.OVER, new QuiesceAction.Discard());
-    } else if (turn.has(Stage.HELD)) {
-      turn.park(new DeferredRequest.Asking(request), QuiesceReason.WAITS_FOR_HELD);
-      turn.actions.add(new QuiesceAction.StopReading());
+  private static void forward(QuiesceResultBuilder builder, RequestSummary request) {
+    if (builder.upstreamClosed || builder.hasRequestIn(Stage.ABANDONED)) {
+      builder.addInFlight(request, Stage.ABANDONED, builder.now);
+      builder.addAction(QuiesceReason.CLOSING, new QuiesceAction.Discard());
+    } else if (builder.hasRequestIn(Stage.HELD)) {
+      builder.defer(new DeferredRequest.Regular(request), QuiesceReason.BEHIND_HELD_REQUEST);
+      builder.actions.add(new QuiesceAction.StopReading());
     } else {
-      turn.take(request, Stage.FORWARDED, turn.at);
-      turn.act(QuiesceReason.NOTED, new QuiesceAction.Forward());
+      builder.addInFlight(request, Stage.FORWARDED, builder.now);
+      builder.addAction(QuiesceReason.EVENT_RECORDED, new QuiesceAction.Forward());
     }
   }
 
   private static void hold(
-      QuiesceResultBuilder turn, RequestSummary request, long delay, QuiesceReason why) {
-    turn.take(request, Stage.HELD, turn.at + delay);
-    turn.act(why, new QuiesceAction.Hold(request.number()));
+      QuiesceResultBuilder builder, RequestSummary request, long delayNanos, QuiesceReason reason) {
+    builder.addInFlight(request, Stage.HELD, builder.now + delayNanos);
+    builder.addAction(reason, new QuiesceAction.Hold(request.sequence()));
   }
 
   /** Forwards whenever possible, because clients never retry a lost {@code acks=0} request. */
-  private static void oneWay(QuiesceResultBuilder turn) {
-    if (turn.isIn(QuiescePhase.STILLING, QuiescePhase.STILL)) {
-      turn.park(new DeferredRequest.OneWay(), QuiesceReason.STILLS);
+  private static void onAcksZeroRequest(QuiesceResultBuilder builder) {
+    if (builder.isIn(QuiescePhase.AWAITING_IN_FLIGHT, QuiescePhase.SWITCHING)) {
+      builder.defer(new DeferredRequest.AcksZero(), QuiesceReason.AWAITING_IN_FLIGHT);
       return;
     }
-    moved(turn);
-    if (turn.upstreamEnded || turn.phase == QuiescePhase.CLOSED) {
-      turn.tally.oneWaysLost(1);
-      turn.act(QuiesceReason.OVER, new QuiesceAction.Discard());
+    recordRead(builder);
+    if (builder.upstreamClosed || builder.phase == QuiescePhase.CLOSED) {
+      builder.counters.recordAcksZeroLost(1);
+      builder.addAction(QuiesceReason.CLOSING, new QuiesceAction.Discard());
     } else {
-      turn.oneWays++;
-      turn.act(QuiesceReason.NOTED, new QuiesceAction.Forward());
+      builder.acksZeroCount++;
+      builder.addAction(QuiesceReason.EVENT_RECORDED, new QuiesceAction.Forward());
     }
   }
 
-  private static void response(QuiesceResultBuilder turn, ResponseCame came) {
-    var entry = turn.find(came.number()).filter(each -> each.stage() == Stage.FORWARDED);
+  private static void onResponse(QuiesceResultBuilder builder, ResponseReceived response) {
+    var entry =
+        builder.find(response.sequence()).filter(pending -> pending.stage() == Stage.FORWARDED);
     if (entry.isEmpty()) {
-      if (turn.late.removeIf(each -> each.request().number() == came.number())) {
-        turn.tally.lateAnswerDropped();
+      if (builder.answeredEarly.removeIf(
+          pending -> pending.request().sequence() == response.sequence())) {
+        builder.counters.recordLateResponseDropped();
       }
-      turn.act(QuiesceReason.NOTED, new QuiesceAction.Drop(came.number()));
+      builder.addAction(
+          QuiesceReason.EVENT_RECORDED, new QuiesceAction.DropResponse(response.sequence()));
       return;
     }
-    turn.advance(entry.get(), Stage.ANSWERING);
+    builder.setStage(entry.get(), Stage.RESPONDING);
     if (entry.get().request().kind() != Kind.HANDSHAKE) {
-      greet(turn);
+      markEstablished(builder);
     }
-    if (mayStamp(turn, came)) {
-      long length = Math.max(turn.pauseLength(), came.throttle());
-      turn.pause = new ThrottleState.Asked(came.number(), length);
-      turn.tally.stamp();
-      turn.act(QuiesceReason.STAMPED, new QuiesceAction.Stamp(came.number(), length));
+    if (shouldThrottle(builder, response)) {
+      long throttleNanos = Math.max(builder.throttleNanos(), response.throttleNanos());
+      builder.throttle = new ThrottleState.Pending(response.sequence(), throttleNanos);
+      builder.counters.recordThrottledResponse();
+      builder.addAction(
+          QuiesceReason.THROTTLED,
+          new QuiesceAction.ThrottleResponse(response.sequence(), throttleNanos));
     } else {
-      if (came.carriesThrottle() && came.throttle() > turn.pause.left(turn.at)) {
-        turn.pause = new ThrottleState.Asked(came.number(), came.throttle());
+      if (response.supportsThrottle()
+          && response.throttleNanos() > builder.throttle.remainingNanos(builder.now)) {
+        builder.throttle = new ThrottleState.Pending(response.sequence(), response.throttleNanos());
       }
-      turn.act(QuiesceReason.NOTED, new QuiesceAction.Pass(came.number()));
+      builder.addAction(
+          QuiesceReason.EVENT_RECORDED, new QuiesceAction.ForwardResponse(response.sequence()));
     }
   }
 
-  private static void greet(QuiesceResultBuilder turn) {
-    turn.greeted = true;
-    QuiescePhaseRules.greet(turn);
+  private static void markEstablished(QuiesceResultBuilder builder) {
+    builder.established = true;
+    QuiescePhaseRules.onEstablished(builder);
   }
 
-  private static boolean mayStamp(QuiesceResultBuilder turn, ResponseCame came) {
-    return turn.isIn(QuiescePhase.MARKED, QuiescePhase.PAUSING, QuiescePhase.REFUSING)
-        && came.carriesThrottle()
-        && came.throttle() < turn.pauseLength()
-        && turn.client.courtesy() != Courtesy.IGNORES
-        && !turn.clientEnded
-        && turn.needsPause();
+  private static boolean shouldThrottle(QuiesceResultBuilder builder, ResponseReceived response) {
+    return builder.isIn(
+            QuiescePhase.AWAITING_THROTTLE, QuiescePhase.THROTTLED, QuiescePhase.REJECTING)
+        && response.supportsThrottle()
+        && response.throttleNanos() < builder.throttleNanos()
+        && builder.client.throttleBehavior() != ThrottleBehavior.IGNORES
+        && !builder.clientInputClosed
+        && builder.needsThrottle();
   }
 
-  private static void written(QuiesceResultBuilder turn, long upTo) {
-    turn.movedAt = turn.at;
-    turn.inFlight.removeIf(
-        each -> each.stage() == Stage.ANSWERED && each.request().number() < upTo);
-    turn.pause = turn.pause.written(upTo, turn.at);
+  private static void onResponsesWritten(QuiesceResultBuilder builder, long endSequence) {
+    builder.lastActivityAt = builder.now;
+    builder.inFlight.removeIf(
+        pending ->
+            pending.stage() == Stage.RESPONSE_QUEUED && pending.request().sequence() < endSequence);
+    builder.throttle = builder.throttle.onResponsesWritten(endSequence, builder.now);
   }
 
-  private static void upstreamEnded(QuiesceResultBuilder turn) {
-    if (turn.phase == QuiescePhase.STILL || turn.upstreamEnded) {
+  private static void onUpstreamClosed(QuiesceResultBuilder builder) {
+    if (builder.phase == QuiescePhase.SWITCHING || builder.upstreamClosed) {
       return;
     }
-    turn.upstreamEnded = true;
-    turn.late.clear();
-    turn.tally.oneWaysLost(turn.oneWays);
-    turn.oneWays = 0;
-    turn.abandonUnanswered();
-    if (!turn.isIn(QuiescePhase.HALF_CLOSED, QuiescePhase.CLOSED)) {
-      turn.stopReading(QuiescePhase.UNREAD, QuiesceReason.UPSTREAM_LOST);
+    builder.upstreamClosed = true;
+    builder.answeredEarly.clear();
+    builder.counters.recordAcksZeroLost(builder.acksZeroCount);
+    builder.acksZeroCount = 0;
+    builder.abandonUnanswered();
+    if (!builder.isIn(QuiescePhase.HALF_CLOSED, QuiescePhase.CLOSED)) {
+      builder.stopReading(QuiescePhase.READ_SUSPENDED, QuiesceReason.UPSTREAM_LOST);
     }
   }
 
-  private static void switchMade(QuiesceResultBuilder turn, boolean renewed) {
-    if (turn.phase != QuiescePhase.STILL) {
+  private static void onSwitchCompleted(QuiesceResultBuilder builder, boolean reconnected) {
+    if (builder.phase != QuiescePhase.SWITCHING) {
       return;
     }
-    if (renewed) {
-      turn.late.clear();
+    if (reconnected) {
+      builder.answeredEarly.clear();
     }
-    if (turn.terms.way().stays()) {
-      turn.switched();
+    if (builder.options.mode().keepsClientConnection()) {
+      builder.completeSwitch();
     } else {
-      turn.resumeReading();
-      QuiescePhaseRules.begin(turn);
+      builder.resumeReading();
+      QuiescePhaseRules.enterInitialPhase(builder);
     }
   }
 
   /** Falls back to throttling and closing, so that the client reconnects to the new generation. */
-  private static void switchFailed(QuiesceResultBuilder turn) {
-    if (turn.phase == QuiescePhase.STILL) {
-      turn.terms = turn.terms.by(Way.PAUSE_AND_CLOSE);
-      turn.resumeReading();
-      QuiescePhaseRules.begin(turn);
+  private static void onSwitchFailed(QuiesceResultBuilder builder) {
+    if (builder.phase == QuiescePhase.SWITCHING) {
+      builder.options = builder.options.withMode(QuiesceMode.THROTTLE_AND_CLOSE);
+      builder.resumeReading();
+      QuiescePhaseRules.enterInitialPhase(builder);
     }
   }
 }

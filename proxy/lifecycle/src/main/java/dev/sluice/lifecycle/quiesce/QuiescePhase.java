@@ -7,26 +7,26 @@ public enum QuiescePhase {
   /** Quiescing has not been requested. */
   OPEN,
   /** Waiting for the handshake and the first regular response. */
-  SHAKING_HANDS,
+  HANDSHAKING,
   /** Waiting for a response that supports throttling, or for the client to become idle. */
-  MARKED,
+  AWAITING_THROTTLE,
   /** The client is throttled. Requests that still arrive are forwarded. */
-  PAUSING,
+  THROTTLED,
   /**
    * The grace period has ended. New requests are handled according to their late request policy.
    */
-  REFUSING,
+  REJECTING,
   /**
    * Reads are suspended because the client ignores throttling or cannot be served. In-flight
    * requests complete.
    */
-  UNREAD,
+  READ_SUSPENDED,
   /** The switch is deferred by a pending group request or a share consumer. */
-  STAYING,
+  SWITCH_DEFERRED,
   /** Reads are suspended until in-flight requests complete and the switch can start. */
-  STILLING,
+  AWAITING_IN_FLIGHT,
   /** The switch is in progress, with no requests in flight. */
-  STILL,
+  SWITCHING,
   /** The connection uses the new generation. */
   SWITCHED,
   /** Output is shut down; waiting for the client's EOF. */

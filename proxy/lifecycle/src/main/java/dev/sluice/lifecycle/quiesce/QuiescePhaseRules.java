@@ -1,55 +1,56 @@
 package dev.sluice.lifecycle.quiesce;
 
-import dev.sluice.lifecycle.quiesce.ClientTraits.Courtesy;
+import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
 import dev.sluice.lifecycle.quiesce.PendingRequest.Stage;
-import dev.sluice.lifecycle.quiesce.QuiesceOptions.Way;
+import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
 import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
-import dev.sluice.lifecycle.quiesce.RequestSummary.WhenLate;
+import dev.sluice.lifecycle.quiesce.RequestSummary.LateRequestPolicy;
 
 /** Applies phase changes, due local responses and close conditions after each event. */
 final class QuiescePhaseRules {
 
   /** Keeps a window for closing between the wait for in-transit requests and the close margin. */
-  private static final long LEEWAY = QuiesceLimits.SILENCE.toNanos() / 2;
+  private static final long LEEWAY_NANOS = QuiesceLimits.QUIET_PERIOD.toNanos() / 2;
 
   private QuiescePhaseRules() {}
 
-  static void begin(QuiesceResultBuilder turn) {
-    if (turn.terms.way().stays()) {
-      if (mustStay(turn)) {
-        turn.enter(QuiescePhase.STAYING, QuiesceReason.STAYS_FOR_NOW);
+  static void enterInitialPhase(QuiesceResultBuilder builder) {
+    if (builder.options.mode().keepsClientConnection()) {
+      if (mustDeferSwitch(builder)) {
+        builder.enter(QuiescePhase.SWITCH_DEFERRED, QuiesceReason.SWITCH_DEFERRED);
       } else {
-        turn.stopReading(QuiescePhase.STILLING, QuiesceReason.STILLS);
+        builder.stopReading(QuiescePhase.AWAITING_IN_FLIGHT, QuiesceReason.AWAITING_IN_FLIGHT);
       }
-    } else if (!turn.greeted) {
-      turn.enter(QuiescePhase.SHAKING_HANDS, QuiesceReason.HANDSHAKE_FIRST);
-    } else if (turn.client.courtesy() == Courtesy.IGNORES) {
-      turn.stopReading(QuiescePhase.UNREAD, QuiesceReason.DOES_NOT_PAUSE);
+    } else if (!builder.established) {
+      builder.enter(QuiescePhase.HANDSHAKING, QuiesceReason.AWAITING_HANDSHAKE);
+    } else if (builder.client.throttleBehavior() == ThrottleBehavior.IGNORES) {
+      builder.stopReading(QuiescePhase.READ_SUSPENDED, QuiesceReason.THROTTLE_IGNORED);
     } else {
-      turn.enter(QuiescePhase.MARKED, QuiesceReason.MARKED);
+      builder.enter(QuiescePhase.AWAITING_THROTTLE, QuiesceReason.AWAITING_THROTTLE);
     }
   }
 
-  static void greet(QuiesceResultBuilder turn) {
-    if (turn.phase == QuiescePhase.SHAKING_HANDS) {
-      begin(turn);
+  static void onEstablished(QuiesceResultBuilder builder) {
+    if (builder.phase == QuiescePhase.HANDSHAKING) {
+      enterInitialPhase(builder);
     }
   }
 
-  static void follow(QuiesceResultBuilder turn) {
-    if (turn.phase == QuiescePhase.HALF_CLOSED) {
-      endHalfClosed(turn);
-    } else if (turn.phase != QuiescePhase.CLOSED && turn.phase != QuiescePhase.SWITCHED) {
-      changePhase(turn);
-      turn.head()
-          .filter(head -> !turn.isBeingRead(head))
-          .ifPresent(head -> answerInTurn(turn, head));
-      readOn(turn);
-      endIfQuiet(turn);
-      endIfOverdue(turn);
+  static void advance(QuiesceResultBuilder builder) {
+    if (builder.phase == QuiescePhase.HALF_CLOSED) {
+      maybeCloseHalfClosed(builder);
+    } else if (builder.phase != QuiescePhase.CLOSED && builder.phase != QuiescePhase.SWITCHED) {
+      maybeChangePhase(builder);
+      builder
+          .head()
+          .filter(head -> !builder.isBeingRead(head))
+          .ifPresent(head -> maybeRespondLocally(builder, head));
+      maybeResumeReading(builder);
+      maybeComplete(builder);
+      maybeForceClose(builder);
     }
-    if (turn.phase != QuiescePhase.CLOSED && turn.phase != QuiescePhase.SWITCHED) {
-      turn.ringAt(QuiesceDeadlines.next(turn));
+    if (builder.phase != QuiescePhase.CLOSED && builder.phase != QuiescePhase.SWITCHED) {
+      builder.scheduleTimer(QuiesceDeadlines.next(builder));
     }
   }
 
@@ -58,58 +59,66 @@ final class QuiescePhaseRules {
    * share consumer's upstream connection releases its acquired records; if that connection is kept,
    * a gap between requests is enough.
    */
-  private static boolean mustStay(QuiesceResultBuilder turn) {
-    boolean sharing =
-        turn.client.sharing() && (turn.terms.way() == Way.IN_PLACE || !turn.inFlight.isEmpty());
-    return sharing
-        || turn.inFlight.stream()
+  private static boolean mustDeferSwitch(QuiesceResultBuilder builder) {
+    boolean shareConsumer =
+        builder.client.shareConsumer()
+            && (builder.options.mode() == QuiesceMode.SWITCH_AND_RECONNECT
+                || !builder.inFlight.isEmpty());
+    return shareConsumer
+        || builder.inFlight.stream()
             .anyMatch(
-                each ->
-                    each.request().kind() == Kind.GROUP_WAIT && each.stage() == Stage.FORWARDED);
+                pending ->
+                    pending.request().kind() == Kind.GROUP_WAIT
+                        && pending.stage() == Stage.FORWARDED);
   }
 
   /**
    * Returns whether a deferred switch turns into a close. On a retained upstream connection, an
    * outstanding response would block the client's later requests.
    */
-  private static boolean hasToEnd(QuiesceResultBuilder turn) {
-    return turn.client.sharing() || turn.terms.way() == Way.BETWEEN;
+  private static boolean mustCloseAfterGrace(QuiesceResultBuilder builder) {
+    return builder.client.shareConsumer()
+        || builder.options.mode() == QuiesceMode.SWITCH_KEEP_UPSTREAM;
   }
 
-  private static void changePhase(QuiesceResultBuilder turn) {
-    boolean graceIsOver = turn.isPast(turn.terms.grace());
-    if (turn.phase == QuiescePhase.STAYING) {
-      if (!mustStay(turn)) {
-        begin(turn);
-      } else if (graceIsOver && hasToEnd(turn)) {
-        turn.terms = turn.terms.lastPart();
-        begin(turn);
+  private static void maybeChangePhase(QuiesceResultBuilder builder) {
+    boolean graceExpired = builder.isPast(builder.options.graceDeadline());
+    if (builder.phase == QuiescePhase.SWITCH_DEFERRED) {
+      if (!mustDeferSwitch(builder)) {
+        enterInitialPhase(builder);
+      } else if (graceExpired && mustCloseAfterGrace(builder)) {
+        builder.options = builder.options.forFinalPeriod();
+        enterInitialPhase(builder);
       }
-    } else if (turn.isIn(QuiescePhase.SHAKING_HANDS, QuiescePhase.MARKED, QuiescePhase.PAUSING)
-        && graceIsOver) {
-      turn.enter(QuiescePhase.REFUSING, QuiesceReason.GRACE_PASSED);
-    } else if (turn.phase == QuiescePhase.MARKED && turn.pause.left(turn.at) > 0) {
-      turn.enter(QuiescePhase.PAUSING, QuiesceReason.STAMPED);
-    } else if (turn.phase == QuiescePhase.PAUSING && turn.pause.left(turn.at) == 0) {
-      turn.enter(QuiescePhase.MARKED, QuiesceReason.MARKED);
+    } else if (builder.isIn(
+            QuiescePhase.HANDSHAKING, QuiescePhase.AWAITING_THROTTLE, QuiescePhase.THROTTLED)
+        && graceExpired) {
+      builder.enter(QuiescePhase.REJECTING, QuiesceReason.GRACE_EXPIRED);
+    } else if (builder.phase == QuiescePhase.AWAITING_THROTTLE
+        && builder.throttle.remainingNanos(builder.now) > 0) {
+      builder.enter(QuiescePhase.THROTTLED, QuiesceReason.THROTTLED);
+    } else if (builder.phase == QuiescePhase.THROTTLED
+        && builder.throttle.remainingNanos(builder.now) == 0) {
+      builder.enter(QuiescePhase.AWAITING_THROTTLE, QuiesceReason.AWAITING_THROTTLE);
     }
   }
 
-  private static void answerInTurn(QuiesceResultBuilder turn, PendingRequest head) {
-    if (head.stage() == Stage.HELD && turn.isPast(head.answerAt())) {
-      answer(turn, head);
-    } else if (head.stage() == Stage.FORWARDED && endsEarly(turn, head)) {
-      turn.late.add(head);
-      answer(turn, head);
+  private static void maybeRespondLocally(QuiesceResultBuilder builder, PendingRequest head) {
+    if (head.stage() == Stage.HELD && builder.isPast(head.respondAt())) {
+      respondLocally(builder, head);
+    } else if (head.stage() == Stage.FORWARDED && shouldRespondEarly(builder, head)) {
+      builder.answeredEarly.add(head);
+      respondLocally(builder, head);
     }
   }
 
   /** Resumes a request that was deferred behind held requests. */
-  private static void readOn(QuiesceResultBuilder turn) {
-    if (!(turn.parked instanceof DeferredRequest.Nothing)
-        && !turn.has(Stage.HELD)
-        && !turn.isIn(QuiescePhase.STILLING, QuiescePhase.STILL, QuiescePhase.UNREAD)) {
-      turn.resumeReading();
+  private static void maybeResumeReading(QuiesceResultBuilder builder) {
+    if (!(builder.deferred instanceof DeferredRequest.None)
+        && !builder.hasRequestIn(Stage.HELD)
+        && !builder.isIn(
+            QuiescePhase.AWAITING_IN_FLIGHT, QuiescePhase.SWITCHING, QuiescePhase.READ_SUSPENDED)) {
+      builder.resumeReading();
     }
   }
 
@@ -117,64 +126,67 @@ final class QuiescePhaseRules {
    * Returns whether an early response is due for the request being read. It is sent on the next
    * timer event so that the runtime can register the request first.
    */
-  static boolean answersAtOnce(QuiesceResultBuilder turn, PendingRequest head) {
-    return turn.isBeingRead(head) && head.stage() == Stage.FORWARDED && endsEarly(turn, head);
+  static boolean needsImmediateTimer(QuiesceResultBuilder builder, PendingRequest head) {
+    return builder.isBeingRead(head)
+        && head.stage() == Stage.FORWARDED
+        && shouldRespondEarly(builder, head);
   }
 
-  private static boolean endsEarly(QuiesceResultBuilder turn, PendingRequest head) {
-    if (head.request().whenLate() != WhenLate.ANSWERED) {
+  private static boolean shouldRespondEarly(QuiesceResultBuilder builder, PendingRequest head) {
+    if (head.request().latePolicy() != LateRequestPolicy.RESPOND_LOCALLY) {
       return false;
     }
     return switch (head.request().kind()) {
-      case POLL ->
-          !turn.isIn(QuiescePhase.STAYING)
-              && (turn.isPast(pollsEndBy(turn)) || head.outlasts(pollsEndBy(turn)));
-      case GROUP_WAIT -> turn.isPast(turn.terms.grace());
-      case ORDINARY, SHARE_POLL, SHARING, HANDSHAKE -> false;
+      case FETCH ->
+          !builder.isIn(QuiescePhase.SWITCH_DEFERRED)
+              && (builder.isPast(fetchDeadline(builder))
+                  || head.mayWaitBeyond(fetchDeadline(builder)));
+      case GROUP_WAIT -> builder.isPast(builder.options.graceDeadline());
+      case ORDINARY, SHARE_FETCH, SHARE_GROUP, HANDSHAKE -> false;
     };
   }
 
   /** Returns when a fetch must complete. The limit is short while reads are suspended. */
-  static long pollsEndBy(QuiesceResultBuilder turn) {
-    return turn.isIn(QuiescePhase.STILLING, QuiescePhase.UNREAD)
-        ? turn.phaseSince() + QuiesceLimits.IN_PLACE_BUDGET.toNanos()
-        : turn.terms.pollsEndBy();
+  static long fetchDeadline(QuiesceResultBuilder builder) {
+    return builder.isIn(QuiescePhase.AWAITING_IN_FLIGHT, QuiescePhase.READ_SUSPENDED)
+        ? builder.phaseSince() + QuiesceLimits.SUSPENDED_FETCH_TIMEOUT.toNanos()
+        : builder.options.fetchDeadline();
   }
 
-  private static void answer(QuiesceResultBuilder turn, PendingRequest head) {
+  private static void respondLocally(QuiesceResultBuilder builder, PendingRequest head) {
     var request = head.request();
-    turn.advance(head, Stage.ANSWERING);
-    boolean asks =
-        request.carriesThrottle()
-            && turn.terms.way() == Way.PAUSE_AND_CLOSE
-            && (request.isPoll() || turn.needsPause());
-    long throttle = asks ? turn.pauseLength() : 0;
-    if (asks) {
-      turn.pause = new ThrottleState.Asked(request.number(), throttle);
-      turn.tally.stamp();
+    builder.setStage(head, Stage.RESPONDING);
+    boolean shouldThrottle =
+        request.supportsThrottle()
+            && builder.options.mode() == QuiesceMode.THROTTLE_AND_CLOSE
+            && (request.isFetch() || builder.needsThrottle());
+    long throttleNanos = shouldThrottle ? builder.throttleNanos() : 0;
+    if (shouldThrottle) {
+      builder.throttle = new ThrottleState.Pending(request.sequence(), throttleNanos);
+      builder.counters.recordThrottledResponse();
     }
-    if (request.isPoll()) {
-      turn.tally.earlyAnswer();
+    if (request.isFetch()) {
+      builder.counters.recordEarlyResponse();
     } else {
-      turn.tally.refused(request);
+      builder.counters.recordRejected(request);
     }
-    turn.act(
-        request.isPoll() ? QuiesceReason.ENDS_POLL : QuiesceReason.REFUSES,
-        new QuiesceAction.Answer(request.number(), throttle));
+    builder.addAction(
+        request.isFetch() ? QuiesceReason.EARLY_FETCH_RESPONSE : QuiesceReason.REJECTED,
+        new QuiesceAction.RespondLocally(request.sequence(), throttleNanos));
   }
 
-  private static void endIfQuiet(QuiesceResultBuilder turn) {
-    if (!turn.isEmpty()) {
-      endAmongOneWays(turn);
+  private static void maybeComplete(QuiesceResultBuilder builder) {
+    if (!builder.isEmpty()) {
+      maybeHalfCloseAcksZeroClient(builder);
       return;
     }
-    if (turn.clientEnded) {
-      turn.countUnanswered();
-      turn.close(QuiesceOutcome.CLIENT_LEFT, QuiesceReason.CLIENT_LEFT);
-    } else if (turn.upstreamEnded) {
-      turn.finish(QuiesceOutcome.UPSTREAM_LOST, QuiesceReason.UPSTREAM_LOST);
-    } else if (turn.whole) {
-      endWhole(turn);
+    if (builder.clientInputClosed) {
+      builder.recordUnanswered();
+      builder.close(QuiesceOutcome.CLIENT_LEFT, QuiesceReason.CLIENT_CLOSED);
+    } else if (builder.upstreamClosed) {
+      builder.halfClose(QuiesceOutcome.UPSTREAM_LOST, QuiesceReason.UPSTREAM_LOST);
+    } else if (builder.atFrameBoundary) {
+      maybeCompleteAtFrameBoundary(builder);
     }
   }
 
@@ -182,63 +194,68 @@ final class QuiescePhaseRules {
    * Half-closes a client that sends {@code acks=0} requests continuously, and so is never idle and
    * cannot be throttled. This is safe because such requests are still forwarded afterwards.
    */
-  private static void endAmongOneWays(QuiesceResultBuilder turn) {
-    if (!turn.inFlight.isEmpty() || turn.clientEnded || turn.upstreamEnded) {
+  private static void maybeHalfCloseAcksZeroClient(QuiesceResultBuilder builder) {
+    if (!builder.inFlight.isEmpty() || builder.clientInputClosed || builder.upstreamClosed) {
       return;
     }
-    if (cannotBeAsked(turn)) {
-      turn.finish(QuiesceOutcome.QUIESCED, QuiesceReason.CANNOT_BE_ASKED);
-    } else if (turn.phase == QuiescePhase.REFUSING) {
-      turn.finish(refusedOrNot(turn), QuiesceReason.EMPTY);
+    if (isThrottleWaitExpired(builder)) {
+      builder.halfClose(QuiesceOutcome.QUIESCED, QuiesceReason.THROTTLE_WAIT_EXPIRED);
+    } else if (builder.phase == QuiescePhase.REJECTING) {
+      builder.halfClose(quiescedOutcome(builder), QuiesceReason.NOTHING_IN_FLIGHT);
     }
   }
 
-  private static boolean cannotBeAsked(QuiesceResultBuilder turn) {
-    return turn.phase == QuiescePhase.MARKED && turn.isPast(patienceEndsAt(turn));
+  private static boolean isThrottleWaitExpired(QuiesceResultBuilder builder) {
+    return builder.phase == QuiescePhase.AWAITING_THROTTLE
+        && builder.isPast(throttleWaitDeadline(builder));
   }
 
   /** Returns when to stop waiting for a response that supports throttling. */
-  static long patienceEndsAt(QuiesceResultBuilder turn) {
-    return turn.phaseSince() + patience(turn);
+  static long throttleWaitDeadline(QuiesceResultBuilder builder) {
+    return builder.phaseSince() + idleTimeoutNanos(builder);
   }
 
-  private static long patience(QuiesceResultBuilder turn) {
-    return QuiesceLimits.PATIENCE_IN_PAUSES * turn.pauseLength();
+  private static long idleTimeoutNanos(QuiesceResultBuilder builder) {
+    return QuiesceLimits.IDLE_THROTTLE_PERIODS * builder.throttleNanos();
   }
 
-  private static void endWhole(QuiesceResultBuilder turn) {
-    switch (turn.phase) {
-      case STILLING ->
-          turn.enter(QuiescePhase.STILL, QuiesceReason.STILL, new QuiesceAction.Switch());
-      case UNREAD -> turn.finish(QuiesceOutcome.CLOSED_UNREAD, QuiesceReason.EMPTY);
-      case SHAKING_HANDS, MARKED -> {
-        if (turn.isPast(idleAt(turn))) {
-          turn.finish(QuiesceOutcome.QUIESCED, QuiesceReason.IDLE);
-        } else if (cannotBeAsked(turn)) {
-          turn.finish(QuiesceOutcome.QUIESCED, QuiesceReason.CANNOT_BE_ASKED);
+  private static void maybeCompleteAtFrameBoundary(QuiesceResultBuilder builder) {
+    switch (builder.phase) {
+      case AWAITING_IN_FLIGHT ->
+          builder.enter(
+              QuiescePhase.SWITCHING, QuiesceReason.READY_TO_SWITCH, new QuiesceAction.Switch());
+      case READ_SUSPENDED ->
+          builder.halfClose(QuiesceOutcome.CLOSED_UNREAD, QuiesceReason.NOTHING_IN_FLIGHT);
+      case HANDSHAKING, AWAITING_THROTTLE -> {
+        if (builder.isPast(idleAt(builder))) {
+          builder.halfClose(QuiesceOutcome.QUIESCED, QuiesceReason.IDLE);
+        } else if (isThrottleWaitExpired(builder)) {
+          builder.halfClose(QuiesceOutcome.QUIESCED, QuiesceReason.THROTTLE_WAIT_EXPIRED);
         }
       }
-      case PAUSING -> endInPause(turn);
-      case REFUSING -> {
-        if (pausesWell(turn)) {
-          endInPause(turn);
+      case THROTTLED -> maybeHalfCloseWhileThrottled(builder);
+      case REJECTING -> {
+        if (isHonoringThrottle(builder)) {
+          maybeHalfCloseWhileThrottled(builder);
         } else {
-          turn.finish(refusedOrNot(turn), QuiesceReason.EMPTY);
+          builder.halfClose(quiescedOutcome(builder), QuiesceReason.NOTHING_IN_FLIGHT);
         }
       }
-      case OPEN, STAYING, STILL, SWITCHED, HALF_CLOSED, CLOSED -> {}
+      case OPEN, SWITCH_DEFERRED, SWITCHING, SWITCHED, HALF_CLOSED, CLOSED -> {}
     }
   }
 
-  private static QuiesceOutcome refusedOrNot(QuiesceResultBuilder turn) {
-    return turn.tally.hasRefused() ? QuiesceOutcome.REFUSED_THEN_QUIESCED : QuiesceOutcome.QUIESCED;
+  private static QuiesceOutcome quiescedOutcome(QuiesceResultBuilder builder) {
+    return builder.counters.hasRejected()
+        ? QuiesceOutcome.REFUSED_THEN_QUIESCED
+        : QuiesceOutcome.QUIESCED;
   }
 
-  private static void endInPause(QuiesceResultBuilder turn) {
-    if (turn.pause instanceof ThrottleState.Running(_, long until)
-        && turn.isPast(silentAt(turn))
-        && until - turn.at >= QuiesceLimits.CLOSE_MARGIN.toNanos()) {
-      turn.finish(refusedOrNot(turn), QuiesceReason.SILENT);
+  private static void maybeHalfCloseWhileThrottled(QuiesceResultBuilder builder) {
+    if (builder.throttle instanceof ThrottleState.Active(_, long until)
+        && builder.isPast(earliestCloseAt(builder))
+        && until - builder.now >= QuiesceLimits.CLOSE_MARGIN.toNanos()) {
+      builder.halfClose(quiescedOutcome(builder), QuiesceReason.QUIET_PERIOD_ELAPSED);
     }
   }
 
@@ -246,10 +263,10 @@ final class QuiescePhaseRules {
    * Returns whether the client has sent nothing since it saw the throttle. Only such clients are
    * waited for after the grace period.
    */
-  static boolean pausesWell(QuiesceResultBuilder turn) {
-    return turn.pause instanceof ThrottleState.Running(long since, long until)
-        && until - turn.at >= QuiesceLimits.CLOSE_MARGIN.toNanos()
-        && turn.readAt - since <= turn.client.stragglers();
+  static boolean isHonoringThrottle(QuiesceResultBuilder builder) {
+    return builder.throttle instanceof ThrottleState.Active(long since, long until)
+        && until - builder.now >= QuiesceLimits.CLOSE_MARGIN.toNanos()
+        && builder.lastReadAt - since <= builder.client.inTransitNanos();
   }
 
   /**
@@ -258,57 +275,58 @@ final class QuiescePhaseRules {
    * <p>A busy client sees both the throttle and the EOF late, so waiting until the middle of the
    * throttle period gives it equal time for each.
    */
-  static long silentAt(QuiesceResultBuilder turn) {
-    long silent = turn.readAt + QuiesceLimits.SILENCE.toNanos();
-    if (!(turn.pause instanceof ThrottleState.Running(long since, long until))) {
-      return silent;
+  static long earliestCloseAt(QuiesceResultBuilder builder) {
+    long quietAt = builder.lastReadAt + QuiesceLimits.QUIET_PERIOD.toNanos();
+    if (!(builder.throttle instanceof ThrottleState.Active(long since, long until))) {
+      return quietAt;
     }
-    long most = until - since - QuiesceLimits.CLOSE_MARGIN.toNanos() - LEEWAY;
-    long late = Math.max(turn.client.stragglers(), (until - since) / 2);
-    long arrived = since + Math.min(late, most);
-    return arrived - silent > 0 ? arrived : silent;
+    long maxDelay = until - since - QuiesceLimits.CLOSE_MARGIN.toNanos() - LEEWAY_NANOS;
+    long delay = Math.max(builder.client.inTransitNanos(), (until - since) / 2);
+    long arrivedBy = since + Math.min(delay, maxDelay);
+    return arrivedBy - quietAt > 0 ? arrivedBy : quietAt;
   }
 
   /**
    * Returns when the connection becomes idle. Time spent throttled does not count, because the
    * client sends again right afterwards.
    */
-  static long idleAt(QuiesceResultBuilder turn) {
-    if (turn.phase == QuiescePhase.SHAKING_HANDS) {
-      return turn.movedAt + QuiesceLimits.HANDSHAKE_PATIENCE.toNanos();
+  static long idleAt(QuiesceResultBuilder builder) {
+    if (builder.phase == QuiescePhase.HANDSHAKING) {
+      return builder.lastActivityAt + QuiesceLimits.HANDSHAKE_IDLE_TIMEOUT.toNanos();
     }
-    long since = turn.movedAt;
-    if (turn.pause instanceof ThrottleState.Running(_, long until)) {
-      long awake = until + turn.client.stragglers();
-      since = awake - since > 0 ? awake : since;
+    long since = builder.lastActivityAt;
+    if (builder.throttle instanceof ThrottleState.Active(_, long until)) {
+      long resumesAt = until + builder.client.inTransitNanos();
+      since = resumesAt - since > 0 ? resumesAt : since;
     }
-    return since + patience(turn);
+    return since + idleTimeoutNanos(builder);
   }
 
-  private static void endIfOverdue(QuiesceResultBuilder turn) {
-    if (!turn.isPast(turn.terms.deadline())
-        || turn.isIn(QuiescePhase.HALF_CLOSED, QuiescePhase.CLOSED, QuiescePhase.SWITCHED)) {
+  private static void maybeForceClose(QuiesceResultBuilder builder) {
+    if (!builder.isPast(builder.options.deadline())
+        || builder.isIn(QuiescePhase.HALF_CLOSED, QuiescePhase.CLOSED, QuiescePhase.SWITCHED)) {
       return;
     }
-    boolean cuts =
-        !turn.inFlight.isEmpty()
-            || turn.oneWays > 0
-            || !turn.whole
-            || !(turn.parked instanceof DeferredRequest.Nothing);
-    turn.countLeft();
-    turn.close(
-        cuts ? QuiesceOutcome.FORCED : QuiesceOutcome.CLOSED_UNREAD, QuiesceReason.DEADLINE_PASSED);
+    boolean losesRequests =
+        !builder.inFlight.isEmpty()
+            || builder.acksZeroCount > 0
+            || !builder.atFrameBoundary
+            || !(builder.deferred instanceof DeferredRequest.None);
+    builder.recordLosses();
+    builder.close(
+        losesRequests ? QuiesceOutcome.FORCED : QuiesceOutcome.CLOSED_UNREAD,
+        QuiesceReason.DEADLINE_PASSED);
   }
 
-  private static void endHalfClosed(QuiesceResultBuilder turn) {
-    if (turn.clientEnded && turn.oneWays == 0) {
-      turn.close(QuiesceOutcome.QUIESCED, QuiesceReason.ENDS_MET);
-    } else if (turn.isPast(turn.terms.deadline())) {
-      turn.tally.oneWaysLost(turn.oneWays);
-      turn.close(QuiesceOutcome.FORCED, QuiesceReason.DEADLINE_PASSED);
-    } else if (turn.isPast(turn.phaseSince() + QuiesceLimits.LINGER.toNanos())) {
-      turn.tally.oneWaysLost(turn.oneWays);
-      turn.close(QuiesceOutcome.FORCED, QuiesceReason.LINGERED);
+  private static void maybeCloseHalfClosed(QuiesceResultBuilder builder) {
+    if (builder.clientInputClosed && builder.acksZeroCount == 0) {
+      builder.close(QuiesceOutcome.QUIESCED, QuiesceReason.BOTH_SIDES_CLOSED);
+    } else if (builder.isPast(builder.options.deadline())) {
+      builder.counters.recordAcksZeroLost(builder.acksZeroCount);
+      builder.close(QuiesceOutcome.FORCED, QuiesceReason.DEADLINE_PASSED);
+    } else if (builder.isPast(builder.phaseSince() + QuiesceLimits.HALF_CLOSE_TIMEOUT.toNanos())) {
+      builder.counters.recordAcksZeroLost(builder.acksZeroCount);
+      builder.close(QuiesceOutcome.FORCED, QuiesceReason.HALF_CLOSE_TIMED_OUT);
     }
   }
 }

@@ -10,36 +10,36 @@ import java.util.TreeMap;
  * Statistics from quiescing one or more connections.
  *
  * @param outcomes the number of connections by outcome
- * @param stamps responses in which the proxy set a throttle time
- * @param earlyAnswers fetch requests answered locally
- * @param lateAnswersDropped broker responses dropped after a local response
- * @param refused rejected requests by API
+ * @param throttledResponses responses in which the proxy set a throttle time
+ * @param earlyResponses fetch requests answered locally
+ * @param lateResponsesDropped broker responses dropped after a local response
+ * @param rejected rejected requests by API
  * @param unanswered requests that were read but got no response, by API
- * @param oneWaysLost {@code acks=0} requests that were read but did not reach the broker
- * @param endedWithinRequest connections closed with a partially read request
- * @param reconnectWaitsRanOut how often the drain moved on before a client had reconnected
- * @param longest the longest time a connection took to quiesce
+ * @param acksZeroRequestsLost {@code acks=0} requests that were read but did not reach the broker
+ * @param partialRequests connections closed with a partially read request
+ * @param reconnectTimeouts how often the drain moved on before a client had reconnected
+ * @param maxDuration the longest time a connection took to quiesce
  */
 public record QuiesceReport(
     SortedMap<QuiesceOutcome, Integer> outcomes,
-    int stamps,
-    int earlyAnswers,
-    int lateAnswersDropped,
-    SortedMap<String, Integer> refused,
+    int throttledResponses,
+    int earlyResponses,
+    int lateResponsesDropped,
+    SortedMap<String, Integer> rejected,
     SortedMap<String, Integer> unanswered,
-    int oneWaysLost,
-    int endedWithinRequest,
-    int reconnectWaitsRanOut,
-    Duration longest) {
+    int acksZeroRequestsLost,
+    int partialRequests,
+    int reconnectTimeouts,
+    Duration maxDuration) {
 
   /** The report for no connections. */
-  public static final QuiesceReport NONE =
+  public static final QuiesceReport EMPTY =
       new QuiesceReport(
           new TreeMap<>(), 0, 0, 0, new TreeMap<>(), new TreeMap<>(), 0, 0, 0, Duration.ZERO);
 
   public QuiesceReport {
     outcomes = Collections.unmodifiableSortedMap(new TreeMap<>(outcomes));
-    refused = Collections.unmodifiableSortedMap(new TreeMap<>(refused));
+    rejected = Collections.unmodifiableSortedMap(new TreeMap<>(rejected));
     unanswered = Collections.unmodifiableSortedMap(new TreeMap<>(unanswered));
   }
 
@@ -47,22 +47,22 @@ public record QuiesceReport(
   public QuiesceReport plus(QuiesceReport other) {
     return new QuiesceReport(
         sum(outcomes, other.outcomes),
-        stamps + other.stamps,
-        earlyAnswers + other.earlyAnswers,
-        lateAnswersDropped + other.lateAnswersDropped,
-        sum(refused, other.refused),
+        throttledResponses + other.throttledResponses,
+        earlyResponses + other.earlyResponses,
+        lateResponsesDropped + other.lateResponsesDropped,
+        sum(rejected, other.rejected),
         sum(unanswered, other.unanswered),
-        oneWaysLost + other.oneWaysLost,
-        endedWithinRequest + other.endedWithinRequest,
-        reconnectWaitsRanOut + other.reconnectWaitsRanOut,
-        longest.compareTo(other.longest) >= 0 ? longest : other.longest);
+        acksZeroRequestsLost + other.acksZeroRequestsLost,
+        partialRequests + other.partialRequests,
+        reconnectTimeouts + other.reconnectTimeouts,
+        maxDuration.compareTo(other.maxDuration) >= 0 ? maxDuration : other.maxDuration);
   }
 
   /** Adds the reconnect timeouts counted by {@link DrainOrder}. */
-  public QuiesceReport withReconnectWaitsRanOut(int more) {
+  public QuiesceReport plusReconnectTimeouts(int count) {
     return plus(
         new QuiesceReport(
-            NONE.outcomes, 0, 0, 0, NONE.refused, NONE.unanswered, 0, 0, more, Duration.ZERO));
+            EMPTY.outcomes, 0, 0, 0, EMPTY.rejected, EMPTY.unanswered, 0, 0, count, Duration.ZERO));
   }
 
   /** Returns the number of connections with the given outcome. */
@@ -71,8 +71,8 @@ public record QuiesceReport(
   }
 
   /** Returns the number of unanswered requests plus lost {@code acks=0} requests. */
-  public int noticed() {
-    return total(unanswered) + oneWaysLost;
+  public int lostRequests() {
+    return total(unanswered) + acksZeroRequestsLost;
   }
 
   private static int total(Map<String, Integer> counts) {
@@ -80,9 +80,9 @@ public record QuiesceReport(
   }
 
   private static <K extends Comparable<K>> SortedMap<K, Integer> sum(
-      Map<K, Integer> some, Map<K, Integer> more) {
-    var both = new TreeMap<>(some);
-    more.forEach((key, count) -> both.merge(key, count, Integer::sum));
-    return both;
+      Map<K, Integer> first, Map<K, Integer> second) {
+    var merged = new TreeMap<>(first);
+    second.forEach((key, count) -> merged.merge(key, count, Integer::sum));
+    return merged;
   }
 }

@@ -2,7 +2,7 @@ package dev.sluice.lifecycle.quiesce;
 
 import dev.sluice.lifecycle.quiesce.PendingRequest.Stage;
 import dev.sluice.lifecycle.quiesce.QuiesceState.Closed;
-import dev.sluice.lifecycle.quiesce.QuiesceState.Quieting;
+import dev.sluice.lifecycle.quiesce.QuiesceState.Quiescing;
 import dev.sluice.lifecycle.quiesce.QuiesceState.Switched;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,209 +12,219 @@ import java.util.OptionalLong;
 
 /**
  * A mutable copy of the state that collects changes and actions during one call to {@link
- * QuiesceStateMachine#on}.
+ * QuiesceStateMachine#handle}.
  */
 final class QuiesceResultBuilder {
 
-  final long at;
-  final long markedAt;
+  final long now;
+  final long startedAt;
   final List<PendingRequest> inFlight;
-  final List<PendingRequest> late;
+  final List<PendingRequest> answeredEarly;
   final List<QuiesceAction> actions = new ArrayList<>();
-  final QuiesceCounters tally;
+  final QuiesceCounters counters;
 
   QuiescePhase phase;
-  QuiesceOptions terms;
+  QuiesceOptions options;
   ClientTraits client;
-  ThrottleState pause;
-  DeferredRequest parked;
-  int oneWays;
-  boolean whole;
-  boolean greeted;
-  boolean clientEnded;
-  boolean upstreamEnded;
-  long readAt;
-  long movedAt;
+  ThrottleState throttle;
+  DeferredRequest deferred;
+  int acksZeroCount;
+  boolean atFrameBoundary;
+  boolean established;
+  boolean clientInputClosed;
+  boolean upstreamClosed;
+  long lastReadAt;
+  long lastActivityAt;
 
   private long phaseSince;
-  private long ringAt;
-  private OptionalLong beingRead = OptionalLong.empty();
+  private long timerAt;
+  private OptionalLong currentSequence = OptionalLong.empty();
   private Optional<QuiesceOutcome> outcome;
-  private QuiesceReason because = QuiesceReason.NOTED;
+  private QuiesceReason reason = QuiesceReason.EVENT_RECORDED;
 
-  QuiesceResultBuilder(Quieting now, long at) {
-    this.at = at;
-    markedAt = now.markedAt();
-    inFlight = new ArrayList<>(now.inFlight());
-    late = new ArrayList<>(now.late());
-    phase = now.phase();
-    terms = now.terms();
-    client = now.client();
-    pause = now.pause();
-    parked = now.parked();
-    oneWays = now.oneWays();
-    whole = now.whole();
-    greeted = now.greeted();
-    clientEnded = now.clientEnded();
-    upstreamEnded = now.upstreamEnded();
-    readAt = now.readAt();
-    movedAt = now.movedAt();
-    phaseSince = now.phaseSince();
-    ringAt = now.ringAt();
-    outcome = now.outcome();
-    tally = new QuiesceCounters(now.report());
+  QuiesceResultBuilder(Quiescing state, long now) {
+    this.now = now;
+    startedAt = state.startedAt();
+    inFlight = new ArrayList<>(state.inFlight());
+    answeredEarly = new ArrayList<>(state.answeredEarly());
+    phase = state.phase();
+    options = state.options();
+    client = state.client();
+    throttle = state.throttle();
+    deferred = state.deferred();
+    acksZeroCount = state.acksZeroCount();
+    atFrameBoundary = state.atFrameBoundary();
+    established = state.established();
+    clientInputClosed = state.clientInputClosed();
+    upstreamClosed = state.upstreamClosed();
+    lastReadAt = state.lastReadAt();
+    lastActivityAt = state.lastActivityAt();
+    phaseSince = state.phaseSince();
+    timerAt = state.timerAt();
+    outcome = state.outcome();
+    counters = new QuiesceCounters(state.report());
   }
 
-  QuiesceResultBuilder(QuiesceEvent.Marked marked, List<PendingRequest> late) {
-    at = marked.at();
-    markedAt = at;
-    inFlight = new ArrayList<>(marked.inFlight());
-    this.late = new ArrayList<>(late);
+  QuiesceResultBuilder(
+      QuiesceEvent.QuiesceRequested requested, List<PendingRequest> answeredEarly) {
+    now = requested.at();
+    startedAt = now;
+    inFlight = new ArrayList<>(requested.inFlight());
+    this.answeredEarly = new ArrayList<>(answeredEarly);
     phase = QuiescePhase.OPEN;
-    terms = marked.terms();
-    client = marked.client();
-    pause = new ThrottleState.None();
-    parked = new DeferredRequest.Nothing();
-    oneWays = marked.oneWays();
-    whole = marked.whole();
-    greeted = marked.greeted();
-    readAt = marked.movedAt();
-    movedAt = marked.movedAt();
-    phaseSince = at;
-    ringAt = at;
+    options = requested.options();
+    client = requested.client();
+    throttle = new ThrottleState.None();
+    deferred = new DeferredRequest.None();
+    acksZeroCount = requested.acksZeroCount();
+    atFrameBoundary = requested.atFrameBoundary();
+    established = requested.established();
+    lastReadAt = requested.lastActivityAt();
+    lastActivityAt = requested.lastActivityAt();
+    phaseSince = now;
+    timerAt = now;
     outcome = Optional.empty();
-    tally = new QuiesceCounters(QuiesceReport.NONE);
+    counters = new QuiesceCounters(QuiesceReport.EMPTY);
   }
 
   boolean isPast(long time) {
-    return at - time >= 0;
+    return now - time >= 0;
   }
 
-  boolean isIn(QuiescePhase one, QuiescePhase... others) {
-    return phase == one || List.of(others).contains(phase);
+  boolean isIn(QuiescePhase first, QuiescePhase... others) {
+    return phase == first || List.of(others).contains(phase);
   }
 
   long phaseSince() {
     return phaseSince;
   }
 
-  long pauseLength() {
-    return client.pause(terms);
+  long throttleNanos() {
+    return client.throttleNanos(options);
   }
 
   /** Returns whether the throttle must be set or renewed. */
-  boolean needsPause() {
-    return pause.left(at) < pauseLength() / 2;
+  boolean needsThrottle() {
+    return throttle.remainingNanos(now) < throttleNanos() / 2;
   }
 
   /** Returns whether no in-flight request can still complete. */
   boolean isEmpty() {
-    return oneWays == 0 && inFlight.stream().allMatch(each -> each.stage() == Stage.ABANDONED);
+    return acksZeroCount == 0
+        && inFlight.stream().allMatch(pending -> pending.stage() == Stage.ABANDONED);
   }
 
   /** Returns the request whose response is due next. */
   Optional<PendingRequest> head() {
-    return inFlight.stream().filter(each -> each.stage() != Stage.ANSWERED).findFirst();
+    return inFlight.stream()
+        .filter(pending -> pending.stage() != Stage.RESPONSE_QUEUED)
+        .findFirst();
   }
 
   /** Returns whether the current event reports this request. */
   boolean isBeingRead(PendingRequest entry) {
-    return beingRead.isPresent() && beingRead.getAsLong() == entry.request().number();
+    return currentSequence.isPresent() && currentSequence.getAsLong() == entry.request().sequence();
   }
 
-  boolean has(Stage stage) {
-    return inFlight.stream().anyMatch(each -> each.stage() == stage);
+  boolean hasRequestIn(Stage stage) {
+    return inFlight.stream().anyMatch(pending -> pending.stage() == stage);
   }
 
-  Optional<PendingRequest> find(long number) {
-    return inFlight.stream().filter(each -> each.request().number() == number).findFirst();
+  Optional<PendingRequest> find(long sequence) {
+    return inFlight.stream()
+        .filter(pending -> pending.request().sequence() == sequence)
+        .findFirst();
   }
 
-  void reads(RequestSummary request) {
-    beingRead = OptionalLong.of(request.number());
+  void setCurrentRequest(RequestSummary request) {
+    currentSequence = OptionalLong.of(request.sequence());
   }
 
-  void note(QuiesceReason why) {
-    because = why;
+  void setReason(QuiesceReason reason) {
+    this.reason = reason;
   }
 
-  void act(QuiesceReason why, QuiesceAction action) {
-    because = why;
+  void addAction(QuiesceReason reason, QuiesceAction action) {
+    this.reason = reason;
     actions.add(action);
   }
 
-  void enter(QuiescePhase next, QuiesceReason why) {
+  void enter(QuiescePhase next, QuiesceReason reason) {
     phase = next;
-    phaseSince = at;
-    because = why;
+    phaseSince = now;
+    this.reason = reason;
   }
 
-  void enter(QuiescePhase next, QuiesceReason why, QuiesceAction action) {
-    enter(next, why);
+  void enter(QuiescePhase next, QuiesceReason reason, QuiesceAction action) {
+    enter(next, reason);
     actions.add(action);
   }
 
-  void stopReading(QuiescePhase next, QuiesceReason why) {
-    enter(next, why, new QuiesceAction.StopReading());
+  void stopReading(QuiescePhase next, QuiesceReason reason) {
+    enter(next, reason, new QuiesceAction.StopReading());
   }
 
-  void take(RequestSummary request, Stage stage, long answerAt) {
-    inFlight.add(new PendingRequest(request, stage, at, answerAt));
+  void addInFlight(RequestSummary request, Stage stage, long respondAt) {
+    inFlight.add(new PendingRequest(request, stage, now, respondAt));
   }
 
-  void advance(PendingRequest entry, Stage next) {
-    inFlight.set(inFlight.indexOf(entry), entry.at(next));
+  void setStage(PendingRequest entry, Stage next) {
+    inFlight.set(inFlight.indexOf(entry), entry.withStage(next));
   }
 
   /** Abandons all requests without a complete response, because responses must stay in order. */
   void abandonUnanswered() {
-    inFlight.replaceAll(each -> each.stage() == Stage.ANSWERED ? each : each.at(Stage.ABANDONED));
+    inFlight.replaceAll(
+        pending ->
+            pending.stage() == Stage.RESPONSE_QUEUED
+                ? pending
+                : pending.withStage(Stage.ABANDONED));
   }
 
   /** Shuts down output once all possible responses have been written. */
-  void finish(QuiesceOutcome how, QuiesceReason why) {
-    countUnanswered();
-    if (!whole && oneWays == 0) {
-      tally.endedWithinRequest();
+  void halfClose(QuiesceOutcome outcome, QuiesceReason reason) {
+    recordUnanswered();
+    if (!atFrameBoundary && acksZeroCount == 0) {
+      counters.recordPartialRequest();
     }
-    outcome = Optional.of(how);
-    parked = new DeferredRequest.Nothing();
-    enter(QuiescePhase.HALF_CLOSED, why, new QuiesceAction.SendEnd());
+    this.outcome = Optional.of(outcome);
+    deferred = new DeferredRequest.None();
+    enter(QuiescePhase.HALF_CLOSED, reason, new QuiesceAction.ShutdownOutput());
   }
 
   /** Records all in-flight, deferred and partial requests as lost. */
-  void countLeft() {
-    countUnanswered();
-    tally.oneWaysLost(oneWays);
-    switch (parked) {
-      case DeferredRequest.Asking asking -> tally.unanswered(asking.request());
-      case DeferredRequest.OneWay _ -> tally.oneWaysLost(1);
-      case DeferredRequest.Nothing _ -> {}
+  void recordLosses() {
+    recordUnanswered();
+    counters.recordAcksZeroLost(acksZeroCount);
+    switch (deferred) {
+      case DeferredRequest.Regular regular -> counters.recordUnanswered(regular.request());
+      case DeferredRequest.AcksZero _ -> counters.recordAcksZeroLost(1);
+      case DeferredRequest.None _ -> {}
     }
-    if (!whole) {
-      tally.endedWithinRequest();
+    if (!atFrameBoundary) {
+      counters.recordPartialRequest();
     }
   }
 
   /** Closes both channels. An outcome recorded earlier takes precedence. */
-  void close(QuiesceOutcome how, QuiesceReason why) {
-    if (outcome.isEmpty()) {
-      outcome = Optional.of(how);
+  void close(QuiesceOutcome outcome, QuiesceReason reason) {
+    if (this.outcome.isEmpty()) {
+      this.outcome = Optional.of(outcome);
     }
-    enter(QuiescePhase.CLOSED, why);
+    enter(QuiescePhase.CLOSED, reason);
     actions.add(new QuiesceAction.Close());
   }
 
-  void switched() {
+  void completeSwitch() {
     outcome = Optional.of(QuiesceOutcome.SWITCHED);
     enter(QuiescePhase.SWITCHED, QuiesceReason.SWITCHED);
     resumeReading();
   }
 
   /** Leaves the current request unread. */
-  void park(DeferredRequest what, QuiesceReason why) {
-    parked = what;
-    act(why, new QuiesceAction.Park());
+  void defer(DeferredRequest request, QuiesceReason reason) {
+    deferred = request;
+    addAction(reason, new QuiesceAction.Defer());
   }
 
   /**
@@ -222,72 +232,72 @@ final class QuiesceResultBuilder {
    * does not count as a throttle violation.
    */
   void resumeReading() {
-    if (!(parked instanceof DeferredRequest.Nothing)) {
-      whole = false;
-      pause = pause.unreadUntil(at);
-      parked = new DeferredRequest.Nothing();
+    if (!(deferred instanceof DeferredRequest.None)) {
+      atFrameBoundary = false;
+      throttle = throttle.onReadResumed(now);
+      deferred = new DeferredRequest.None();
     }
     actions.add(new QuiesceAction.ResumeReading());
   }
 
   /** Schedules the timer unless an earlier one is pending. */
-  void ringAt(long next) {
-    if (isPast(ringAt) || next - ringAt < 0) {
-      ringAt = next;
-      actions.add(new QuiesceAction.RingAt(next));
+  void scheduleTimer(long next) {
+    if (isPast(timerAt) || next - timerAt < 0) {
+      timerAt = next;
+      actions.add(new QuiesceAction.ScheduleTimer(next));
     }
   }
 
   /** Counts all in-flight requests as unanswered and removes them. */
-  void countUnanswered() {
-    inFlight.forEach(each -> tally.unanswered(each.request()));
+  void recordUnanswered() {
+    inFlight.forEach(pending -> counters.recordUnanswered(pending.request()));
     inFlight.clear();
   }
 
-  private QuiesceReport concluded() {
-    return tally.concluded(outcome, Duration.ofNanos(at - markedAt));
+  private QuiesceReport finalReport() {
+    return counters.finalReport(outcome, Duration.ofNanos(now - startedAt));
   }
 
-  QuiesceResult end() {
+  QuiesceResult build() {
     QuiesceState next =
         switch (phase) {
-          case CLOSED -> new Closed(concluded());
-          case SWITCHED -> new Switched(late, concluded());
+          case CLOSED -> new Closed(finalReport());
+          case SWITCHED -> new Switched(answeredEarly, finalReport());
           case OPEN,
-              SHAKING_HANDS,
-              MARKED,
-              PAUSING,
-              REFUSING,
-              UNREAD,
-              STAYING,
-              STILLING,
-              STILL,
+              HANDSHAKING,
+              AWAITING_THROTTLE,
+              THROTTLED,
+              REJECTING,
+              READ_SUSPENDED,
+              SWITCH_DEFERRED,
+              AWAITING_IN_FLIGHT,
+              SWITCHING,
               HALF_CLOSED ->
-              quieting();
+              toState();
         };
-    return new QuiesceResult(next, actions, because);
+    return new QuiesceResult(next, actions, reason);
   }
 
-  private Quieting quieting() {
-    return new Quieting(
+  private Quiescing toState() {
+    return new Quiescing(
         phase,
         phaseSince,
-        markedAt,
-        terms,
+        startedAt,
+        options,
         client,
         inFlight,
-        late,
-        oneWays,
-        whole,
-        greeted,
-        clientEnded,
-        upstreamEnded,
-        pause,
-        parked,
-        readAt,
-        movedAt,
-        ringAt,
+        answeredEarly,
+        acksZeroCount,
+        atFrameBoundary,
+        established,
+        clientInputClosed,
+        upstreamClosed,
+        throttle,
+        deferred,
+        lastReadAt,
+        lastActivityAt,
+        timerAt,
         outcome,
-        tally.report());
+        counters.report());
   }
 }

@@ -22,52 +22,53 @@ public sealed interface QuiesceState {
    *
    * @param phaseSince when the phase was entered
    * @param inFlight the pending requests, in request order
-   * @param late requests answered locally whose broker response is still outstanding
-   * @param oneWays the number of {@code acks=0} requests read but not yet written upstream
-   * @param whole see {@link QuiesceEvent.BytesRead}
-   * @param greeted whether a request beyond the handshake has completed
-   * @param parked the request waiting for {@link QuiesceAction.ResumeReading}
-   * @param readAt the time of the last client read
-   * @param movedAt the time of the last client read or write
-   * @param ringAt the time for which the timer was last scheduled
+   * @param answeredEarly requests answered locally whose broker response is still outstanding
+   * @param acksZeroCount the number of {@code acks=0} requests read but not yet written upstream
+   * @param atFrameBoundary see {@link QuiesceEvent.BytesRead}
+   * @param established whether a request beyond the handshake has completed
+   * @param deferred the request waiting for {@link QuiesceAction.ResumeReading}
+   * @param lastReadAt the time of the last client read
+   * @param lastActivityAt the time of the last client read or write
+   * @param timerAt the time for which the timer was last scheduled
    * @param outcome the outcome, once known
    * @param report the statistics so far
    */
-  record Quieting(
+  record Quiescing(
       QuiescePhase phase,
       long phaseSince,
-      long markedAt,
-      QuiesceOptions terms,
+      long startedAt,
+      QuiesceOptions options,
       ClientTraits client,
       List<PendingRequest> inFlight,
-      List<PendingRequest> late,
-      int oneWays,
-      boolean whole,
-      boolean greeted,
-      boolean clientEnded,
-      boolean upstreamEnded,
-      ThrottleState pause,
-      DeferredRequest parked,
-      long readAt,
-      long movedAt,
-      long ringAt,
+      List<PendingRequest> answeredEarly,
+      int acksZeroCount,
+      boolean atFrameBoundary,
+      boolean established,
+      boolean clientInputClosed,
+      boolean upstreamClosed,
+      ThrottleState throttle,
+      DeferredRequest deferred,
+      long lastReadAt,
+      long lastActivityAt,
+      long timerAt,
       Optional<QuiesceOutcome> outcome,
       QuiesceReport report)
       implements QuiesceState {
-    public Quieting {
+    public Quiescing {
       inFlight = List.copyOf(inFlight);
-      late = List.copyOf(late);
+      answeredEarly = List.copyOf(answeredEarly);
     }
   }
 
   /**
    * The connection switched in place. It behaves like an open one and can be quiesced again.
    *
-   * @param late requests whose broker responses must be dropped on arrival
+   * @param answeredEarly requests whose broker responses must be dropped on arrival
    */
-  record Switched(List<PendingRequest> late, QuiesceReport report) implements QuiesceState {
+  record Switched(List<PendingRequest> answeredEarly, QuiesceReport report)
+      implements QuiesceState {
     public Switched {
-      late = List.copyOf(late);
+      answeredEarly = List.copyOf(answeredEarly);
     }
 
     @Override

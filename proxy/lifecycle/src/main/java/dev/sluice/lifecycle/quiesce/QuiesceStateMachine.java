@@ -1,12 +1,12 @@
 package dev.sluice.lifecycle.quiesce;
 
-import dev.sluice.lifecycle.quiesce.QuiesceEvent.Marked;
-import dev.sluice.lifecycle.quiesce.QuiesceEvent.OneWayRead;
+import dev.sluice.lifecycle.quiesce.QuiesceEvent.AcksZeroRead;
+import dev.sluice.lifecycle.quiesce.QuiesceEvent.QuiesceRequested;
 import dev.sluice.lifecycle.quiesce.QuiesceEvent.RequestRead;
-import dev.sluice.lifecycle.quiesce.QuiesceEvent.ResponseCame;
+import dev.sluice.lifecycle.quiesce.QuiesceEvent.ResponseReceived;
 import dev.sluice.lifecycle.quiesce.QuiesceState.Closed;
 import dev.sluice.lifecycle.quiesce.QuiesceState.Open;
-import dev.sluice.lifecycle.quiesce.QuiesceState.Quieting;
+import dev.sluice.lifecycle.quiesce.QuiesceState.Quiescing;
 import dev.sluice.lifecycle.quiesce.QuiesceState.Switched;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,81 +26,84 @@ public final class QuiesceStateMachine {
   private QuiesceStateMachine() {}
 
   /** Returns the result of an event in the given state. Never throws. */
-  public static QuiesceResult on(QuiesceState state, QuiesceEvent event) {
+  public static QuiesceResult handle(QuiesceState state, QuiesceEvent event) {
     return switch (state) {
       case Open _ -> whileServing(state, List.of(), event);
-      case Switched now -> whileServing(state, now.late(), event);
-      case Quieting now -> goOn(new QuiesceResultBuilder(now, event.at()), event);
+      case Switched current -> whileServing(state, current.answeredEarly(), event);
+      case Quiescing current ->
+          whileQuiescing(new QuiesceResultBuilder(current, event.at()), event);
       case Closed _ -> whileClosed(state, event);
     };
   }
 
-  private static QuiesceResult goOn(QuiesceResultBuilder turn, QuiesceEvent event) {
-    QuiesceEventApplier.take(turn, event);
-    QuiescePhaseRules.follow(turn);
-    return turn.end();
+  private static QuiesceResult whileQuiescing(QuiesceResultBuilder builder, QuiesceEvent event) {
+    QuiesceEventApplier.apply(builder, event);
+    QuiescePhaseRules.advance(builder);
+    return builder.build();
   }
 
   /** Passes traffic through, except for responses already sent locally during an earlier switch. */
   private static QuiesceResult whileServing(
-      QuiesceState now, List<PendingRequest> late, QuiesceEvent event) {
+      QuiesceState state, List<PendingRequest> answeredEarly, QuiesceEvent event) {
     return switch (event) {
-      case Marked marked -> {
-        var turn = new QuiesceResultBuilder(marked, late);
-        QuiescePhaseRules.begin(turn);
-        QuiescePhaseRules.follow(turn);
-        yield turn.end();
+      case QuiesceRequested requested -> {
+        var builder = new QuiesceResultBuilder(requested, answeredEarly);
+        QuiescePhaseRules.enterInitialPhase(builder);
+        QuiescePhaseRules.advance(builder);
+        yield builder.build();
       }
-      case RequestRead _, OneWayRead _ ->
-          QuiesceResult.of(now, QuiesceReason.NOT_MARKED, new QuiesceAction.Forward());
-      case ResponseCame came -> responseWhileServing(now, late, came);
-      case QuiesceEvent.TermsTightened _,
+      case RequestRead _, AcksZeroRead _ ->
+          QuiesceResult.of(state, QuiesceReason.NOT_QUIESCING, new QuiesceAction.Forward());
+      case ResponseReceived response -> responseWhileServing(state, answeredEarly, response);
+      case QuiesceEvent.OptionsTightened _,
           QuiesceEvent.BytesRead _,
-          QuiesceEvent.OneWaysWritten _,
-          QuiesceEvent.Answered _,
-          QuiesceEvent.Written _,
-          QuiesceEvent.TimerRang _,
-          QuiesceEvent.ClientEnded _,
-          QuiesceEvent.ClientLost _,
-          QuiesceEvent.UpstreamEnded _,
-          QuiesceEvent.SwitchMade _,
+          QuiesceEvent.AcksZeroWritten _,
+          QuiesceEvent.ResponseQueued _,
+          QuiesceEvent.ResponsesWritten _,
+          QuiesceEvent.TimerExpired _,
+          QuiesceEvent.ClientInputClosed _,
+          QuiesceEvent.ClientDisconnected _,
+          QuiesceEvent.UpstreamClosed _,
+          QuiesceEvent.SwitchCompleted _,
           QuiesceEvent.SwitchFailed _ ->
-          QuiesceResult.of(now, QuiesceReason.NOT_MARKED);
+          QuiesceResult.of(state, QuiesceReason.NOT_QUIESCING);
     };
   }
 
   private static QuiesceResult responseWhileServing(
-      QuiesceState now, List<PendingRequest> late, ResponseCame came) {
-    var rest = new ArrayList<>(late);
-    if (now instanceof Switched(_, var report)
-        && rest.removeIf(each -> each.request().number() == came.number())) {
+      QuiesceState state, List<PendingRequest> answeredEarly, ResponseReceived response) {
+    var remaining = new ArrayList<>(answeredEarly);
+    if (state instanceof Switched(_, var report)
+        && remaining.removeIf(pending -> pending.request().sequence() == response.sequence())) {
       return QuiesceResult.of(
-          new Switched(rest, QuiesceCounters.withLateAnswerDropped(report)),
-          QuiesceReason.NOTED,
-          new QuiesceAction.Drop(came.number()));
+          new Switched(remaining, QuiesceCounters.withLateResponseDropped(report)),
+          QuiesceReason.EVENT_RECORDED,
+          new QuiesceAction.DropResponse(response.sequence()));
     }
-    return QuiesceResult.of(now, QuiesceReason.NOT_MARKED, new QuiesceAction.Pass(came.number()));
+    return QuiesceResult.of(
+        state, QuiesceReason.NOT_QUIESCING, new QuiesceAction.ForwardResponse(response.sequence()));
   }
 
-  private static QuiesceResult whileClosed(QuiesceState now, QuiesceEvent event) {
+  private static QuiesceResult whileClosed(QuiesceState state, QuiesceEvent event) {
     return switch (event) {
-      case RequestRead _, OneWayRead _ ->
-          QuiesceResult.of(now, QuiesceReason.OVER, new QuiesceAction.Discard());
-      case ResponseCame came ->
-          QuiesceResult.of(now, QuiesceReason.OVER, new QuiesceAction.Drop(came.number()));
-      case Marked _,
-          QuiesceEvent.TermsTightened _,
+      case RequestRead _, AcksZeroRead _ ->
+          QuiesceResult.of(state, QuiesceReason.CLOSING, new QuiesceAction.Discard());
+      case ResponseReceived response ->
+          QuiesceResult.of(
+              state, QuiesceReason.CLOSING, new QuiesceAction.DropResponse(response.sequence()));
+      case QuiesceRequested _,
+          QuiesceEvent.OptionsTightened _,
           QuiesceEvent.BytesRead _,
-          QuiesceEvent.OneWaysWritten _,
-          QuiesceEvent.Answered _,
-          QuiesceEvent.Written _,
-          QuiesceEvent.TimerRang _,
-          QuiesceEvent.ClientEnded _,
-          QuiesceEvent.ClientLost _,
-          QuiesceEvent.UpstreamEnded _,
-          QuiesceEvent.SwitchMade _,
+          QuiesceEvent.AcksZeroWritten _,
+          QuiesceEvent.ResponseQueued _,
+          QuiesceEvent.ResponsesWritten _,
+          QuiesceEvent.TimerExpired _,
+          QuiesceEvent.ClientInputClosed _,
+          QuiesceEvent.ClientDisconnected _,
+          QuiesceEvent.UpstreamClosed _,
+          QuiesceEvent.SwitchCompleted _,
           QuiesceEvent.SwitchFailed _ ->
-          QuiesceResult.of(now, QuiesceReason.OVER);
+          QuiesceResult.of(state, QuiesceReason.CLOSING);
     };
   }
 }

@@ -3,26 +3,31 @@ package dev.sluice.lifecycle.quiesce;
 /**
  * The properties of a request that affect quiescing. Not used for {@code acks=0} requests.
  *
- * @param number the position on its connection, not counting {@code acks=0} requests
+ * @param sequence the position on its connection, not counting {@code acks=0} requests
  * @param api the API name used in reports
- * @param maxWait how long the broker may wait for data; 0 unless the request is a fetch
- * @param whenLate how to handle the request after the grace period
- * @param carriesThrottle whether a local response can throttle the client
+ * @param maxWaitNanos how long the broker may wait for data; 0 unless the request is a fetch
+ * @param latePolicy how to handle the request after the grace period
+ * @param supportsThrottle whether a local response can throttle the client
  */
 public record RequestSummary(
-    long number, String api, Kind kind, long maxWait, WhenLate whenLate, boolean carriesThrottle) {
+    long sequence,
+    String api,
+    Kind kind,
+    long maxWaitNanos,
+    LateRequestPolicy latePolicy,
+    boolean supportsThrottle) {
 
   /** The request categories that a drain distinguishes. */
   public enum Kind {
     ORDINARY,
     /** Fetch, which may get an empty local response at any time. */
-    POLL,
+    FETCH,
     /**
      * ShareFetch without acknowledgements, which may get an empty local response unless forwarded.
      */
-    SHARE_POLL,
+    SHARE_FETCH,
     /** A share group request such as an acknowledgement. */
-    SHARING,
+    SHARE_GROUP,
     /** JoinGroup or SyncGroup, which may wait minutes for other members. */
     GROUP_WAIT,
     /** ApiVersions, SaslHandshake, SaslAuthenticate. */
@@ -30,20 +35,20 @@ public record RequestSummary(
   }
 
   /** The handling of a request that arrives after the grace period. */
-  public enum WhenLate {
+  public enum LateRequestPolicy {
     /** Sends a local response that the client handles without surfacing an error. */
-    ANSWERED,
+    RESPOND_LOCALLY,
     /** Forwards the request, because it completes quickly and clients would surface any error. */
-    FORWARDED,
+    FORWARD,
     /** Closes the connection without a response. */
-    CLOSED
+    CLOSE
   }
 
-  boolean isSharing() {
-    return kind == Kind.SHARE_POLL || kind == Kind.SHARING;
+  boolean isShareGroupRequest() {
+    return kind == Kind.SHARE_FETCH || kind == Kind.SHARE_GROUP;
   }
 
-  boolean isPoll() {
-    return kind == Kind.POLL || kind == Kind.SHARE_POLL;
+  boolean isFetch() {
+    return kind == Kind.FETCH || kind == Kind.SHARE_FETCH;
   }
 }

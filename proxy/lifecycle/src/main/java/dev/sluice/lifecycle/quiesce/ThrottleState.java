@@ -7,7 +7,7 @@ public sealed interface ThrottleState {
   record None() implements ThrottleState {}
 
   /** The throttle is set in a response that has not been written yet. */
-  record Asked(long number, long length) implements ThrottleState {}
+  record Pending(long sequence, long durationNanos) implements ThrottleState {}
 
   /**
    * The response was written. The client starts pausing when it reads it, so {@code until} is a
@@ -15,26 +15,26 @@ public sealed interface ThrottleState {
    *
    * @param since when the response was written or reading last resumed
    */
-  record Running(long since, long until) implements ThrottleState {}
+  record Active(long since, long until) implements ThrottleState {}
 
   /** Returns the remaining throttle time, which is the full duration while pending. */
-  default long left(long at) {
+  default long remainingNanos(long now) {
     return switch (this) {
       case None _ -> 0;
-      case Asked asked -> asked.length;
-      case Running running -> Math.max(0, running.until - at);
+      case Pending pending -> pending.durationNanos;
+      case Active active -> Math.max(0, active.until - now);
     };
   }
 
   /** Activates a pending throttle if its response precedes the given sequence number. */
-  default ThrottleState written(long upTo, long at) {
-    return this instanceof Asked(long number, long length) && number < upTo
-        ? new Running(at, at + length)
+  default ThrottleState onResponsesWritten(long endSequence, long now) {
+    return this instanceof Pending(long sequence, long durationNanos) && sequence < endSequence
+        ? new Active(now, now + durationNanos)
         : this;
   }
 
   /** Resets the start time, because requests read from now on may predate the throttle. */
-  default ThrottleState unreadUntil(long at) {
-    return this instanceof Running running ? new Running(at, running.until) : this;
+  default ThrottleState onReadResumed(long now) {
+    return this instanceof Active active ? new Active(now, active.until) : this;
   }
 }

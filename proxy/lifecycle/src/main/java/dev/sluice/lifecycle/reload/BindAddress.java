@@ -13,7 +13,7 @@ import java.util.Set;
 public record BindAddress(String address, int port, boolean shared)
     implements Comparable<BindAddress> {
 
-  private static final String EVERYWHERE = "";
+  private static final String ANY_ADDRESS = "";
   private static final Set<String> WILDCARDS = Set.of("0.0.0.0", "::", "0:0:0:0:0:0:0:0");
   private static final Comparator<BindAddress> ORDER =
       Comparator.comparingInt(BindAddress::port)
@@ -33,9 +33,9 @@ public record BindAddress(String address, int port, boolean shared)
   public static BindAddress of(Optional<String> bindAddress, int port) {
     return new BindAddress(
         bindAddress
-            .filter(one -> !WILDCARDS.contains(one))
-            .map(BindAddress::plain)
-            .orElse(EVERYWHERE),
+            .filter(host -> !WILDCARDS.contains(host))
+            .map(BindAddress::normalize)
+            .orElse(ANY_ADDRESS),
         port);
   }
 
@@ -45,19 +45,19 @@ public record BindAddress(String address, int port, boolean shared)
   }
 
   /** Returns whether this covers all local addresses. */
-  public boolean isEverywhere() {
-    return address.equals(EVERYWHERE);
+  public boolean isWildcard() {
+    return address.equals(ANY_ADDRESS);
   }
 
-  private static String plain(String address) {
+  private static String normalize(String address) {
     return address.equals("localhost") ? "127.0.0.1" : address;
   }
 
   /** Returns whether the two addresses cannot be bound by different owners at the same time. */
-  public boolean meets(BindAddress other) {
+  public boolean conflictsWith(BindAddress other) {
     return port == other.port
         && !(shared && other.shared && address.equals(other.address))
-        && (isEverywhere() || other.isEverywhere() || address.equals(other.address));
+        && (isWildcard() || other.isWildcard() || address.equals(other.address));
   }
 
   @Override

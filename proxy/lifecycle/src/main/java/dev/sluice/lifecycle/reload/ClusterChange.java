@@ -18,28 +18,32 @@ public sealed interface ClusterChange {
   /**
    * The configuration differs from the one the cluster runs or failed with.
    *
-   * @param aspects the sections that differ; not empty
-   * @param beside whether the current generation keeps serving while the next one is prepared
-   * @param after the clusters that must first release ports this one needs
+   * @param changedSections the sections that differ; not empty
+   * @param serving whether the current generation keeps serving while the next one is prepared
+   * @param portOwners the clusters that must first release ports this one needs
    */
-  record Changed(String name, Set<ConfigSection> aspects, boolean beside, SortedSet<String> after)
+  record Changed(
+      String name,
+      Set<ConfigSection> changedSections,
+      boolean serving,
+      SortedSet<String> portOwners)
       implements ClusterChange {
     public Changed {
-      aspects = Collections.unmodifiableSet(new TreeSet<>(aspects));
-      after = Collections.unmodifiableSortedSet(new TreeSet<>(after));
+      changedSections = Collections.unmodifiableSet(new TreeSet<>(changedSections));
+      portOwners = Collections.unmodifiableSortedSet(new TreeSet<>(portOwners));
     }
   }
 
   /**
    * The cluster is new or was stopped.
    *
-   * @param after the clusters that must first release ports this one needs
+   * @param portOwners the clusters that must first release ports this one needs
    * @param renamedFrom a removed cluster with the same gateways and upstream addresses
    */
-  record Added(String name, SortedSet<String> after, Optional<String> renamedFrom)
+  record Added(String name, SortedSet<String> portOwners, Optional<String> renamedFrom)
       implements ClusterChange {
     public Added {
-      after = Collections.unmodifiableSortedSet(new TreeSet<>(after));
+      portOwners = Collections.unmodifiableSortedSet(new TreeSet<>(portOwners));
     }
   }
 
@@ -49,20 +53,20 @@ public sealed interface ClusterChange {
   /**
    * The cluster has failed and its configuration is unchanged.
    *
-   * @param after the clusters that must first release ports this one needs
+   * @param portOwners the clusters that must first release ports this one needs
    */
-  record Retried(String name, SortedSet<String> after) implements ClusterChange {
+  record Retried(String name, SortedSet<String> portOwners) implements ClusterChange {
     public Retried {
-      after = Collections.unmodifiableSortedSet(new TreeSet<>(after));
+      portOwners = Collections.unmodifiableSortedSet(new TreeSet<>(portOwners));
     }
   }
 
   /** Returns the clusters that must stop or switch before this one can be prepared. */
-  default SortedSet<String> waitsFor() {
+  default SortedSet<String> dependencies() {
     return switch (this) {
-      case Changed changed -> changed.after();
-      case Added added -> added.after();
-      case Retried retried -> retried.after();
+      case Changed changed -> changed.portOwners();
+      case Added added -> added.portOwners();
+      case Retried retried -> retried.portOwners();
       case Unchanged _, Removed _ -> Collections.emptySortedSet();
     };
   }
@@ -84,19 +88,19 @@ public sealed interface ClusterChange {
   }
 
   /** Returns a human-readable description. */
-  default String sentence() {
+  default String message() {
     return switch (this) {
       case Unchanged _ -> "It runs as configured.";
-      case Changed changed -> "It changes in " + labels(changed.aspects()) + ".";
+      case Changed changed -> "It changes in " + labels(changed.changedSections()) + ".";
       case Added(_, _, var from) ->
-          from.map(old -> "It looks like " + old + " under another name.")
+          from.map(oldName -> "It looks like " + oldName + " under another name.")
               .orElse("It is newly configured.");
       case Removed _ -> "It is no longer configured.";
       case Retried _ -> "It had failed with this configuration.";
     };
   }
 
-  private static String labels(Set<ConfigSection> aspects) {
-    return aspects.stream().map(ConfigSection::label).collect(Collectors.joining(", "));
+  private static String labels(Set<ConfigSection> changedSections) {
+    return changedSections.stream().map(ConfigSection::label).collect(Collectors.joining(", "));
   }
 }

@@ -8,7 +8,7 @@ public sealed interface ClusterReloadState {
   ClusterChange change();
 
   /** Waiting for dependencies or the commit. No command has been sent yet. */
-  record Held(ClusterChange change) implements ClusterReloadState {}
+  record Pending(ClusterChange change) implements ClusterReloadState {}
 
   /** Dependencies have completed, but their ports are not released yet. */
   record AwaitingPorts(ClusterChange change) implements ClusterReloadState {}
@@ -27,14 +27,14 @@ public sealed interface ClusterReloadState {
   /**
    * The cluster is switching, starting, being removed or being retried.
    *
-   * @param choice present if a serving cluster is switching generations
+   * @param decision present if a serving cluster is switching generations
    */
-  record Switching(ClusterChange change, Optional<SwitchDecision> choice)
+  record Switching(ClusterChange change, Optional<SwitchDecision> decision)
       implements ClusterReloadState {}
 
   /** A newly added cluster is being removed again, after which the outcome applies. */
-  record Withdrawing(ClusterChange change, ClusterOutcome outcome) implements ClusterReloadState {}
+  record Reverting(ClusterChange change, ClusterOutcome outcome) implements ClusterReloadState {}
 
   /** The reload has finished with this cluster. */
-  record Ended(ClusterChange change, ClusterOutcome outcome) implements ClusterReloadState {}
+  record Completed(ClusterChange change, ClusterOutcome outcome) implements ClusterReloadState {}
 }

@@ -15,13 +15,14 @@ import java.util.TreeSet;
  *
  * @param values a string per section that changes exactly when the section does; absent for
  *     defaults
- * @param places the addresses the cluster listens on
+ * @param bindAddresses the addresses the cluster listens on
  */
-public record ConfigFingerprint(Map<ConfigSection, String> values, SortedSet<BindAddress> places) {
+public record ConfigFingerprint(
+    Map<ConfigSection, String> values, SortedSet<BindAddress> bindAddresses) {
 
   public ConfigFingerprint {
     values = Collections.unmodifiableMap(copy(values));
-    places = Collections.unmodifiableSortedSet(new TreeSet<>(places));
+    bindAddresses = Collections.unmodifiableSortedSet(new TreeSet<>(bindAddresses));
   }
 
   private static Map<ConfigSection, String> copy(Map<ConfigSection, String> values) {
@@ -32,25 +33,25 @@ public record ConfigFingerprint(Map<ConfigSection, String> values, SortedSet<Bin
 
   /** Returns the sections that differ. */
   public Set<ConfigSection> differences(ConfigFingerprint other) {
-    var differing = EnumSet.noneOf(ConfigSection.class);
-    for (var aspect : ConfigSection.values()) {
-      if (!Objects.equals(values.get(aspect), other.values.get(aspect))) {
-        differing.add(aspect);
+    var changed = EnumSet.noneOf(ConfigSection.class);
+    for (var section : ConfigSection.values()) {
+      if (!Objects.equals(values.get(section), other.values.get(section))) {
+        changed.add(section);
       }
     }
-    return Collections.unmodifiableSet(differing);
+    return Collections.unmodifiableSet(changed);
   }
 
   /** Returns whether gateways and upstream addresses match, which suggests a rename. */
-  boolean looksLike(ConfigFingerprint other) {
-    var differing = differences(other);
-    return !differing.contains(ConfigSection.GATEWAYS)
-        && !differing.contains(ConfigSection.UPSTREAM_ADDRESSES);
+  boolean hasSameEndpoints(ConfigFingerprint other) {
+    var changed = differences(other);
+    return !changed.contains(ConfigSection.GATEWAYS)
+        && !changed.contains(ConfigSection.UPSTREAM_ADDRESSES);
   }
 
-  SortedSet<BindAddress> placesBeyond(ConfigFingerprint other) {
-    var beyond = new TreeSet<>(places);
-    beyond.removeAll(other.places);
-    return beyond;
+  SortedSet<BindAddress> bindAddressesNotIn(ConfigFingerprint other) {
+    var difference = new TreeSet<>(bindAddresses);
+    difference.removeAll(other.bindAddresses);
+    return difference;
   }
 }

@@ -1,43 +1,43 @@
 package dev.sluice.lifecycle.reload;
 
-import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 
 /** A part of a virtual cluster's configuration and the switch mode required to change it. */
 public enum ConfigSection {
   /** The drain timeout and related settings. */
-  DRAIN_TIMEOUT("drainTimeout", Way.IN_PLACE),
+  DRAIN_TIMEOUT("drainTimeout", SwitchMode.IN_PLACE),
   /** Client limits. */
-  LIMITS("limits", Way.IN_PLACE),
+  LIMITS("limits", SwitchMode.IN_PLACE),
   /** Traffic logging. */
-  LOGGING("logging", Way.IN_PLACE),
+  LOGGING("logging", SwitchMode.IN_PLACE),
   /** The content of the server keys and certificates. */
-  CERTIFICATES("certificates", Way.IN_PLACE),
+  CERTIFICATES("certificates", SwitchMode.IN_PLACE),
   /** The filter chain and the definitions it references. */
-  FILTERS("filters", Way.IN_PLACE),
+  FILTERS("filters", SwitchMode.IN_PLACE),
   /**
    * The bootstrap servers. The cluster ID determines whether they belong to the same Kafka cluster.
    */
-  UPSTREAM_ADDRESSES("upstream addresses", Way.IN_PLACE),
+  UPSTREAM_ADDRESSES("upstream addresses", SwitchMode.IN_PLACE),
   /** The content of the upstream TLS settings. */
-  UPSTREAM_TLS("upstream TLS", Way.IN_PLACE),
+  UPSTREAM_TLS("upstream TLS", SwitchMode.IN_PLACE),
   /** The listener and advertised addresses. */
-  GATEWAYS("gateways", Way.HANDOVER),
+  GATEWAYS("gateways", SwitchMode.HANDOVER),
   /** Client authentication. Passthrough credentials are tied to their connection. */
-  AUTHENTICATION("authentication", Way.HANDOVER),
+  AUTHENTICATION("authentication", SwitchMode.HANDOVER),
   /** The advertised API versions, which clients request once per connection. */
-  API_VERSIONS("API versions", Way.HANDOVER),
+  API_VERSIONS("API versions", SwitchMode.HANDOVER),
   /**
    * The mapping of topic and group names. To clients, a change looks like a different Kafka
    * cluster.
    */
-  NAMES("names of topics and groups", Way.DRAIN);
+  NAMES("names of topics and groups", SwitchMode.DRAIN);
 
   private final String label;
-  private final Way leastWay;
+  private final SwitchMode minimumMode;
 
-  ConfigSection(String label, Way leastWay) {
+  ConfigSection(String label, SwitchMode minimumMode) {
     this.label = label;
-    this.leastWay = leastWay;
+    this.minimumMode = minimumMode;
   }
 
   /** Returns the display name. */
@@ -46,7 +46,7 @@ public enum ConfigSection {
   }
 
   /** Returns the least disruptive safe mode, assuming the Kafka cluster is unchanged. */
-  public Way leastWay() {
-    return leastWay;
+  public SwitchMode minimumMode() {
+    return minimumMode;
   }
 }

@@ -17,13 +17,13 @@ final class PortDeadlockDetector {
   private PortDeadlockDetector() {}
 
   /** Returns an error message if the changes contain a cycle. */
-  static Optional<String> among(Map<String, ClusterChange> changes) {
+  static Optional<String> detect(Map<String, ClusterChange> changes) {
     var waiting = new TreeMap<String, Set<String>>();
-    changes.forEach((name, change) -> waiting.put(name, new TreeSet<>(change.waitsFor())));
+    changes.forEach((name, change) -> waiting.put(name, new TreeSet<>(change.dependencies())));
     while (waiting.values().removeIf(Set::isEmpty)) {
-      waiting.values().forEach(others -> others.retainAll(waiting.keySet()));
+      waiting.values().forEach(dependencies -> dependencies.retainAll(waiting.keySet()));
     }
-    while (waiting.keySet().removeIf(name -> isWaitedForByNone(name, waiting))) {
+    while (waiting.keySet().removeIf(name -> hasNoDependents(name, waiting))) {
       // Prune clusters that depend on the cycle but are not part of it.
     }
     return waiting.isEmpty()
@@ -35,7 +35,7 @@ final class PortDeadlockDetector {
                 + " that.");
   }
 
-  private static boolean isWaitedForByNone(String name, Map<String, Set<String>> waiting) {
-    return waiting.values().stream().noneMatch(others -> others.contains(name));
+  private static boolean hasNoDependents(String name, Map<String, Set<String>> waiting) {
+    return waiting.values().stream().noneMatch(dependencies -> dependencies.contains(name));
   }
 }

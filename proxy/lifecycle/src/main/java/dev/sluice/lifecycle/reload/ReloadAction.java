@@ -12,15 +12,15 @@ public sealed interface ReloadAction {
   String name();
 
   /** A command sent to the cluster. */
-  sealed interface Request extends ReloadAction {}
+  sealed interface Command extends ReloadAction {}
 
   /**
-   * Reports {@link ReloadEvent.PortsFreed} once the given clusters have finished releasing their
+   * Reports {@link ReloadEvent.PortsReleased} once the given clusters have finished releasing their
    * ports.
    */
-  record AwaitPorts(String name, SortedSet<String> of) implements ReloadAction {
+  record AwaitPorts(String name, SortedSet<String> portOwners) implements ReloadAction {
     public AwaitPorts {
-      of = Collections.unmodifiableSortedSet(new TreeSet<>(of));
+      portOwners = Collections.unmodifiableSortedSet(new TreeSet<>(portOwners));
     }
   }
 
@@ -28,26 +28,26 @@ public sealed interface ReloadAction {
    * Delivers {@link dev.sluice.lifecycle.LifecycleEvent.RetryDue} to the cluster if it still
    * exists.
    */
-  record LetRetry(String name, Instant due) implements ReloadAction {}
+  record AllowRetry(String name, Instant dueAt) implements ReloadAction {}
 
   /** Submits the desired configuration as the next generation. */
-  record Prepare(String name) implements Request {}
+  record Prepare(String name) implements Command {}
 
   /** Starts the cluster behind a closed barrier. */
-  record Begin(String name) implements Request {}
+  record Start(String name) implements Command {}
 
   /** Retries the cluster with its current configuration. */
-  record Retry(String name) implements Request {}
+  record Retry(String name) implements Command {}
 
   /** Opens the barrier of a cluster that is not serving yet. */
-  record Admit(String name) implements Request {}
+  record Admit(String name) implements Command {}
 
   /** Switches to the prepared generation. */
-  record Switch(String name, SwitchDecision choice, Fallback fallback) implements Request {}
+  record Switch(String name, SwitchDecision decision, Fallback fallback) implements Command {}
 
   /** Aborts the next generation while the current one keeps serving. */
-  record Cancel(String name) implements Request {}
+  record Cancel(String name) implements Command {}
 
   /** Drains and removes the cluster. */
-  record Remove(String name) implements Request {}
+  record Remove(String name) implements Command {}
 }

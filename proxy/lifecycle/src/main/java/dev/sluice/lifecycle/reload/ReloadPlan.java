@@ -8,10 +8,10 @@ import java.util.Optional;
  *
  * @param changes one per virtual cluster, sorted by name
  * @param warnings messages for the operator
- * @param obstacle why the changes cannot be applied in one reload, or empty if they can
+ * @param rejectionReason why the changes cannot be applied in one reload, or empty if they can
  */
 public record ReloadPlan(
-    List<ClusterChange> changes, List<String> warnings, Optional<String> obstacle) {
+    List<ClusterChange> changes, List<String> warnings, Optional<String> rejectionReason) {
 
   public ReloadPlan {
     changes = List.copyOf(changes);

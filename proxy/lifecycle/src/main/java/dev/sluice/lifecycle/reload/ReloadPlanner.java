@@ -2,10 +2,10 @@ package dev.sluice.lifecycle.reload;
 
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Draining;
-import dev.sluice.lifecycle.VirtualClusterState.Ending;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.lifecycle.reload.ClusterChange.Added;
 import dev.sluice.lifecycle.reload.ClusterChange.Changed;
@@ -27,17 +27,17 @@ import java.util.TreeSet;
 public final class ReloadPlanner {
 
   private final SortedMap<String, RunningCluster> running = new TreeMap<>();
-  private final SortedMap<String, RunningCluster> leaving = new TreeMap<>();
-  private final SortedMap<String, ConfigFingerprint> asked;
+  private final SortedMap<String, RunningCluster> removed = new TreeMap<>();
+  private final SortedMap<String, ConfigFingerprint> desired;
 
   private ReloadPlanner(
-      Collection<RunningCluster> present, SortedMap<String, ConfigFingerprint> asked) {
-    this.asked = asked;
-    for (var one : present) {
-      if (!isForgotten(one.state())) {
-        running.put(one.name(), one);
-        if (!asked.containsKey(one.name())) {
-          leaving.put(one.name(), one);
+      Collection<RunningCluster> clusters, SortedMap<String, ConfigFingerprint> desired) {
+    this.desired = desired;
+    for (var cluster : clusters) {
+      if (!isRemoved(cluster.state())) {
+        running.put(cluster.name(), cluster);
+        if (!desired.containsKey(cluster.name())) {
+          removed.put(cluster.name(), cluster);
         }
       }
     }
@@ -46,80 +46,89 @@ public final class ReloadPlanner {
   /**
    * Computes the change for each virtual cluster. Never throws.
    *
-   * @param present all clusters, including stopped ones
-   * @param asked the desired configuration by cluster name
+   * @param clusters all clusters, including stopped ones
+   * @param desired the desired configuration by cluster name
    */
-  public static ReloadPlan of(
-      Collection<RunningCluster> present, SortedMap<String, ConfigFingerprint> asked) {
-    return new ReloadPlanner(present, asked).plan();
+  public static ReloadPlan plan(
+      Collection<RunningCluster> clusters, SortedMap<String, ConfigFingerprint> desired) {
+    return new ReloadPlanner(clusters, desired).buildPlan();
   }
 
-  private ReloadPlan plan() {
+  private ReloadPlan buildPlan() {
     var changes = new TreeMap<String, ClusterChange>();
-    leaving.keySet().forEach(name -> changes.put(name, new Removed(name)));
-    asked.forEach((name, blueprint) -> changes.put(name, change(name, blueprint)));
+    removed.keySet().forEach(name -> changes.put(name, new Removed(name)));
+    desired.forEach((name, fingerprint) -> changes.put(name, classify(name, fingerprint)));
     return new ReloadPlan(
-        new ArrayList<>(changes.values()), warnings(changes), PortDeadlockDetector.among(changes));
+        new ArrayList<>(changes.values()), warnings(changes), PortDeadlockDetector.detect(changes));
   }
 
-  private ClusterChange change(String name, ConfigFingerprint wanted) {
-    var now = Optional.ofNullable(running.get(name));
-    if (now.isEmpty()) {
-      return new Added(name, formerOwners(name, wanted), renamedFrom(wanted));
+  private ClusterChange classify(String name, ConfigFingerprint fingerprint) {
+    var current = Optional.ofNullable(running.get(name));
+    if (current.isEmpty()) {
+      return new Added(name, portOwners(name, fingerprint), renamedFrom(fingerprint));
     }
-    var aspects = wanted.differences(now.get().blueprint());
-    return switch (now.get().state()) {
-      case Failed _ when aspects.isEmpty() -> new Retried(name, formerOwners(name, wanted));
-      case Stopped _ when !aspects.isEmpty() ->
-          new Added(name, formerOwners(name, wanted), Optional.empty());
+    var changedSections = fingerprint.differences(current.get().fingerprint());
+    return switch (current.get().state()) {
+      case Failed _ when changedSections.isEmpty() ->
+          new Retried(name, portOwners(name, fingerprint));
+      case Stopped _ when !changedSections.isEmpty() ->
+          new Added(name, portOwners(name, fingerprint), Optional.empty());
       case Initializing _, Serving _, Draining _, Failed _, Stopped _ ->
-          aspects.isEmpty()
+          changedSections.isEmpty()
               ? new Unchanged(name)
-              : new Changed(name, aspects, isBeside(now.get().state()), formerOwners(name, wanted));
+              : new Changed(
+                  name,
+                  changedSections,
+                  isServingOrDraining(current.get().state()),
+                  portOwners(name, fingerprint));
     };
   }
 
-  private static boolean isBeside(VirtualClusterState state) {
+  private static boolean isServingOrDraining(VirtualClusterState state) {
     return state instanceof Serving || state instanceof Draining;
   }
 
   /** Returns the other clusters that are about to release an address this one needs. */
-  private SortedSet<String> formerOwners(String name, ConfigFingerprint wanted) {
-    var fresh =
+  private SortedSet<String> portOwners(String name, ConfigFingerprint fingerprint) {
+    var newAddresses =
         Optional.ofNullable(running.get(name))
-            .filter(ReloadPlanner::listens)
-            .map(now -> wanted.placesBeyond(now.blueprint()))
-            .orElse(wanted.places());
+            .filter(ReloadPlanner::isListening)
+            .map(current -> fingerprint.bindAddressesNotIn(current.fingerprint()))
+            .orElse(fingerprint.bindAddresses());
     var owners = new TreeSet<String>();
     running.forEach(
-        (other, present) -> {
-          if (!other.equals(name) && givenUp(present).stream().anyMatch(one -> meets(one, fresh))) {
+        (other, cluster) -> {
+          if (!other.equals(name)
+              && releasedAddresses(cluster).stream()
+                  .anyMatch(address -> conflictsWithAny(address, newAddresses))) {
             owners.add(other);
           }
         });
     return owners;
   }
 
-  private static boolean meets(BindAddress one, SortedSet<BindAddress> others) {
-    return others.stream().anyMatch(one::meets);
+  private static boolean conflictsWithAny(BindAddress address, SortedSet<BindAddress> others) {
+    return others.stream().anyMatch(address::conflictsWith);
   }
 
   /** Returns the addresses a cluster gives up in this reload. */
-  private SortedSet<BindAddress> givenUp(RunningCluster present) {
-    var next = asked.get(present.name());
+  private SortedSet<BindAddress> releasedAddresses(RunningCluster cluster) {
+    var next = desired.get(cluster.name());
     if (next == null) {
-      return present.blueprint().places();
+      return cluster.fingerprint().bindAddresses();
     }
-    return listens(present) ? present.blueprint().placesBeyond(next) : Collections.emptySortedSet();
+    return isListening(cluster)
+        ? cluster.fingerprint().bindAddressesNotIn(next)
+        : Collections.emptySortedSet();
   }
 
-  private static boolean listens(RunningCluster present) {
-    return !(present.state() instanceof Failed || present.state() instanceof Stopped);
+  private static boolean isListening(RunningCluster cluster) {
+    return !(cluster.state() instanceof Failed || cluster.state() instanceof Stopped);
   }
 
-  private Optional<String> renamedFrom(ConfigFingerprint wanted) {
-    return leaving.values().stream()
-        .filter(other -> wanted.looksLike(other.blueprint()))
+  private Optional<String> renamedFrom(ConfigFingerprint fingerprint) {
+    return removed.values().stream()
+        .filter(other -> fingerprint.hasSameEndpoints(other.fingerprint()))
         .map(RunningCluster::name)
         .findFirst();
   }
@@ -143,7 +152,7 @@ public final class ReloadPlanner {
   }
 
   /** Returns whether the cluster is gone. A manually drained cluster is still configured. */
-  private static boolean isForgotten(VirtualClusterState state) {
-    return state instanceof Stopped(_, var ending, _) && ending != Ending.DRAINED;
+  private static boolean isRemoved(VirtualClusterState state) {
+    return state instanceof Stopped(_, var stopReason, _) && stopReason != StopReason.DRAINED;
   }
 }

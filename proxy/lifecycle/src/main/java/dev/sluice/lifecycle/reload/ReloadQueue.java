@@ -17,21 +17,23 @@ public record ReloadQueue(OptionalLong running, OptionalLong waiting) {
   /**
    * The result of a queue operation.
    *
-   * @param starts the reload to start now
+   * @param toStart the reload to start now
    * @param superseded the reload that will never run
    */
-  public record Turn(ReloadQueue line, OptionalLong starts, OptionalLong superseded) {}
+  public record Update(ReloadQueue queue, OptionalLong toStart, OptionalLong superseded) {}
 
   /** Starts or enqueues a reload. */
-  public Turn asked(long number) {
-    var one = OptionalLong.of(number);
+  public Update submit(long reloadId) {
+    var submitted = OptionalLong.of(reloadId);
     return running.isEmpty()
-        ? new Turn(new ReloadQueue(one, OptionalLong.empty()), one, OptionalLong.empty())
-        : new Turn(new ReloadQueue(running, one), OptionalLong.empty(), waiting);
+        ? new Update(
+            new ReloadQueue(submitted, OptionalLong.empty()), submitted, OptionalLong.empty())
+        : new Update(new ReloadQueue(running, submitted), OptionalLong.empty(), waiting);
   }
 
   /** Completes the running reload and starts the waiting one, if any. */
-  public Turn ended() {
-    return new Turn(new ReloadQueue(waiting, OptionalLong.empty()), waiting, OptionalLong.empty());
+  public Update complete() {
+    return new Update(
+        new ReloadQueue(waiting, OptionalLong.empty()), waiting, OptionalLong.empty());
   }
 }

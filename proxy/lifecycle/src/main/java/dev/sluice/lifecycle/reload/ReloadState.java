@@ -9,29 +9,29 @@ import java.util.TreeMap;
 /**
  * The immutable state of a reload.
  *
- * @param commitment whether clusters may switch
- * @param courses the progress of each affected cluster, by name
- * @param yielding the due times of automatic retries deferred until their cluster completes
+ * @param commitState whether clusters may switch
+ * @param clusterStates the progress of each affected cluster, by name
+ * @param deferredRetries the due times of automatic retries deferred until their cluster completes
  */
 public record ReloadState(
     ReloadPolicy policy,
-    Commitment commitment,
-    SortedMap<String, ClusterReloadState> courses,
-    SortedMap<String, Instant> yielding) {
+    CommitState commitState,
+    SortedMap<String, ClusterReloadState> clusterStates,
+    SortedMap<String, Instant> deferredRetries) {
 
   public ReloadState {
-    courses = Collections.unmodifiableSortedMap(new TreeMap<>(courses));
-    yielding = Collections.unmodifiableSortedMap(new TreeMap<>(yielding));
+    clusterStates = Collections.unmodifiableSortedMap(new TreeMap<>(clusterStates));
+    deferredRetries = Collections.unmodifiableSortedMap(new TreeMap<>(deferredRetries));
   }
 
   /** Indicates whether clusters may switch. */
-  public enum Commitment {
+  public enum CommitState {
     /** An atomic reload is waiting for all clusters to be prepared. */
-    AWAITED,
+    PENDING,
     /** Each cluster switches as soon as it is prepared. */
-    GIVEN,
+    COMMITTED,
     /** A cluster in an atomic reload could not be prepared. */
-    WITHHELD
+    ABORTED
   }
 
   /** The overall phase, derived from the cluster states. */
@@ -46,16 +46,16 @@ public record ReloadState(
 
   /** Returns the overall phase. */
   public Phase phase() {
-    if (courses.values().stream().allMatch(ClusterReloadState.Ended.class::isInstance)) {
+    if (clusterStates.values().stream().allMatch(ClusterReloadState.Completed.class::isInstance)) {
       return Phase.DONE;
     }
-    boolean moving =
-        courses.values().stream()
+    boolean switching =
+        clusterStates.values().stream()
             .anyMatch(
-                one ->
-                    one instanceof ClusterReloadState.Switching
-                        || one instanceof ClusterReloadState.Withdrawing);
-    return moving ? Phase.SWITCHING : Phase.PREPARING;
+                clusterState ->
+                    clusterState instanceof ClusterReloadState.Switching
+                        || clusterState instanceof ClusterReloadState.Reverting);
+    return switching ? Phase.SWITCHING : Phase.PREPARING;
   }
 
   /** Returns whether every affected cluster has an outcome. */
@@ -64,48 +64,48 @@ public record ReloadState(
   }
 
   /** Returns whether the cluster is affected and has no outcome yet. */
-  public boolean concerns(String name) {
-    var course = courses.get(name);
-    return course != null && !(course instanceof ClusterReloadState.Ended);
+  public boolean isInProgress(String name) {
+    var clusterState = clusterStates.get(name);
+    return clusterState != null && !(clusterState instanceof ClusterReloadState.Completed);
   }
 
   /**
    * Returns whether a command to the cluster is in progress. Earlier transitions, such as the end
    * of an automatic retry, are not results of the reload.
    */
-  public boolean expects(String name) {
-    return switch (courses.get(name)) {
+  public boolean expectsEventsFrom(String name) {
+    return switch (clusterStates.get(name)) {
       case null -> false;
-      case ClusterReloadState.Held _,
+      case ClusterReloadState.Pending _,
           ClusterReloadState.AwaitingPorts _,
-          ClusterReloadState.Ended _ ->
+          ClusterReloadState.Completed _ ->
           false;
       case ClusterReloadState.Preparing _,
           ClusterReloadState.Prepared _,
           ClusterReloadState.Switching _,
-          ClusterReloadState.Withdrawing _ ->
+          ClusterReloadState.Reverting _ ->
           true;
     };
   }
 
   /** Returns the cluster's outcome, or empty if it has not completed. */
   public Optional<ClusterOutcome> outcome(String name) {
-    return courses.get(name) instanceof ClusterReloadState.Ended(_, var outcome)
+    return clusterStates.get(name) instanceof ClusterReloadState.Completed(_, var outcome)
         ? Optional.of(outcome)
         : Optional.empty();
   }
 
-  ReloadState with(ClusterReloadState course) {
-    var next = new TreeMap<>(courses);
-    next.put(course.change().name(), course);
-    return new ReloadState(policy, commitment, next, yielding);
+  ReloadState with(ClusterReloadState clusterState) {
+    var next = new TreeMap<>(clusterStates);
+    next.put(clusterState.change().name(), clusterState);
+    return new ReloadState(policy, commitState, next, deferredRetries);
   }
 
-  ReloadState with(Commitment next) {
-    return new ReloadState(policy, next, courses, yielding);
+  ReloadState with(CommitState next) {
+    return new ReloadState(policy, next, clusterStates, deferredRetries);
   }
 
   ReloadState with(SortedMap<String, Instant> next) {
-    return new ReloadState(policy, commitment, courses, next);
+    return new ReloadState(policy, commitState, clusterStates, next);
   }
 }

@@ -7,12 +7,12 @@ import dev.sluice.lifecycle.reload.ClusterChange.Removed;
 import dev.sluice.lifecycle.reload.ClusterChange.Retried;
 import dev.sluice.lifecycle.reload.ClusterChange.Unchanged;
 import dev.sluice.lifecycle.reload.ClusterReloadState.AwaitingPorts;
-import dev.sluice.lifecycle.reload.ClusterReloadState.Ended;
-import dev.sluice.lifecycle.reload.ClusterReloadState.Held;
+import dev.sluice.lifecycle.reload.ClusterReloadState.Completed;
+import dev.sluice.lifecycle.reload.ClusterReloadState.Pending;
 import dev.sluice.lifecycle.reload.ClusterReloadState.Preparing;
+import dev.sluice.lifecycle.reload.ClusterReloadState.Reverting;
 import dev.sluice.lifecycle.reload.ClusterReloadState.Switching;
-import dev.sluice.lifecycle.reload.ClusterReloadState.Withdrawing;
-import dev.sluice.lifecycle.reload.ReloadState.Commitment;
+import dev.sluice.lifecycle.reload.ReloadState.CommitState;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,51 +35,55 @@ public final class ReloadStateMachine {
   }
 
   /** Returns the initial state and the first action for each cluster that can proceed. */
-  public static ReloadTransition begin(ReloadPlan plan, ReloadPolicy policy) {
-    var courses = new TreeMap<String, ClusterReloadState>();
-    plan.affected().forEach(change -> courses.put(change.name(), new Held(change)));
-    var commitment = policy.mode() == ReloadMode.ATOMIC ? Commitment.AWAITED : Commitment.GIVEN;
-    var reload =
-        new ReloadStateMachine(new ReloadState(policy, commitment, courses, new TreeMap<>()));
-    plan.obstacle().ifPresentOrElse(reload::refuse, () -> plan.affected().forEach(reload::start));
-    return reload.step();
+  public static ReloadTransition start(ReloadPlan plan, ReloadPolicy policy) {
+    var clusterStates = new TreeMap<String, ClusterReloadState>();
+    plan.affected().forEach(change -> clusterStates.put(change.name(), new Pending(change)));
+    var commitState =
+        policy.mode() == ReloadMode.ATOMIC ? CommitState.PENDING : CommitState.COMMITTED;
+    var machine =
+        new ReloadStateMachine(
+            new ReloadState(policy, commitState, clusterStates, new TreeMap<>()));
+    plan.rejectionReason()
+        .ifPresentOrElse(machine::rejectAll, () -> plan.affected().forEach(machine::startCluster));
+    return machine.advance();
   }
 
   /** Returns the result of an event. Stale events are ignored. */
-  public static ReloadTransition on(ReloadState state, ReloadEvent event) {
-    var reload = new ReloadStateMachine(state);
+  public static ReloadTransition handle(ReloadState state, ReloadEvent event) {
+    var machine = new ReloadStateMachine(state);
     switch (event) {
-      case ReloadEvent.ShutdownAsked _ -> reload.cutShort();
-      case ReloadEvent.RetryDue(var name, var due) -> reload.retryDue(name, due);
-      case ReloadEvent.OfCluster fact ->
-          Optional.ofNullable(state.courses().get(fact.name()))
-              .ifPresent(course -> reload.heard(course, fact));
+      case ReloadEvent.ShutdownRequested _ -> machine.abortAll();
+      case ReloadEvent.RetryDue(var name, var dueAt) -> machine.onRetryDue(name, dueAt);
+      case ReloadEvent.ClusterEvent clusterEvent ->
+          Optional.ofNullable(state.clusterStates().get(clusterEvent.name()))
+              .ifPresent(clusterState -> machine.onClusterEvent(clusterState, clusterEvent));
     }
-    return reload.step();
+    return machine.advance();
   }
 
-  private ReloadTransition step() {
-    commitIfPossible();
-    wakeHeld();
+  private ReloadTransition advance() {
+    maybeCommit();
+    unblockPending();
     return new ReloadTransition(state, actions);
   }
 
-  private void refuse(String why) {
+  private void rejectAll(String reason) {
     state
-        .courses()
+        .clusterStates()
         .values()
-        .forEach(course -> end(course.change(), new ClusterOutcome.Refused(why)));
+        .forEach(
+            clusterState -> complete(clusterState.change(), new ClusterOutcome.Rejected(reason)));
   }
 
-  private void start(ClusterChange change) {
+  private void startCluster(ClusterChange change) {
     switch (change) {
       case Changed _, Added _, Retried _ -> {
-        if (change.waitsFor().isEmpty()) {
-          goAhead(change);
+        if (change.dependencies().isEmpty()) {
+          prepareOrRetry(change);
         }
       }
       case Removed _ -> {
-        if (state.commitment() == Commitment.GIVEN) {
+        if (state.commitState() == CommitState.COMMITTED) {
           remove(change);
         }
       }
@@ -91,19 +95,19 @@ public final class ReloadStateMachine {
    * Defers the retry of an affected cluster, whose ports may still be in use and whose
    * configuration may change.
    */
-  private void retryDue(String name, Instant due) {
-    if (state.concerns(name)) {
-      var yielding = new TreeMap<>(state.yielding());
-      yielding.put(name, due);
-      state = state.with(yielding);
+  private void onRetryDue(String name, Instant dueAt) {
+    if (state.isInProgress(name)) {
+      var deferredRetries = new TreeMap<>(state.deferredRetries());
+      deferredRetries.put(name, dueAt);
+      state = state.with(deferredRetries);
     } else {
-      actions.add(new ReloadAction.LetRetry(name, due));
+      actions.add(new ReloadAction.AllowRetry(name, dueAt));
     }
   }
 
-  private void goAhead(ClusterChange change) {
+  private void prepareOrRetry(ClusterChange change) {
     if (change instanceof Retried) {
-      put(new Switching(change, Optional.empty()));
+      update(new Switching(change, Optional.empty()));
       actions.add(new ReloadAction.Retry(change.name()));
     } else {
       prepare(change);
@@ -111,59 +115,59 @@ public final class ReloadStateMachine {
   }
 
   private void prepare(ClusterChange change) {
-    put(new Preparing(change));
+    update(new Preparing(change));
     actions.add(
         change instanceof Added
-            ? new ReloadAction.Begin(change.name())
+            ? new ReloadAction.Start(change.name())
             : new ReloadAction.Prepare(change.name()));
   }
 
   private void remove(ClusterChange change) {
-    put(new Switching(change, Optional.empty()));
+    update(new Switching(change, Optional.empty()));
     actions.add(new ReloadAction.Remove(change.name()));
   }
 
-  private void heard(ClusterReloadState course, ReloadEvent.OfCluster fact) {
-    switch (course) {
+  private void onClusterEvent(ClusterReloadState clusterState, ReloadEvent.ClusterEvent event) {
+    switch (clusterState) {
       case AwaitingPorts(var change) -> {
-        if (fact instanceof ReloadEvent.PortsFreed) {
-          goAhead(change);
+        if (event instanceof ReloadEvent.PortsReleased) {
+          prepareOrRetry(change);
         }
       }
-      case Preparing(var change) -> whilePreparing(change, fact);
-      case Switching now -> whileSwitching(now, fact);
-      case Withdrawing(var change, var outcome) -> {
-        if (fact instanceof ReloadEvent.Gone) {
-          end(change, outcome);
+      case Preparing(var change) -> whilePreparing(change, event);
+      case Switching switching -> whileSwitching(switching, event);
+      case Reverting(var change, var outcome) -> {
+        if (event instanceof ReloadEvent.Stopped) {
+          complete(change, outcome);
         }
       }
       case ClusterReloadState.Prepared(var change, _) -> {
-        if (fact instanceof ReloadEvent.Gone) {
-          end(change, new ClusterOutcome.CutShort());
+        if (event instanceof ReloadEvent.Stopped) {
+          complete(change, new ClusterOutcome.Aborted());
         }
       }
-      case Held _, Ended _ -> {}
+      case Pending _, Completed _ -> {}
     }
   }
 
-  private void whilePreparing(ClusterChange change, ReloadEvent.OfCluster fact) {
-    switch (fact) {
-      case ReloadEvent.Prepared(_, var upstream) -> prepared(change, Optional.of(upstream));
-      case ReloadEvent.BarrierReached _ -> prepared(change, Optional.empty());
-      case ReloadEvent.Served _ -> end(change, new ClusterOutcome.Begun());
+  private void whilePreparing(ClusterChange change, ReloadEvent.ClusterEvent event) {
+    switch (event) {
+      case ReloadEvent.Prepared(_, var upstream) -> onPrepared(change, Optional.of(upstream));
+      case ReloadEvent.BarrierReached _ -> onPrepared(change, Optional.empty());
+      case ReloadEvent.Activated _ -> complete(change, new ClusterOutcome.Started());
       case ReloadEvent.PrepareFailed(_, var cause) ->
-          failed(change, new ClusterOutcome.Kept(cause));
-      case ReloadEvent.Failed(_, var cause) -> failedAtOnce(change, cause);
-      case ReloadEvent.Refused(_, var why) -> failed(change, new ClusterOutcome.Refused(why));
-      case ReloadEvent.Gone _ -> failed(change, new ClusterOutcome.CutShort());
-      case ReloadEvent.RolledBack _, ReloadEvent.PortsFreed _ -> {}
+          fail(change, new ClusterOutcome.PreviousRetained(cause));
+      case ReloadEvent.Failed(_, var cause) -> onInitializationFailed(change, cause);
+      case ReloadEvent.Rejected(_, var reason) -> fail(change, new ClusterOutcome.Rejected(reason));
+      case ReloadEvent.Stopped _ -> fail(change, new ClusterOutcome.Aborted());
+      case ReloadEvent.RolledBack _, ReloadEvent.PortsReleased _ -> {}
     }
   }
 
-  private void prepared(ClusterChange change, Optional<UpstreamIdentity> upstream) {
-    put(new ClusterReloadState.Prepared(change, upstream));
-    if (state.commitment() == Commitment.GIVEN) {
-      goOver(change, upstream);
+  private void onPrepared(ClusterChange change, Optional<UpstreamIdentity> upstream) {
+    update(new ClusterReloadState.Prepared(change, upstream));
+    if (state.commitState() == CommitState.COMMITTED) {
+      activate(change, upstream);
     }
   }
 
@@ -171,45 +175,49 @@ public final class ReloadStateMachine {
    * Rolls back an added cluster by removing it. If it is kept instead, its barrier is opened so
    * that a later retry can serve.
    */
-  private void failedAtOnce(ClusterChange change, String cause) {
-    boolean goesBack =
+  private void onInitializationFailed(ClusterChange change, String cause) {
+    boolean shouldRevert =
         state.policy().onFailure() == Fallback.ROLL_BACK
-            || state.commitment() == Commitment.AWAITED;
-    if (change instanceof Added && goesBack) {
-      withdraw(change, new ClusterOutcome.NotAdded(cause));
-      veto(change.name());
+            || state.commitState() == CommitState.PENDING;
+    if (change instanceof Added && shouldRevert) {
+      revertAdd(change, new ClusterOutcome.AddFailed(cause));
+      maybeAbortCommit(change.name());
       return;
     }
     if (change instanceof Added) {
       actions.add(new ReloadAction.Admit(change.name()));
     }
-    failed(change, new ClusterOutcome.Failed(cause));
+    fail(change, new ClusterOutcome.Failed(cause));
   }
 
-  private void whileSwitching(Switching now, ReloadEvent.OfCluster fact) {
-    var change = now.change();
-    switch (fact) {
-      case ReloadEvent.Served _ ->
-          end(
+  private void whileSwitching(Switching switching, ReloadEvent.ClusterEvent event) {
+    var change = switching.change();
+    switch (event) {
+      case ReloadEvent.Activated _ ->
+          complete(
               change,
-              now.choice()
+              switching
+                  .decision()
                   .<ClusterOutcome>map(ClusterOutcome.Switched::new)
-                  .orElseGet(ClusterOutcome.Begun::new));
+                  .orElseGet(ClusterOutcome.Started::new));
       case ReloadEvent.RolledBack(_, var cause) ->
-          now.choice()
-              .ifPresent(choice -> end(change, new ClusterOutcome.RolledBack(choice, cause)));
-      case ReloadEvent.Failed(_, var cause) -> end(change, new ClusterOutcome.Failed(cause));
-      case ReloadEvent.Refused(_, var why) -> end(change, new ClusterOutcome.Refused(why));
-      case ReloadEvent.Gone _ ->
-          end(
+          switching
+              .decision()
+              .ifPresent(
+                  decision -> complete(change, new ClusterOutcome.RolledBack(decision, cause)));
+      case ReloadEvent.Failed(_, var cause) -> complete(change, new ClusterOutcome.Failed(cause));
+      case ReloadEvent.Rejected(_, var reason) ->
+          complete(change, new ClusterOutcome.Rejected(reason));
+      case ReloadEvent.Stopped _ ->
+          complete(
               change,
               change instanceof Removed
-                  ? new ClusterOutcome.Gone()
-                  : new ClusterOutcome.CutShort());
+                  ? new ClusterOutcome.Removed()
+                  : new ClusterOutcome.Aborted());
       case ReloadEvent.Prepared _,
           ReloadEvent.BarrierReached _,
           ReloadEvent.PrepareFailed _,
-          ReloadEvent.PortsFreed _ -> {}
+          ReloadEvent.PortsReleased _ -> {}
     }
   }
 
@@ -217,51 +225,52 @@ public final class ReloadStateMachine {
    * Switches or admits a prepared cluster. The event decides which, not the plan, because the
    * cluster may have started serving while it waited for ports.
    */
-  private void goOver(ClusterChange change, Optional<UpstreamIdentity> upstream) {
+  private void activate(ClusterChange change, Optional<UpstreamIdentity> upstream) {
     if (change instanceof Changed changed && upstream.isPresent()) {
-      var choice = SwitchDecision.of(changed.aspects(), upstream.get(), state.policy().strategy());
-      put(new Switching(change, Optional.of(choice)));
-      actions.add(new ReloadAction.Switch(change.name(), choice, state.policy().onFailure()));
+      var decision =
+          SwitchDecision.of(changed.changedSections(), upstream.get(), state.policy().strategy());
+      update(new Switching(change, Optional.of(decision)));
+      actions.add(new ReloadAction.Switch(change.name(), decision, state.policy().onFailure()));
     } else {
-      put(new Switching(change, Optional.empty()));
+      update(new Switching(change, Optional.empty()));
       actions.add(new ReloadAction.Admit(change.name()));
     }
   }
 
-  private void failed(ClusterChange change, ClusterOutcome outcome) {
-    end(change, outcome);
-    veto(change.name());
+  private void fail(ClusterChange change, ClusterOutcome outcome) {
+    complete(change, outcome);
+    maybeAbortCommit(change.name());
   }
 
   /** Aborts an uncommitted atomic reload and cancels its prepared generations. */
-  private void veto(String name) {
-    if (state.commitment() != Commitment.AWAITED) {
+  private void maybeAbortCommit(String name) {
+    if (state.commitState() != CommitState.PENDING) {
       return;
     }
-    state = state.with(Commitment.WITHHELD);
+    state = state.with(CommitState.ABORTED);
     var cancelled = new ClusterOutcome.Cancelled(name);
-    for (var course : state.courses().values()) {
-      switch (course) {
-        case Held(var change) -> end(change, cancelled);
-        case AwaitingPorts(var change) -> end(change, cancelled);
-        case Preparing(var change) -> giveUp(change, cancelled);
-        case ClusterReloadState.Prepared(var change, _) -> giveUp(change, cancelled);
-        case Switching _, Withdrawing _, Ended _ -> {}
+    for (var clusterState : state.clusterStates().values()) {
+      switch (clusterState) {
+        case Pending(var change) -> complete(change, cancelled);
+        case AwaitingPorts(var change) -> complete(change, cancelled);
+        case Preparing(var change) -> cancel(change, cancelled);
+        case ClusterReloadState.Prepared(var change, _) -> cancel(change, cancelled);
+        case Switching _, Reverting _, Completed _ -> {}
       }
     }
   }
 
-  private void giveUp(ClusterChange change, ClusterOutcome outcome) {
+  private void cancel(ClusterChange change, ClusterOutcome outcome) {
     if (change instanceof Added) {
-      withdraw(change, outcome);
-    } else if (change instanceof Changed changed && changed.beside()) {
-      end(change, outcome);
+      revertAdd(change, outcome);
+    } else if (change instanceof Changed changed && changed.serving()) {
+      complete(change, outcome);
       actions.add(new ReloadAction.Cancel(change.name()));
     }
   }
 
-  private void withdraw(ClusterChange change, ClusterOutcome outcome) {
-    put(new Withdrawing(change, outcome));
+  private void revertAdd(ClusterChange change, ClusterOutcome outcome) {
+    update(new Reverting(change, outcome));
     actions.add(new ReloadAction.Remove(change.name()));
   }
 
@@ -269,54 +278,54 @@ public final class ReloadStateMachine {
    * Commits once no cluster is preparing. Clusters waiting for ports are prepared after the commit
    * and cannot abort it.
    */
-  private void commitIfPossible() {
-    if (state.commitment() != Commitment.AWAITED
-        || state.courses().values().stream().anyMatch(Preparing.class::isInstance)) {
+  private void maybeCommit() {
+    if (state.commitState() != CommitState.PENDING
+        || state.clusterStates().values().stream().anyMatch(Preparing.class::isInstance)) {
       return;
     }
-    state = state.with(Commitment.GIVEN);
-    for (var course : state.courses().values()) {
-      switch (course) {
-        case ClusterReloadState.Prepared(var change, var upstream) -> goOver(change, upstream);
-        case Held(Removed change) -> remove(change);
-        case Held _, AwaitingPorts _, Preparing _, Switching _, Withdrawing _, Ended _ -> {}
+    state = state.with(CommitState.COMMITTED);
+    for (var clusterState : state.clusterStates().values()) {
+      switch (clusterState) {
+        case ClusterReloadState.Prepared(var change, var upstream) -> activate(change, upstream);
+        case Pending(Removed change) -> remove(change);
+        case Pending _, AwaitingPorts _, Preparing _, Switching _, Reverting _, Completed _ -> {}
       }
     }
   }
 
-  private void wakeHeld() {
-    if (state.commitment() != Commitment.GIVEN) {
+  private void unblockPending() {
+    if (state.commitState() != CommitState.COMMITTED) {
       return;
     }
-    for (var course : state.courses().values()) {
-      if (course instanceof Held(var change)
-          && change.waitsFor().stream().allMatch(name -> state.outcome(name).isPresent())) {
-        put(new AwaitingPorts(change));
-        actions.add(new ReloadAction.AwaitPorts(change.name(), change.waitsFor()));
+    for (var clusterState : state.clusterStates().values()) {
+      if (clusterState instanceof Pending(var change)
+          && change.dependencies().stream().allMatch(name -> state.outcome(name).isPresent())) {
+        update(new AwaitingPorts(change));
+        actions.add(new ReloadAction.AwaitPorts(change.name(), change.dependencies()));
       }
     }
   }
 
-  private void cutShort() {
+  private void abortAll() {
     state = state.with(new TreeMap<String, Instant>());
-    for (var course : state.courses().values()) {
-      if (!(course instanceof Ended)) {
-        end(course.change(), new ClusterOutcome.CutShort());
+    for (var clusterState : state.clusterStates().values()) {
+      if (!(clusterState instanceof Completed)) {
+        complete(clusterState.change(), new ClusterOutcome.Aborted());
       }
     }
   }
 
-  private void end(ClusterChange change, ClusterOutcome outcome) {
-    put(new Ended(change, outcome));
-    var yielding = new TreeMap<>(state.yielding());
-    var due = yielding.remove(change.name());
-    if (due != null) {
-      state = state.with(yielding);
-      actions.add(new ReloadAction.LetRetry(change.name(), due));
+  private void complete(ClusterChange change, ClusterOutcome outcome) {
+    update(new Completed(change, outcome));
+    var deferredRetries = new TreeMap<>(state.deferredRetries());
+    var dueAt = deferredRetries.remove(change.name());
+    if (dueAt != null) {
+      state = state.with(deferredRetries);
+      actions.add(new ReloadAction.AllowRetry(change.name(), dueAt));
     }
   }
 
-  private void put(ClusterReloadState course) {
-    state = state.with(course);
+  private void update(ClusterReloadState clusterState) {
+    state = state.with(clusterState);
   }
 }

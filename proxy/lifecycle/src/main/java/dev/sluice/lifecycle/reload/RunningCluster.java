@@ -5,6 +5,7 @@ import dev.sluice.lifecycle.VirtualClusterState;
 /**
  * The actual state of a virtual cluster, which may differ from the last requested configuration.
  *
- * @param blueprint the fingerprint of the state's generation
+ * @param fingerprint the fingerprint of the state's generation
  */
-public record RunningCluster(String name, VirtualClusterState state, ConfigFingerprint blueprint) {}
+public record RunningCluster(
+    String name, VirtualClusterState state, ConfigFingerprint fingerprint) {}

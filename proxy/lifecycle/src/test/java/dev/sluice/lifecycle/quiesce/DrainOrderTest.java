@@ -2,11 +2,11 @@ package dev.sluice.lifecycle.quiesce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.lifecycle.quiesce.ClientDrainEvent.ClientReconnected;
+import dev.sluice.lifecycle.quiesce.ClientDrainEvent.ConnectionAdded;
 import dev.sluice.lifecycle.quiesce.ClientDrainEvent.ConnectionClosed;
-import dev.sluice.lifecycle.quiesce.ClientDrainEvent.Joined;
-import dev.sluice.lifecycle.quiesce.ClientDrainEvent.MarkBySooner;
-import dev.sluice.lifecycle.quiesce.ClientDrainEvent.ReturnAnswered;
-import dev.sluice.lifecycle.quiesce.ClientDrainEvent.TimerRang;
+import dev.sluice.lifecycle.quiesce.ClientDrainEvent.DeadlineTightened;
+import dev.sluice.lifecycle.quiesce.ClientDrainEvent.TimerExpired;
 import dev.sluice.lifecycle.quiesce.ConnectionKey.ClientKey;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,166 +21,167 @@ import org.junit.jupiter.api.Test;
 /** Tests that each client's connections are quiesced node by node and before the deadline. */
 class DrainOrderTest {
 
-  private static final long MILLI = Duration.ofMillis(1).toNanos();
-  private static final long MARK_BY = 7_600 * MILLI;
+  private static final long NANOS_PER_MS = Duration.ofMillis(1).toNanos();
+  private static final long START_DEADLINE = 7_600 * NANOS_PER_MS;
   private static final DrainPacing PACING =
-      new DrainPacing(MARK_BY, QuiesceLimits.RECONNECT_WAIT.toNanos());
+      new DrainPacing(START_DEADLINE, QuiesceLimits.DEFAULT_RECONNECT_WAIT.toNanos());
   private static final ClientKey CLIENT = new ClientKey("orders", "10.0.0.1");
   private static final List<ConnectionKey> THREE_NODES =
-      List.of(link(12, 3), link(11, 1), link(10, 1), link(13, 2));
+      List.of(key(12, 3), key(11, 1), key(10, 1), key(13, 2));
 
-  private DrainOrder.Step step = DrainOrder.begin(0, THREE_NODES, PACING, 42).getFirst();
+  private DrainOrder.Result result = DrainOrder.start(0, THREE_NODES, PACING, 42).getFirst();
 
   @Test
-  void all_connections_to_the_first_node_are_marked_at_once() {
-    assertThat(step.marks()).containsExactly(10L, 11L);
+  void shouldQuiesceAllConnectionsToFirstNodeTogether() {
+    assertThat(result.toQuiesce()).containsExactly(10L, 11L);
   }
 
   @Test
-  void the_next_node_comes_when_the_client_is_back_at_the_first_and_was_answered() {
-    tell(new ConnectionClosed(100 * MILLI, 10));
-    tell(new ConnectionClosed(110 * MILLI, 11));
-    assertThat(step.marks()).isEmpty();
-    tell(new ReturnAnswered(120 * MILLI, 1));
-    assertThat(step.marks()).isEmpty();
-    settles(120);
-    assertThat(step.marks()).containsExactly(13L);
-    assertThat(step.tour().waitsRanOut()).isZero();
+  void shouldMoveToNextNodeAfterClientReconnects() {
+    handle(new ConnectionClosed(100 * NANOS_PER_MS, 10));
+    handle(new ConnectionClosed(110 * NANOS_PER_MS, 11));
+    assertThat(result.toQuiesce()).isEmpty();
+    handle(new ClientReconnected(120 * NANOS_PER_MS, 1));
+    assertThat(result.toQuiesce()).isEmpty();
+    advancePastSettleTime(120);
+    assertThat(result.toQuiesce()).containsExactly(13L);
+    assertThat(result.state().reconnectTimeouts()).isZero();
   }
 
   @Test
-  void a_client_that_is_back_before_its_last_connection_closed_counts() {
-    tell(new ConnectionClosed(100 * MILLI, 10));
-    tell(new ReturnAnswered(105 * MILLI, 1));
-    assertThat(step.marks()).isEmpty();
-    tell(new ConnectionClosed(110 * MILLI, 11));
-    assertThat(step.marks()).isEmpty();
-    settles(110);
-    assertThat(step.marks()).containsExactly(13L);
+  void shouldCountReconnectBeforeLastConnectionCloses() {
+    handle(new ConnectionClosed(100 * NANOS_PER_MS, 10));
+    handle(new ClientReconnected(105 * NANOS_PER_MS, 1));
+    assertThat(result.toQuiesce()).isEmpty();
+    handle(new ConnectionClosed(110 * NANOS_PER_MS, 11));
+    assertThat(result.toQuiesce()).isEmpty();
+    advancePastSettleTime(110);
+    assertThat(result.toQuiesce()).containsExactly(13L);
   }
 
   @Test
-  void a_return_to_another_node_does_not_count() {
-    tell(new ConnectionClosed(100 * MILLI, 10));
-    tell(new ConnectionClosed(110 * MILLI, 11));
-    tell(new ReturnAnswered(120 * MILLI, 2));
-    assertThat(step.marks()).isEmpty();
+  void shouldIgnoreReconnectToOtherNode() {
+    handle(new ConnectionClosed(100 * NANOS_PER_MS, 10));
+    handle(new ConnectionClosed(110 * NANOS_PER_MS, 11));
+    handle(new ClientReconnected(120 * NANOS_PER_MS, 2));
+    assertThat(result.toQuiesce()).isEmpty();
   }
 
   @Test
-  void a_client_that_does_not_come_back_is_waited_for_as_long_as_configured() {
-    tell(new ConnectionClosed(100 * MILLI, 10));
-    tell(new ConnectionClosed(100 * MILLI, 11));
-    assertThat(step.ringAt()).hasValue(250 * MILLI);
-    tell(new TimerRang(249 * MILLI));
-    assertThat(step.marks()).isEmpty();
-    tell(new TimerRang(250 * MILLI));
-    assertThat(step.marks()).containsExactly(13L);
-    assertThat(step.tour().waitsRanOut()).isEqualTo(1);
+  void shouldMoveOnAfterReconnectTimeout() {
+    handle(new ConnectionClosed(100 * NANOS_PER_MS, 10));
+    handle(new ConnectionClosed(100 * NANOS_PER_MS, 11));
+    assertThat(result.timerAt()).hasValue(250 * NANOS_PER_MS);
+    handle(new TimerExpired(249 * NANOS_PER_MS));
+    assertThat(result.toQuiesce()).isEmpty();
+    handle(new TimerExpired(250 * NANOS_PER_MS));
+    assertThat(result.toQuiesce()).containsExactly(13L);
+    assertThat(result.state().reconnectTimeouts()).isEqualTo(1);
   }
 
   @Test
-  void a_node_whose_connections_do_not_close_gets_its_share_of_the_time() {
-    assertThat(step.ringAt()).hasValue(MARK_BY / 3);
-    tell(new TimerRang(MARK_BY / 3));
-    assertThat(step.marks()).containsExactly(13L);
-    tell(new TimerRang(2 * MARK_BY / 3 + 1));
-    assertThat(step.marks()).containsExactly(12L);
-    assertThat(step.tour().isDone()).isTrue();
+  void shouldLimitEachNodeToItsShareOfTime() {
+    assertThat(result.timerAt()).hasValue(START_DEADLINE / 3);
+    handle(new TimerExpired(START_DEADLINE / 3));
+    assertThat(result.toQuiesce()).containsExactly(13L);
+    handle(new TimerExpired(2 * START_DEADLINE / 3 + 1));
+    assertThat(result.toQuiesce()).containsExactly(12L);
+    assertThat(result.state().isDone()).isTrue();
   }
 
   @Test
-  void a_connection_that_closes_by_itself_is_not_marked() {
-    tell(new ConnectionClosed(1, 13));
-    tell(new ConnectionClosed(100 * MILLI, 10));
-    tell(new ConnectionClosed(100 * MILLI, 11));
-    tell(new ReturnAnswered(101 * MILLI, 1));
-    settles(101);
-    assertThat(step.marks()).containsExactly(12L);
+  void shouldSkipClosedConnection() {
+    handle(new ConnectionClosed(1, 13));
+    handle(new ConnectionClosed(100 * NANOS_PER_MS, 10));
+    handle(new ConnectionClosed(100 * NANOS_PER_MS, 11));
+    handle(new ClientReconnected(101 * NANOS_PER_MS, 1));
+    advancePastSettleTime(101);
+    assertThat(result.toQuiesce()).containsExactly(12L);
   }
 
   @Test
-  void nobody_comes_back_to_a_bootstrap_address() {
-    step =
-        DrainOrder.begin(0, List.of(link(1, ConnectionKey.BOOTSTRAP), link(2, 1)), PACING, 42)
+  void shouldNotWaitForReconnectToBootstrap() {
+    result =
+        DrainOrder.start(0, List.of(key(1, ConnectionKey.BOOTSTRAP), key(2, 1)), PACING, 42)
             .getFirst();
-    assertThat(step.marks()).containsExactly(1L);
-    tell(new ConnectionClosed(100 * MILLI, 1));
-    assertThat(step.marks()).containsExactly(2L);
+    assertThat(result.toQuiesce()).containsExactly(1L);
+    handle(new ConnectionClosed(100 * NANOS_PER_MS, 1));
+    assertThat(result.toQuiesce()).containsExactly(2L);
   }
 
   @Test
-  void who_joins_is_marked_in_the_order_of_nodes() {
-    tell(new Joined(50 * MILLI, link(14, 2)));
-    assertThat(step.marks()).isEmpty();
-    tell(new ConnectionClosed(100 * MILLI, 10));
-    tell(new ConnectionClosed(100 * MILLI, 11));
-    tell(new ReturnAnswered(101 * MILLI, 1));
-    settles(101);
-    assertThat(step.marks()).containsExactly(13L, 14L);
+  void shouldQuiesceAddedConnectionInNodeOrder() {
+    handle(new ConnectionAdded(50 * NANOS_PER_MS, key(14, 2)));
+    assertThat(result.toQuiesce()).isEmpty();
+    handle(new ConnectionClosed(100 * NANOS_PER_MS, 10));
+    handle(new ConnectionClosed(100 * NANOS_PER_MS, 11));
+    handle(new ClientReconnected(101 * NANOS_PER_MS, 1));
+    advancePastSettleTime(101);
+    assertThat(result.toQuiesce()).containsExactly(13L, 14L);
   }
 
   @Test
-  void who_joins_when_all_are_marked_waits_until_the_client_may_be_back() {
-    step = DrainOrder.begin(0, List.of(link(1, 1)), PACING, 42).getFirst();
-    assertThat(step.tour().isDone()).isTrue();
-    tell(new Joined(100 * MILLI, link(2, 2)));
-    assertThat(step.marks()).isEmpty();
-    assertThat(step.ringAt()).hasValue(250 * MILLI);
-    tell(new Joined(110 * MILLI, link(3, 3)));
-    tell(new TimerRang(250 * MILLI));
-    assertThat(step.marks()).containsExactly(2L);
-    tell(new ConnectionClosed(260 * MILLI, 2));
-    tell(new ReturnAnswered(270 * MILLI, 2));
-    settles(270);
-    assertThat(step.marks()).containsExactly(3L);
-    assertThat(step.tour().isDone()).isTrue();
+  void shouldWaitForReconnectWhenConnectionIsAddedAfterCompletion() {
+    result = DrainOrder.start(0, List.of(key(1, 1)), PACING, 42).getFirst();
+    assertThat(result.state().isDone()).isTrue();
+    handle(new ConnectionAdded(100 * NANOS_PER_MS, key(2, 2)));
+    assertThat(result.toQuiesce()).isEmpty();
+    assertThat(result.timerAt()).hasValue(250 * NANOS_PER_MS);
+    handle(new ConnectionAdded(110 * NANOS_PER_MS, key(3, 3)));
+    handle(new TimerExpired(250 * NANOS_PER_MS));
+    assertThat(result.toQuiesce()).containsExactly(2L);
+    handle(new ConnectionClosed(260 * NANOS_PER_MS, 2));
+    handle(new ClientReconnected(270 * NANOS_PER_MS, 2));
+    advancePastSettleTime(270);
+    assertThat(result.toQuiesce()).containsExactly(3L);
+    assertThat(result.state().isDone()).isTrue();
   }
 
   @Test
-  void when_there_is_no_time_left_all_are_marked() {
-    tell(new MarkBySooner(5 * MILLI, 4 * MILLI));
-    assertThat(step.marks()).containsExactly(13L, 12L);
-    assertThat(step.tour().isDone()).isTrue();
+  void shouldQuiesceAllRemainingAtDeadline() {
+    handle(new DeadlineTightened(5 * NANOS_PER_MS, 4 * NANOS_PER_MS));
+    assertThat(result.toQuiesce()).containsExactly(13L, 12L);
+    assertThat(result.state().isDone()).isTrue();
   }
 
   @Test
-  void clients_begin_apart_but_all_within_a_second() {
-    var steps = DrainOrder.begin(0, clients(10_000, 1), PACING, 42);
-    var begins = new HashSet<Long>();
-    for (var each : steps) {
-      each.ringAt().ifPresent(begins::add);
+  void shouldStaggerClientsWithinMaxSpread() {
+    var results = DrainOrder.start(0, clients(10_000, 1), PACING, 42);
+    var startTimes = new HashSet<Long>();
+    for (var clientResult : results) {
+      clientResult.timerAt().ifPresent(startTimes::add);
     }
-    assertThat(begins.size()).isGreaterThan(9_000);
-    assertThat(begins).allMatch(at -> at <= DrainOrder.MAX_SPREAD.toNanos());
+    assertThat(startTimes.size()).isGreaterThan(9_000);
+    assertThat(startTimes).allMatch(at -> at <= DrainOrder.MAX_SPREAD.toNanos());
   }
 
   @Test
-  void the_same_chance_gives_the_same_tours() {
-    assertThat(DrainOrder.begin(0, clients(50, 3), PACING, 7))
-        .isEqualTo(DrainOrder.begin(0, clients(50, 3).reversed(), PACING, 7));
+  void shouldBeDeterministicForSameSeed() {
+    assertThat(DrainOrder.start(0, clients(50, 3), PACING, 7))
+        .isEqualTo(DrainOrder.start(0, clients(50, 3).reversed(), PACING, 7));
   }
 
   @Test
-  void ten_thousand_clients_of_one_connection_are_marked_within_a_second() {
-    assertThat(lastMark(clients(10_000, 1), new SplittableRandom(1), true))
-        .isLessThan(1_000 * MILLI);
+  void shouldStartTenThousandClientsWithinOneSecond() {
+    assertThat(simulateDrain(clients(10_000, 1), new SplittableRandom(1), true))
+        .isLessThan(1_000 * NANOS_PER_MS);
   }
 
   @Test
-  void whatever_clients_do_every_connection_is_marked_once_and_in_time() {
+  void shouldQuiesceEveryConnectionOnceByDeadline() {
     for (long seed = 0; seed < 300; seed++) {
       var random = new SplittableRandom(seed);
-      var links = clients(1 + random.nextInt(20), 1 + random.nextInt(6));
-      assertThat(lastMark(links, random, random.nextBoolean()))
+      var keys = clients(1 + random.nextInt(20), 1 + random.nextInt(6));
+      assertThat(simulateDrain(keys, random, random.nextBoolean()))
           .as("seed %d", seed)
-          .isLessThanOrEqualTo(MARK_BY);
+          .isLessThanOrEqualTo(START_DEADLINE);
     }
   }
 
-  private record Due(long at, int tour, ClientDrainEvent event) implements Comparable<Due> {
+  private record ScheduledEvent(long at, int clientIndex, ClientDrainEvent event)
+      implements Comparable<ScheduledEvent> {
     @Override
-    public int compareTo(Due other) {
+    public int compareTo(ScheduledEvent other) {
       return Long.compare(at, other.at);
     }
   }
@@ -189,71 +190,81 @@ class DrainOrderTest {
    * Simulates a drain and returns when the last connection started quiescing. Only cooperative
    * clients always close and reconnect.
    */
-  private static long lastMark(
-      List<ConnectionKey> links, SplittableRandom random, boolean courteous) {
-    var steps = new ArrayList<>(DrainOrder.begin(0, links, PACING, random.nextLong()));
-    var due = new PriorityQueue<Due>();
-    var marked = new HashSet<Long>();
-    long last = 0;
-    for (int tour = 0; tour < steps.size(); tour++) {
-      follow(steps.get(tour), tour, 0, marked, due, random, courteous);
+  private static long simulateDrain(
+      List<ConnectionKey> keys, SplittableRandom random, boolean cooperative) {
+    var results = new ArrayList<>(DrainOrder.start(0, keys, PACING, random.nextLong()));
+    var queue = new PriorityQueue<ScheduledEvent>();
+    var started = new HashSet<Long>();
+    long lastStartAt = 0;
+    for (int clientIndex = 0; clientIndex < results.size(); clientIndex++) {
+      scheduleEvents(results.get(clientIndex), clientIndex, 0, started, queue, random, cooperative);
     }
-    while (!due.isEmpty()) {
-      var next = due.remove();
-      var step = DrainOrder.on(steps.get(next.tour()).tour(), next.event());
-      steps.set(next.tour(), step);
-      if (follow(step, next.tour(), next.at(), marked, due, random, courteous)) {
-        last = next.at();
+    while (!queue.isEmpty()) {
+      var next = queue.remove();
+      var result = DrainOrder.handle(results.get(next.clientIndex()).state(), next.event());
+      results.set(next.clientIndex(), result);
+      if (scheduleEvents(
+          result, next.clientIndex(), next.at(), started, queue, random, cooperative)) {
+        lastStartAt = next.at();
       }
     }
-    assertThat(marked).hasSize(links.size());
-    assertThat(steps).allMatch(each -> each.tour().isDone());
-    return last;
+    assertThat(started).hasSize(keys.size());
+    assertThat(results).allMatch(clientResult -> clientResult.state().isDone());
+    return lastStartAt;
   }
 
-  private static boolean follow(
-      DrainOrder.Step step,
-      int tour,
+  private static boolean scheduleEvents(
+      DrainOrder.Result result,
+      int clientIndex,
       long at,
-      Set<Long> marked,
-      Queue<Due> due,
+      Set<Long> started,
+      Queue<ScheduledEvent> queue,
       SplittableRandom random,
-      boolean courteous) {
-    step.ringAt().ifPresent(ring -> due.add(new Due(ring, tour, new TimerRang(ring))));
-    for (long connection : step.marks()) {
-      assertThat(marked.add(connection)).as("%d is marked once", connection).isTrue();
-      if (courteous || random.nextInt(3) > 0) {
-        long closes = at + random.nextInt(700) * MILLI;
-        due.add(new Due(closes, tour, new ConnectionClosed(closes, connection)));
-        long returns = closes + random.nextInt(300) * MILLI;
-        int node = (int) (connection % 10);
-        due.add(new Due(returns, tour, new ReturnAnswered(returns, node)));
+      boolean cooperative) {
+    result
+        .timerAt()
+        .ifPresent(
+            timerAt ->
+                queue.add(new ScheduledEvent(timerAt, clientIndex, new TimerExpired(timerAt))));
+    for (long connection : result.toQuiesce()) {
+      assertThat(started.add(connection)).as("%d is marked once", connection).isTrue();
+      if (cooperative || random.nextInt(3) > 0) {
+        long closeAt = at + random.nextInt(700) * NANOS_PER_MS;
+        queue.add(
+            new ScheduledEvent(closeAt, clientIndex, new ConnectionClosed(closeAt, connection)));
+        long reconnectAt = closeAt + random.nextInt(300) * NANOS_PER_MS;
+        int nodeId = (int) (connection % 10);
+        queue.add(
+            new ScheduledEvent(
+                reconnectAt, clientIndex, new ClientReconnected(reconnectAt, nodeId)));
       }
     }
-    return !step.marks().isEmpty();
+    return !result.toQuiesce().isEmpty();
   }
 
   private static List<ConnectionKey> clients(int count, int nodes) {
-    var links = new ArrayList<ConnectionKey>();
+    var keys = new ArrayList<ConnectionKey>();
     for (int client = 0; client < count; client++) {
-      for (int node = 0; node < nodes; node++) {
-        links.add(
-            new ConnectionKey(client * 10L + node, new ClientKey("c" + client, "10.0.0.1"), node));
+      for (int nodeId = 0; nodeId < nodes; nodeId++) {
+        keys.add(
+            new ConnectionKey(
+                client * 10L + nodeId, new ClientKey("c" + client, "10.0.0.1"), nodeId));
       }
     }
-    return links;
+    return keys;
   }
 
-  private static ConnectionKey link(long connection, int node) {
-    return new ConnectionKey(connection, CLIENT, node);
+  private static ConnectionKey key(long connection, int nodeId) {
+    return new ConnectionKey(connection, CLIENT, nodeId);
   }
 
-  private void settles(int since) {
-    assertThat(step.ringAt()).hasValue(since * MILLI + QuiesceLimits.RETURN_SETTLES.toNanos());
-    tell(new TimerRang(step.ringAt().getAsLong()));
+  private void advancePastSettleTime(int sinceMs) {
+    assertThat(result.timerAt())
+        .hasValue(sinceMs * NANOS_PER_MS + QuiesceLimits.RECONNECT_SETTLE_TIME.toNanos());
+    handle(new TimerExpired(result.timerAt().getAsLong()));
   }
 
-  private void tell(ClientDrainEvent event) {
-    step = DrainOrder.on(step.tour(), event);
+  private void handle(ClientDrainEvent event) {
+    result = DrainOrder.handle(result.state(), event);
   }
 }

@@ -1,7 +1,7 @@
 package dev.sluice.lifecycle.reload;
 
-import static dev.sluice.lifecycle.reload.Plans.NOON;
-import static dev.sluice.lifecycle.reload.Plans.SERVING;
+import static dev.sluice.lifecycle.reload.ReloadPlanFixtures.NOON;
+import static dev.sluice.lifecycle.reload.ReloadPlanFixtures.SERVING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lifecycle.InitializationFailure;
@@ -10,16 +10,16 @@ import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
 import dev.sluice.lifecycle.LifecycleEvent.DeadlinePassed;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.lifecycle.LifecycleEvent.Quiesced;
-import dev.sluice.lifecycle.LifecycleEvent.RemovalAsked;
-import dev.sluice.lifecycle.LifecycleEvent.SwitchAsked;
+import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
+import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.LifecycleStateMachine;
 import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
-import dev.sluice.lifecycle.VirtualClusterState.SetUp;
-import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.VirtualClusterState.Setup;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -30,108 +30,127 @@ class ReloadEventMapperTest {
   private static final LifecycleEvent ACCEPTED = new ConfigurationAccepted(4);
   private static final LifecycleEvent PREPARED = new LifecycleEvent.Prepared(4, 1);
 
-  private final List<ReloadEvent> facts = new ArrayList<>();
+  private final List<ReloadEvent> reloadEvents = new ArrayList<>();
   private VirtualClusterState state = SERVING;
 
   @Test
-  void a_handover_is_prepared_and_then_served_when_the_former_has_left() {
-    tell(ACCEPTED, PREPARED, asked(Way.HANDOVER, Fallback.ROLL_BACK));
-    assertThat(facts).containsExactly(new ReloadEvent.Prepared("a", UpstreamIdentity.UNKNOWN));
+  void shouldReportActivatedWhenHandoverCompletes() {
+    handle(ACCEPTED, PREPARED, switchRequested(SwitchMode.HANDOVER, Fallback.ROLL_BACK));
+    assertThat(reloadEvents)
+        .containsExactly(new ReloadEvent.Prepared("a", UpstreamIdentity.UNKNOWN));
 
-    tell(new Quiesced(3));
-    assertThat(facts).last().isEqualTo(new ReloadEvent.Served("a"));
+    handle(new Quiesced(3));
+    assertThat(reloadEvents).last().isEqualTo(new ReloadEvent.Activated("a"));
   }
 
   @Test
-  void a_former_one_that_is_cut_has_left_too() {
-    tell(ACCEPTED, PREPARED, asked(Way.IN_PLACE, Fallback.ROLL_BACK), new DeadlinePassed(NOON));
+  void shouldReportActivatedWhenPreviousGenerationIsForceClosed() {
+    handle(
+        ACCEPTED,
+        PREPARED,
+        switchRequested(SwitchMode.IN_PLACE, Fallback.ROLL_BACK),
+        new DeadlinePassed(NOON));
 
-    assertThat(facts).last().isEqualTo(new ReloadEvent.Served("a"));
+    assertThat(reloadEvents).last().isEqualTo(new ReloadEvent.Activated("a"));
   }
 
   @Test
-  void a_drain_is_served_when_the_next_one_is_in_its_place() {
-    tell(ACCEPTED, PREPARED, asked(Way.DRAIN, Fallback.ROLL_BACK), new Quiesced(3));
-    assertThat(facts).hasSize(1);
+  void shouldReportActivatedWhenInstalledAfterDrain() {
+    handle(
+        ACCEPTED, PREPARED, switchRequested(SwitchMode.DRAIN, Fallback.ROLL_BACK), new Quiesced(3));
+    assertThat(reloadEvents).hasSize(1);
 
-    tell(PREPARED);
-    assertThat(facts).last().isEqualTo(new ReloadEvent.Served("a"));
+    handle(PREPARED);
+    assertThat(reloadEvents).last().isEqualTo(new ReloadEvent.Activated("a"));
   }
 
   @Test
-  void a_drain_that_goes_back_is_rolled_back_with_the_cause() {
-    tell(ACCEPTED, PREPARED, asked(Way.DRAIN, Fallback.ROLL_BACK), new Quiesced(3), failed(4));
-    tell(new LifecycleEvent.Prepared(3, 1));
+  void shouldReportRollbackWithCause() {
+    handle(
+        ACCEPTED,
+        PREPARED,
+        switchRequested(SwitchMode.DRAIN, Fallback.ROLL_BACK),
+        new Quiesced(3),
+        prepareFailed(4));
+    handle(new LifecycleEvent.Prepared(3, 1));
 
-    assertThat(facts).last().isEqualTo(new ReloadEvent.RolledBack("a", "No filter."));
+    assertThat(reloadEvents).last().isEqualTo(new ReloadEvent.RolledBack("a", "No filter."));
   }
 
   @Test
-  void a_roll_back_that_fails_is_a_failure() {
-    tell(ACCEPTED, PREPARED, asked(Way.DRAIN, Fallback.KEEP_NEW), new Quiesced(3), failed(4));
+  void shouldReportFailureWhenInstallFailsWithKeepNew() {
+    handle(
+        ACCEPTED,
+        PREPARED,
+        switchRequested(SwitchMode.DRAIN, Fallback.KEEP_NEW),
+        new Quiesced(3),
+        prepareFailed(4));
 
-    assertThat(facts).last().isEqualTo(new ReloadEvent.Failed("a", "No filter."));
+    assertThat(reloadEvents).last().isEqualTo(new ReloadEvent.Failed("a", "No filter."));
   }
 
   @Test
-  void what_cannot_be_prepared_beside_is_told_with_the_cause() {
-    tell(ACCEPTED, failed(4));
+  void shouldReportPrepareFailureWithCause() {
+    handle(ACCEPTED, prepareFailed(4));
 
-    assertThat(facts)
+    assertThat(reloadEvents)
         .singleElement()
         .isInstanceOfSatisfying(
-            ReloadEvent.PrepareFailed.class, f -> assertThat(f.cause()).contains("No filter."));
+            ReloadEvent.PrepareFailed.class,
+            failure -> assertThat(failure.cause()).contains("No filter."));
   }
 
   @Test
-  void one_that_waits_behind_its_barrier_is_prepared_and_served_when_it_opens() {
-    state = new Initializing(4, 1, new SetUp.Fresh(), Barrier.CLOSED);
-    tell(PREPARED, new LifecycleEvent.BarrierOpened());
+  void shouldReportBarrierReachedThenActivated() {
+    state = new Initializing(4, 1, new Setup.Fresh(), Barrier.CLOSED);
+    handle(PREPARED, new LifecycleEvent.BarrierOpened());
 
-    assertThat(facts)
-        .containsExactly(new ReloadEvent.BarrierReached("a"), new ReloadEvent.Served("a"));
+    assertThat(reloadEvents)
+        .containsExactly(new ReloadEvent.BarrierReached("a"), new ReloadEvent.Activated("a"));
   }
 
   @Test
-  void a_removed_one_is_gone_when_it_has_drained() {
-    tell(new RemovalAsked(NOON));
-    assertThat(facts).isEmpty();
+  void shouldReportStoppedWhenRemovedClusterHasDrained() {
+    handle(new RemovalRequested(NOON));
+    assertThat(reloadEvents).isEmpty();
 
-    tell(new Quiesced(3));
-    assertThat(facts).containsExactly(new ReloadEvent.Gone("a"));
+    handle(new Quiesced(3));
+    assertThat(reloadEvents).containsExactly(new ReloadEvent.Stopped("a"));
   }
 
   @Test
-  void a_refusal_counts_only_as_the_answer_to_the_reload_itself() {
-    var refused = LifecycleStateMachine.on(SERVING, asked(Way.DRAIN, Fallback.ROLL_BACK));
+  void shouldReportRejectionOnlyForReloadCommands() {
+    var rejected =
+        LifecycleStateMachine.handle(
+            SERVING, switchRequested(SwitchMode.DRAIN, Fallback.ROLL_BACK));
 
-    assertThat(ReloadEventMapper.of("a", SERVING, refused)).isEmpty();
-    assertThat(ReloadEventMapper.ofAnswer("a", refused))
-        .containsInstanceOf(ReloadEvent.Refused.class);
+    assertThat(ReloadEventMapper.fromTransition("a", SERVING, rejected)).isEmpty();
+    assertThat(ReloadEventMapper.fromCommandResult("a", rejected))
+        .containsInstanceOf(ReloadEvent.Rejected.class);
   }
 
   @Test
-  void a_benign_race_is_no_fact() {
-    tell(new Quiesced(17));
+  void shouldIgnoreStaleEvents() {
+    handle(new Quiesced(17));
 
-    assertThat(facts).isEmpty();
+    assertThat(reloadEvents).isEmpty();
   }
 
-  private static LifecycleEvent asked(Way way, Fallback fallback) {
-    return new SwitchAsked(4, way, fallback, NOON);
+  private static LifecycleEvent switchRequested(SwitchMode mode, Fallback fallback) {
+    return new SwitchRequested(4, mode, fallback, NOON);
   }
 
-  private static LifecycleEvent failed(int generation) {
+  private static LifecycleEvent prepareFailed(int generation) {
     return new PrepareFailed(
         new InitializationFailure(NOON, generation, 1, "filter", "No filter."),
         new RetryDecision.Exhausted());
   }
 
-  private void tell(LifecycleEvent... events) {
+  private void handle(LifecycleEvent... events) {
     for (var event : events) {
-      var step = LifecycleStateMachine.on(state, event);
-      ReloadEventMapper.of("a", state, step).ifPresent(facts::add);
-      state = step.stateAfter(state);
+      var result = LifecycleStateMachine.handle(state, event);
+      ReloadEventMapper.fromTransition("a", state, result).ifPresent(reloadEvents::add);
+      state = result.stateAfter(state);
     }
   }
 }

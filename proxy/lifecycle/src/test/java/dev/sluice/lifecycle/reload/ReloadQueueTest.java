@@ -9,29 +9,29 @@ import org.junit.jupiter.api.Test;
 class ReloadQueueTest {
 
   @Test
-  void the_first_starts_at_once() {
-    assertThat(ReloadQueue.EMPTY.asked(1).starts()).hasValue(1);
+  void shouldStartFirstReloadImmediately() {
+    assertThat(ReloadQueue.EMPTY.submit(1).toStart()).hasValue(1);
   }
 
   @Test
-  void a_second_waits_until_the_first_has_ended() {
-    var waiting = ReloadQueue.EMPTY.asked(1).line().asked(2);
+  void shouldQueueSecondReloadUntilFirstCompletes() {
+    var waiting = ReloadQueue.EMPTY.submit(1).queue().submit(2);
 
-    assertThat(waiting.starts()).isEmpty();
+    assertThat(waiting.toStart()).isEmpty();
     assertThat(waiting.superseded()).isEmpty();
-    assertThat(waiting.line().ended().starts()).hasValue(2);
+    assertThat(waiting.queue().complete().toStart()).hasValue(2);
   }
 
   @Test
-  void a_third_supersedes_the_second_and_never_the_first() {
-    var third = ReloadQueue.EMPTY.asked(1).line().asked(2).line().asked(3);
+  void shouldSupersedeWaitingReload() {
+    var third = ReloadQueue.EMPTY.submit(1).queue().submit(2).queue().submit(3);
 
     assertThat(third.superseded()).isEqualTo(OptionalLong.of(2));
-    assertThat(third.line().ended().starts()).hasValue(3);
+    assertThat(third.queue().complete().toStart()).hasValue(3);
   }
 
   @Test
-  void after_the_last_nothing_runs() {
-    assertThat(ReloadQueue.EMPTY.asked(1).line().ended().line()).isEqualTo(ReloadQueue.EMPTY);
+  void shouldBeEmptyAfterLastReloadCompletes() {
+    assertThat(ReloadQueue.EMPTY.submit(1).queue().complete().queue()).isEqualTo(ReloadQueue.EMPTY);
   }
 }

@@ -2,8 +2,8 @@ package dev.sluice.lifecycle.reload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.VirtualClusterState.Way;
-import dev.sluice.lifecycle.reload.SwitchDecision.Because;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.lifecycle.reload.SwitchDecision.Reason;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
@@ -29,61 +29,61 @@ class SwitchDecisionTest {
     "API_VERSIONS, HANDOVER",
     "NAMES, DRAIN"
   })
-  void each_aspect_has_its_least_disruptive_way(ConfigSection aspect, Way way) {
+  void shouldChooseMinimumModeForEachSection(ConfigSection section, SwitchMode mode) {
     assertThat(
             SwitchDecision.of(
-                Set.of(aspect), UpstreamIdentity.SAME, ReloadStrategy.LEAST_DISRUPTIVE))
-        .isEqualTo(new SwitchDecision(way, Because.OF_WHAT_CHANGED, Set.of(aspect)));
+                Set.of(section), UpstreamIdentity.SAME, ReloadStrategy.LEAST_DISRUPTIVE))
+        .isEqualTo(new SwitchDecision(mode, Reason.CHANGED_SECTIONS, Set.of(section)));
   }
 
   @Test
-  void the_most_demanding_aspect_decides_and_is_named() {
-    var choice =
+  void shouldChooseModeOfMostDisruptiveSection() {
+    var decision =
         SwitchDecision.of(
             EnumSet.of(ConfigSection.LIMITS, ConfigSection.GATEWAYS),
             UpstreamIdentity.SAME,
             ReloadStrategy.LEAST_DISRUPTIVE);
 
-    assertThat(choice)
+    assertThat(decision)
         .isEqualTo(
             new SwitchDecision(
-                Way.HANDOVER, Because.OF_WHAT_CHANGED, Set.of(ConfigSection.GATEWAYS)));
-    assertThat(choice.sentence()).isEqualTo("gateways changed");
+                SwitchMode.HANDOVER, Reason.CHANGED_SECTIONS, Set.of(ConfigSection.GATEWAYS)));
+    assertThat(decision.message()).isEqualTo("gateways changed");
   }
 
   @Test
-  void another_kafka_cluster_is_never_seen_beside_the_old_one() {
-    assertThat(behindOtherAddresses(UpstreamIdentity.OTHER))
-        .extracting(SwitchDecision::way, SwitchDecision::because)
-        .containsExactly(Way.DRAIN, Because.ANOTHER_KAFKA_CLUSTER);
+  void shouldDrainWhenKafkaClusterDiffers() {
+    assertThat(decideForNewUpstream(UpstreamIdentity.OTHER))
+        .extracting(SwitchDecision::mode, SwitchDecision::reason)
+        .containsExactly(SwitchMode.DRAIN, Reason.DIFFERENT_KAFKA_CLUSTER);
   }
 
   @Test
-  void a_kafka_cluster_that_does_not_say_who_it_is_counts_as_another() {
-    assertThat(behindOtherAddresses(UpstreamIdentity.UNKNOWN))
-        .extracting(SwitchDecision::way, SwitchDecision::because)
-        .containsExactly(Way.DRAIN, Because.UNKNOWN_KAFKA_CLUSTER);
+  void shouldDrainWhenKafkaClusterIsUnknown() {
+    assertThat(decideForNewUpstream(UpstreamIdentity.UNKNOWN))
+        .extracting(SwitchDecision::mode, SwitchDecision::reason)
+        .containsExactly(SwitchMode.DRAIN, Reason.UNKNOWN_KAFKA_CLUSTER);
   }
 
   @ParameterizedTest
   @EnumSource(UpstreamIdentity.class)
-  void whoever_is_behind_unchanged_addresses_is_not_asked(UpstreamIdentity upstream) {
+  void shouldIgnoreUpstreamIdentityWhenAddressesAreUnchanged(UpstreamIdentity upstream) {
     assertThat(
             SwitchDecision.of(
                     Set.of(ConfigSection.LIMITS), upstream, ReloadStrategy.LEAST_DISRUPTIVE)
-                .way())
-        .isEqualTo(Way.IN_PLACE);
+                .mode())
+        .isEqualTo(SwitchMode.IN_PLACE);
   }
 
   @ParameterizedTest
   @EnumSource(ConfigSection.class)
-  void the_strategy_drain_drains_always(ConfigSection aspect) {
-    assertThat(SwitchDecision.of(Set.of(aspect), UpstreamIdentity.SAME, ReloadStrategy.DRAIN))
-        .isEqualTo(new SwitchDecision(Way.DRAIN, Because.OF_THE_STRATEGY, Set.of()));
+  void shouldAlwaysDrainWithDrainStrategy(ConfigSection section) {
+    assertThat(SwitchDecision.of(Set.of(section), UpstreamIdentity.SAME, ReloadStrategy.DRAIN))
+        .isEqualTo(new SwitchDecision(SwitchMode.DRAIN, Reason.DRAIN_STRATEGY, Set.of()));
   }
 
   @Test
-  void kafka_clusters_are_told_apart_by_their_ids() {
+  void shouldCompareKafkaClustersById() {
     assertThat(UpstreamIdentity.of(Optional.of("a"), Optional.of("a")))
         .isEqualTo(UpstreamIdentity.SAME);
     assertThat(UpstreamIdentity.of(Optional.of("a"), Optional.of("b")))
@@ -94,7 +94,7 @@ class SwitchDecisionTest {
         .isEqualTo(UpstreamIdentity.UNKNOWN);
   }
 
-  private static SwitchDecision behindOtherAddresses(UpstreamIdentity upstream) {
+  private static SwitchDecision decideForNewUpstream(UpstreamIdentity upstream) {
     return SwitchDecision.of(
         EnumSet.of(ConfigSection.UPSTREAM_ADDRESSES, ConfigSection.LIMITS),
         upstream,
@@ -102,16 +102,17 @@ class SwitchDecisionTest {
   }
 
   @Test
-  void before_anybody_was_asked_an_address_may_lead_to_the_same_kafka_cluster_or_another() {
+  void shouldListPossibleModesBeforeClusterIdIsKnown() {
     assertThat(
-            SwitchDecision.possible(
+            SwitchDecision.possibleModes(
                 Set.of(ConfigSection.UPSTREAM_ADDRESSES, ConfigSection.GATEWAYS),
                 ReloadStrategy.LEAST_DISRUPTIVE))
-        .containsExactly(Way.HANDOVER, Way.DRAIN);
+        .containsExactly(SwitchMode.HANDOVER, SwitchMode.DRAIN);
     assertThat(
-            SwitchDecision.possible(Set.of(ConfigSection.LIMITS), ReloadStrategy.LEAST_DISRUPTIVE))
-        .containsExactly(Way.IN_PLACE);
-    assertThat(SwitchDecision.possible(Set.of(ConfigSection.LIMITS), ReloadStrategy.DRAIN))
-        .containsExactly(Way.DRAIN);
+            SwitchDecision.possibleModes(
+                Set.of(ConfigSection.LIMITS), ReloadStrategy.LEAST_DISRUPTIVE))
+        .containsExactly(SwitchMode.IN_PLACE);
+    assertThat(SwitchDecision.possibleModes(Set.of(ConfigSection.LIMITS), ReloadStrategy.DRAIN))
+        .containsExactly(SwitchMode.DRAIN);
   }
 }

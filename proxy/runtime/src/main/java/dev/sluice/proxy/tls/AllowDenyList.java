@@ -11,14 +11,15 @@ import java.util.List;
 public record AllowDenyList(List<String> allow, List<String> deny) {
 
   /** Selects the defaults. */
-  public static final AllowDenyList USUAL = new AllowDenyList(List.of(), List.of());
+  public static final AllowDenyList DEFAULT = new AllowDenyList(List.of(), List.of());
 
   public AllowDenyList {
     allow = List.copyOf(allow);
     deny = List.copyOf(deny);
   }
 
-  List<String> among(List<String> usual) {
-    return (allow.isEmpty() ? usual : allow).stream().filter(one -> !deny.contains(one)).toList();
+  List<String> resolve(List<String> defaults) {
+    return (allow.isEmpty() ? defaults : allow)
+        .stream().filter(name -> !deny.contains(name)).toList();
   }
 }

@@ -22,7 +22,7 @@ public record FileReference(Path path, String digest) {
   public static final String UNREADABLE = "unreadable";
 
   /** Creates a reference with the digest of the file's current content. Blocking. */
-  public static FileReference now(Path path) {
+  public static FileReference read(Path path) {
     return new FileReference(path, digestOf(path));
   }
 

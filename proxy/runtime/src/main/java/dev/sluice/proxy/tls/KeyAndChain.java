@@ -13,10 +13,10 @@ import java.util.List;
  */
 record KeyAndChain(PrivateKey key, List<X509Certificate> chain) {
 
-  private static final byte[] ANYTHING = {1, 2, 3};
+  private static final byte[] TEST_DATA = {1, 2, 3};
 
   /** Checks the key against the leaf certificate with a test signature. Unknown algorithms pass. */
-  boolean matches() {
+  boolean keyMatchesCertificate() {
     var algorithm =
         switch (key.getAlgorithm()) {
           case "RSA" -> "SHA256withRSA";
@@ -28,13 +28,13 @@ record KeyAndChain(PrivateKey key, List<X509Certificate> chain) {
       return true;
     }
     try {
-      var signing = Signature.getInstance(algorithm);
-      signing.initSign(key);
-      signing.update(ANYTHING);
-      var verifying = Signature.getInstance(algorithm);
-      verifying.initVerify(chain.getFirst().getPublicKey());
-      verifying.update(ANYTHING);
-      return verifying.verify(signing.sign());
+      var signer = Signature.getInstance(algorithm);
+      signer.initSign(key);
+      signer.update(TEST_DATA);
+      var verifier = Signature.getInstance(algorithm);
+      verifier.initVerify(chain.getFirst().getPublicKey());
+      verifier.update(TEST_DATA);
+      return verifier.verify(signer.sign());
     } catch (GeneralSecurityException _) {
       return false;
     }

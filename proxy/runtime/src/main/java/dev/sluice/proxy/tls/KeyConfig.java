@@ -14,10 +14,10 @@ public sealed interface KeyConfig {
    * @param certificates the leaf certificate, followed by any intermediates
    * @param privateKey a PKCS#8 key, optionally encrypted, or a PKCS#1 key
    */
-  record Pair(
+  record PemFiles(
       FileReference certificates, FileReference privateKey, Optional<PasswordSource> keyPassword)
       implements KeyConfig {}
 
   /** A key store. */
-  record Stored(StoreConfig store, Optional<PasswordSource> keyPassword) implements KeyConfig {}
+  record Store(StoreConfig store, Optional<PasswordSource> keyPassword) implements KeyConfig {}
 }

@@ -18,114 +18,114 @@ import java.util.Optional;
 /**
  * A loaded PKCS12 or JKS key store.
  *
- * @param key the configuration key that contains {@code storeFile}, for error messages
+ * @param configKey the configuration key that contains {@code storeFile}, for error messages
  */
-record LoadedKeyStore(String key, StoreConfig spec, KeyStore store) {
+record LoadedKeyStore(String configKey, StoreConfig config, KeyStore store) {
 
   /** Loads a key store from its file. Blocking. */
-  static LoadedKeyStore open(String key, StoreConfig spec) throws TlsMaterialException {
-    var path = spec.file().path();
-    var password = password(spec.password(), key + ".storePassword");
+  static LoadedKeyStore load(String configKey, StoreConfig config) throws TlsMaterialException {
+    var path = config.file().path();
+    var password = readPassword(config.password(), configKey + ".storePassword");
     try (var in = Files.newInputStream(path)) {
-      var store = KeyStore.getInstance(spec.type().name());
+      var store = KeyStore.getInstance(config.type().name());
       store.load(in, password.orElse(null));
-      return new LoadedKeyStore(key, spec, store);
+      return new LoadedKeyStore(configKey, config, store);
     } catch (IOException e) {
       throw e.getCause() instanceof UnrecoverableKeyException
-          ? doesNotOpen(key, spec)
-          : notOfItsType(key, spec);
+          ? wrongPassword(configKey, config)
+          : invalidStore(configKey, config);
     } catch (GeneralSecurityException _) {
-      throw notOfItsType(key, spec);
+      throw invalidStore(configKey, config);
     }
   }
 
-  static Optional<char[]> password(Optional<PasswordSource> secret, String key)
+  static Optional<char[]> readPassword(Optional<PasswordSource> source, String configKey)
       throws TlsMaterialException {
-    return secret.isPresent() ? Optional.of(secret.get().characters(key)) : Optional.empty();
+    return source.isPresent() ? Optional.of(source.get().read(configKey)) : Optional.empty();
   }
 
-  private static TlsMaterialException doesNotOpen(String key, StoreConfig spec) {
+  private static TlsMaterialException wrongPassword(String configKey, StoreConfig config) {
     return TlsMaterialException.of(
-        key + ".storePassword",
-        "the password of " + spec.file().path(),
-        spec.password().isPresent() ? "that it does not open it" : "none",
+        configKey + ".storePassword",
+        "the password of " + config.file().path(),
+        config.password().isPresent() ? "that it does not open it" : "none",
         "correct it");
   }
 
-  private static TlsMaterialException notOfItsType(String key, StoreConfig spec) {
-    var path = spec.file().path();
+  private static TlsMaterialException invalidStore(String configKey, StoreConfig config) {
+    var path = config.file().path();
     if (!Files.isReadable(path) || Files.isDirectory(path)) {
-      return TlsMaterialException.unreadable(key + ".storeFile", path);
+      return TlsMaterialException.unreadable(configKey + ".storeFile", path);
     }
     return TlsMaterialException.of(
-        key + ".storeFile",
-        "a key store of type " + spec.type(),
+        configKey + ".storeFile",
+        "a key store of type " + config.type(),
         "something else in " + path,
         "correct "
-            + key
+            + configKey
             + ".storeType, which is one of "
             + Arrays.toString(StoreConfig.Type.values()));
   }
 
   /** Returns the trusted certificates, and fails if there are none. */
-  List<X509Certificate> trusted() throws TlsMaterialException {
-    var trusted = new ArrayList<X509Certificate>();
+  List<X509Certificate> trustedCertificates() throws TlsMaterialException {
+    var certificates = new ArrayList<X509Certificate>();
     try {
       for (var alias : Collections.list(store.aliases())) {
         if (store.isCertificateEntry(alias)
             && store.getCertificate(alias) instanceof X509Certificate certificate) {
-          trusted.add(certificate);
+          certificates.add(certificate);
         }
       }
     } catch (KeyStoreException e) {
       throw new IllegalStateException("the store was loaded", e);
     }
-    if (trusted.isEmpty()) {
+    if (certificates.isEmpty()) {
       throw TlsMaterialException.of(
-          key + ".storeFile",
+          configKey + ".storeFile",
           "a store with trusted certificates",
-          "none in " + spec.file().path(),
-          spec.password().isEmpty()
+          "none in " + config.file().path(),
+          config.password().isEmpty()
               ? "add storePassword, without which they cannot be read"
               : "import them with keytool, which marks them as trusted");
     }
-    return trusted;
+    return certificates;
   }
 
   /** Returns the first private key with its certificate chain. */
-  KeyAndChain pairing(Optional<PasswordSource> keyPassword) throws TlsMaterialException {
+  KeyAndChain keyAndChain(Optional<PasswordSource> keyPassword) throws TlsMaterialException {
     var password =
-        password(
-            keyPassword.or(spec::password),
-            keyPassword.isPresent() ? key + ".keyPassword" : key + ".storePassword");
+        readPassword(
+            keyPassword.or(config::password),
+            keyPassword.isPresent() ? configKey + ".keyPassword" : configKey + ".storePassword");
     try {
       for (var alias : Collections.list(store.aliases())) {
         if (store.isKeyEntry(alias)
-            && key(alias, password.orElse(new char[0])) instanceof PrivateKey found) {
+            && readKey(alias, password.orElse(new char[0])) instanceof PrivateKey privateKey) {
           var chain =
               Arrays.stream(store.getCertificateChain(alias))
                   .map(X509Certificate.class::cast)
                   .toList();
-          return new KeyAndChain(found, chain);
+          return new KeyAndChain(privateKey, chain);
         }
       }
     } catch (KeyStoreException e) {
       throw new IllegalStateException("the store was loaded", e);
     }
     throw TlsMaterialException.of(
-        key + ".storeFile",
+        configKey + ".storeFile",
         "a store with a private key",
-        "none in " + spec.file().path(),
+        "none in " + config.file().path(),
         "put it in, or name another store");
   }
 
-  private Key key(String alias, char[] password) throws TlsMaterialException {
+  private Key readKey(String alias, char[] password) throws TlsMaterialException {
     try {
       return store.getKey(alias, password);
     } catch (GeneralSecurityException _) {
       throw TlsMaterialException.of(
-          key + ".keyPassword",
-          "the password of the key '" + alias + "' in " + spec.file().path(),
+          configKey + ".keyPassword",
+          "the password of the key '" + alias + "' in " + config.file().path(),
           "that it does not open it",
           "correct it");
     }

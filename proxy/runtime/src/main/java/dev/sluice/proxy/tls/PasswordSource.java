@@ -9,10 +9,10 @@ import java.util.Optional;
 public sealed interface PasswordSource {
 
   /** A password in the first line of a file. */
-  record InFile(FileReference file) implements PasswordSource {}
+  record FromFile(FileReference file) implements PasswordSource {}
 
   /** A password given in the configuration, directly or through an environment variable. */
-  record Given(String value) implements PasswordSource {
+  record Inline(String value) implements PasswordSource {
 
     /** Returns a digest of the password, so that configuration fingerprints detect a change. */
     @Override
@@ -22,27 +22,28 @@ public sealed interface PasswordSource {
   }
 
   /** Returns the file that contains the password, if any. */
-  default Optional<FileReference> inFile() {
-    return this instanceof InFile(var file) ? Optional.of(file) : Optional.empty();
+  default Optional<FileReference> passwordFile() {
+    return this instanceof FromFile(var file) ? Optional.of(file) : Optional.empty();
   }
 
   /**
    * Reads the password. Blocking.
    *
-   * @param key the configuration key, for error messages
+   * @param configKey the configuration key, for error messages
    */
-  default char[] characters(String key) throws TlsMaterialException {
+  default char[] read(String configKey) throws TlsMaterialException {
     return switch (this) {
-      case Given(var value) -> value.toCharArray();
-      case InFile(var file) -> firstLine(file, key);
+      case Inline(var value) -> value.toCharArray();
+      case FromFile(var file) -> readFirstLine(file, configKey);
     };
   }
 
-  private static char[] firstLine(FileReference file, String key) throws TlsMaterialException {
+  private static char[] readFirstLine(FileReference file, String configKey)
+      throws TlsMaterialException {
     try (var lines = Files.lines(file.path(), StandardCharsets.UTF_8)) {
       return lines.findFirst().orElse("").toCharArray();
     } catch (IOException | RuntimeException _) {
-      throw TlsMaterialException.unreadable(key + ".passwordFile", file.path());
+      throw TlsMaterialException.unreadable(configKey + ".passwordFile", file.path());
     }
   }
 }

@@ -17,19 +17,19 @@ import java.util.regex.Pattern;
 /**
  * A file of PEM blocks (RFC 7468). Text outside the blocks is ignored.
  *
- * @param key the configuration key of the file, for error messages
+ * @param configKey the configuration key of the file, for error messages
  */
-record PemFile(String key, Path path, List<Block> blocks) {
+record PemFile(String configKey, Path path, List<Block> blocks) {
 
   static final class Block {
     private final String label;
     private final byte[] content;
-    private final boolean encrypted;
+    private final boolean legacyEncrypted;
 
-    private Block(String label, byte[] content, boolean encrypted) {
+    private Block(String label, byte[] content, boolean legacyEncrypted) {
       this.label = label;
       this.content = content;
-      this.encrypted = encrypted;
+      this.legacyEncrypted = legacyEncrypted;
     }
 
     /** Returns the label, such as {@code CERTIFICATE}. */
@@ -42,8 +42,8 @@ record PemFile(String key, Path path, List<Block> blocks) {
     }
 
     /** Returns whether the block uses OpenSSL's legacy header-based encryption. */
-    boolean isEncrypted() {
-      return encrypted;
+    boolean isLegacyEncrypted() {
+      return legacyEncrypted;
     }
   }
 
@@ -52,23 +52,25 @@ record PemFile(String key, Path path, List<Block> blocks) {
       Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----\\s(.*?)-----END \\1-----", Pattern.DOTALL);
 
   /** Reads and parses a file. Blocking. */
-  static PemFile read(String key, Path path) throws TlsMaterialException {
+  static PemFile read(String configKey, Path path) throws TlsMaterialException {
     try {
       var text = Files.readString(path, StandardCharsets.ISO_8859_1);
       var blocks = new ArrayList<Block>();
       for (var match : BLOCK.matcher(text).results().toList()) {
         var body = match.group(2);
-        boolean encrypted = body.contains("Proc-Type: 4,ENCRYPTED");
+        boolean legacyEncrypted = body.contains("Proc-Type: 4,ENCRYPTED");
         var content =
-            encrypted ? new byte[0] : Base64.getMimeDecoder().decode(body.replaceAll("\\s", ""));
-        blocks.add(new Block(match.group(1), content, encrypted));
+            legacyEncrypted
+                ? new byte[0]
+                : Base64.getMimeDecoder().decode(body.replaceAll("\\s", ""));
+        blocks.add(new Block(match.group(1), content, legacyEncrypted));
       }
-      return new PemFile(key, path, List.copyOf(blocks));
+      return new PemFile(configKey, path, List.copyOf(blocks));
     } catch (IOException _) {
-      throw TlsMaterialException.unreadable(key, path);
+      throw TlsMaterialException.unreadable(configKey, path);
     } catch (IllegalArgumentException _) {
       throw TlsMaterialException.of(
-          key, "a PEM file", "a block that is no Base64 in " + path, "make it anew");
+          configKey, "a PEM file", "a block that is no Base64 in " + path, "make it anew");
     }
   }
 
@@ -85,11 +87,14 @@ record PemFile(String key, Path path, List<Block> blocks) {
       }
     } catch (CertificateException _) {
       throw TlsMaterialException.of(
-          key, "a PEM file with certificates", "one that is broken in " + path, "make it anew");
+          configKey,
+          "a PEM file with certificates",
+          "one that is broken in " + path,
+          "make it anew");
     }
     if (certificates.isEmpty()) {
       throw TlsMaterialException.of(
-          key,
+          configKey,
           "a PEM file with certificates",
           "no block 'BEGIN CERTIFICATE' in " + path,
           "check that it is the right file, and no key store");

@@ -10,17 +10,20 @@ import javax.net.ssl.SSLContext;
  *
  * @param context the Netty context
  * @param protocols the enabled protocols
- * @param shown the certificate presented to clients
+ * @param certificate the certificate presented to clients
  */
 public record ServerTlsContext(
-    JdkSslContext context, List<String> protocols, ClientAuth clientAuth, CertificateInfo shown) {
+    JdkSslContext context,
+    List<String> protocols,
+    ClientAuth clientAuth,
+    CertificateInfo certificate) {
 
   public ServerTlsContext {
     protocols = List.copyOf(protocols);
   }
 
   /** Returns the JDK context, for servers that do not use Netty. */
-  public SSLContext forOthers() {
+  public SSLContext jdkContext() {
     return context.context();
   }
 

@@ -20,15 +20,15 @@ import javax.net.ssl.SSLParameters;
  */
 public final class SslContextLoader {
 
-  private static final String KEY = "tls.key";
-  private static final String TRUST = "tls.trust";
-  private static final List<String> USUAL_PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
+  private static final String KEY_PREFIX = "tls.key";
+  private static final String TRUST_PREFIX = "tls.trust";
+  private static final List<String> DEFAULT_PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
 
-  private final TlsConfig spec;
+  private final TlsConfig config;
   private final SSLParameters supported;
 
-  private SslContextLoader(TlsConfig spec) {
-    this.spec = spec;
+  private SslContextLoader(TlsConfig config) {
+    this.config = config;
     try {
       this.supported = SSLContext.getDefault().getSupportedSSLParameters();
     } catch (NoSuchAlgorithmException e) {
@@ -39,38 +39,38 @@ public final class SslContextLoader {
   /**
    * Builds a server context.
    *
-   * @param spec a configuration that has a key
+   * @param config a configuration that has a key
    */
-  public static ServerTlsContext towardsClients(TlsConfig spec) throws TlsMaterialException {
-    return new SslContextLoader(spec).server();
+  public static ServerTlsContext forServer(TlsConfig config) throws TlsMaterialException {
+    return new SslContextLoader(config).buildServerContext();
   }
 
   /** Builds a client context for broker connections. */
-  public static SslContext towardsBrokers(TlsConfig spec) throws TlsMaterialException {
-    return new SslContextLoader(spec).client();
+  public static SslContext forClient(TlsConfig config) throws TlsMaterialException {
+    return new SslContextLoader(config).buildClientContext();
   }
 
   /** Builds a JDK client context. The caller is responsible for host name verification. */
-  public static SSLContext ofCaller(TlsConfig spec) throws TlsMaterialException {
-    return new SslContextLoader(spec).client().context();
+  public static SSLContext forJdkClient(TlsConfig config) throws TlsMaterialException {
+    return new SslContextLoader(config).buildClientContext().context();
   }
 
-  /** Checks that {@link #towardsClients} succeeds for the configuration. */
-  public static void checkTowardsClients(TlsConfig spec) throws TlsMaterialException {
-    var _ = towardsClients(spec);
+  /** Checks that {@link #forServer} succeeds for the configuration. */
+  public static void validateServer(TlsConfig config) throws TlsMaterialException {
+    var _ = forServer(config);
   }
 
-  /** Checks that {@link #towardsBrokers} succeeds for the configuration. */
-  public static void checkTowardsBrokers(TlsConfig spec) throws TlsMaterialException {
-    var _ = towardsBrokers(spec);
+  /** Checks that {@link #forClient} succeeds for the configuration. */
+  public static void validateClient(TlsConfig config) throws TlsMaterialException {
+    var _ = forClient(config);
   }
 
-  private ServerTlsContext server() throws TlsMaterialException {
-    var shown = shown(spec.key().orElseThrow());
+  private ServerTlsContext buildServerContext() throws TlsMaterialException {
+    var keyAndChain = loadKeyAndChain(config.key().orElseThrow());
     var builder =
-        SslContextBuilder.forServer(shown.key(), shown.chain())
+        SslContextBuilder.forServer(keyAndChain.key(), keyAndChain.chain())
             .clientAuth(
-                switch (spec.clientAuth()) {
+                switch (config.clientAuth()) {
                   case NONE -> ClientAuth.NONE;
                   case REQUESTED -> ClientAuth.OPTIONAL;
                   case REQUIRED -> ClientAuth.REQUIRE;
@@ -78,28 +78,28 @@ public final class SslContextLoader {
     return new ServerTlsContext(
         build(builder),
         protocols(),
-        spec.clientAuth(),
-        CertificateInfo.of(shown.chain().getFirst()));
+        config.clientAuth(),
+        CertificateInfo.of(keyAndChain.chain().getFirst()));
   }
 
-  private JdkSslContext client() throws TlsMaterialException {
+  private JdkSslContext buildClientContext() throws TlsMaterialException {
     var builder = SslContextBuilder.forClient();
-    if (spec.key().isPresent()) {
-      var shown = shown(spec.key().get());
-      builder.keyManager(shown.key(), shown.chain());
+    if (config.key().isPresent()) {
+      var keyAndChain = loadKeyAndChain(config.key().get());
+      builder.keyManager(keyAndChain.key(), keyAndChain.chain());
     }
-    builder.endpointIdentificationAlgorithm(spec.verifies() ? "HTTPS" : null);
+    builder.endpointIdentificationAlgorithm(config.verifiesPeer() ? "HTTPS" : null);
     return build(builder);
   }
 
   private JdkSslContext build(SslContextBuilder builder) throws TlsMaterialException {
-    switch (spec.trust()) {
+    switch (config.trust()) {
       case TrustConfig.Platform() -> {}
       case TrustConfig.Insecure() -> builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
-      case TrustConfig.Stored(var store, _) -> builder.trustManager(trusted(store));
+      case TrustConfig.Store(var store, _) -> builder.trustManager(loadTrustedCertificates(store));
     }
     builder.sslProvider(SslProvider.JDK).protocols(protocols());
-    if (!spec.cipherSuites().equals(AllowDenyList.USUAL)) {
+    if (!config.cipherSuites().equals(AllowDenyList.DEFAULT)) {
       builder.ciphers(cipherSuites(), IdentityCipherSuiteFilter.INSTANCE);
     }
     try {
@@ -111,72 +111,81 @@ public final class SslContextLoader {
     }
   }
 
-  private static KeyAndChain shown(KeyConfig key) throws TlsMaterialException {
-    var pairing =
-        switch (key) {
-          case KeyConfig.Pair(var certificates, var privateKey, var password) ->
-              pairing(
-                  PemFile.read(KEY + ".certificateFile", certificates.path()),
-                  new PemKey(PemFile.read(KEY + ".privateKeyFile", privateKey.path()), password));
-          case KeyConfig.Stored(var store, var password)
+  private static KeyAndChain loadKeyAndChain(KeyConfig keyConfig) throws TlsMaterialException {
+    var keyAndChain =
+        switch (keyConfig) {
+          case KeyConfig.PemFiles(var certificates, var privateKey, var password) ->
+              readPem(
+                  PemFile.read(KEY_PREFIX + ".certificateFile", certificates.path()),
+                  new PemKeyReader(
+                      PemFile.read(KEY_PREFIX + ".privateKeyFile", privateKey.path()), password));
+          case KeyConfig.Store(var store, var password)
               when store.type() == StoreConfig.Type.PEM -> {
-            var file = PemFile.read(KEY + ".storeFile", store.file().path());
-            yield pairing(file, new PemKey(file, password.or(store::password)));
+            var file = PemFile.read(KEY_PREFIX + ".storeFile", store.file().path());
+            yield readPem(file, new PemKeyReader(file, password.or(store::password)));
           }
-          case KeyConfig.Stored(var store, var password) ->
-              LoadedKeyStore.open(KEY, store).pairing(password);
+          case KeyConfig.Store(var store, var password) ->
+              LoadedKeyStore.load(KEY_PREFIX, store).keyAndChain(password);
         };
-    if (!pairing.matches()) {
+    if (!keyAndChain.keyMatchesCertificate()) {
       throw new TlsMaterialException(
           "expected tls.key to have the private key of its first certificate, which is for '"
-              + pairing.chain().getFirst().getSubjectX500Principal().getName()
+              + keyAndChain.chain().getFirst().getSubjectX500Principal().getName()
               + "', found another key; see that both files are of one pair");
     }
-    return pairing;
+    return keyAndChain;
   }
 
-  private static KeyAndChain pairing(PemFile certificates, PemKey key) throws TlsMaterialException {
+  private static KeyAndChain readPem(PemFile certificates, PemKeyReader keyReader)
+      throws TlsMaterialException {
     var chain = certificates.certificates();
-    return new KeyAndChain(key.read(), chain);
+    return new KeyAndChain(keyReader.read(), chain);
   }
 
-  private static List<X509Certificate> trusted(StoreConfig store) throws TlsMaterialException {
+  private static List<X509Certificate> loadTrustedCertificates(StoreConfig store)
+      throws TlsMaterialException {
     return store.type() == StoreConfig.Type.PEM
-        ? PemFile.read(TRUST + ".storeFile", store.file().path()).certificates()
-        : LoadedKeyStore.open(TRUST, store).trusted();
+        ? PemFile.read(TRUST_PREFIX + ".storeFile", store.file().path()).certificates()
+        : LoadedKeyStore.load(TRUST_PREFIX, store).trustedCertificates();
   }
 
   private List<String> protocols() throws TlsMaterialException {
-    var known = Arrays.asList(supported.getProtocols());
-    var usual = USUAL_PROTOCOLS.stream().filter(known::contains).toList();
-    return chosen("tls.protocols", spec.protocols(), known, usual);
+    var available = Arrays.asList(supported.getProtocols());
+    var defaults = DEFAULT_PROTOCOLS.stream().filter(available::contains).toList();
+    return select("tls.protocols", config.protocols(), available, defaults);
   }
 
   private List<String> cipherSuites() throws TlsMaterialException {
-    var known = Arrays.asList(supported.getCipherSuites());
+    var available = Arrays.asList(supported.getCipherSuites());
     try {
-      var usual =
+      var defaults =
           Arrays.asList(SSLContext.getDefault().getDefaultSSLParameters().getCipherSuites());
-      return chosen("tls.cipherSuites", spec.cipherSuites(), known, usual);
+      return select("tls.cipherSuites", config.cipherSuites(), available, defaults);
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("expected this JDK to speak TLS", e);
     }
   }
 
-  private static List<String> chosen(
-      String key, AllowDenyList choice, List<String> known, List<String> usual)
+  private static List<String> select(
+      String configKey, AllowDenyList selection, List<String> available, List<String> defaults)
       throws TlsMaterialException {
-    for (var one : choice.allow()) {
-      if (!known.contains(one)) {
+    for (var name : selection.allow()) {
+      if (!available.contains(name)) {
         throw TlsMaterialException.of(
-            key + ".allow", "names that this JDK knows", "'" + one + "'", "choose among " + known);
+            configKey + ".allow",
+            "names that this JDK knows",
+            "'" + name + "'",
+            "choose among " + available);
       }
     }
-    var chosen = choice.among(usual);
-    if (chosen.isEmpty()) {
+    var selected = selection.resolve(defaults);
+    if (selected.isEmpty()) {
       throw TlsMaterialException.of(
-          key, "something that is left to choose from", "that deny leaves nothing", "allow more");
+          configKey,
+          "something that is left to choose from",
+          "that deny leaves nothing",
+          "allow more");
     }
-    return chosen;
+    return selected;
   }
 }

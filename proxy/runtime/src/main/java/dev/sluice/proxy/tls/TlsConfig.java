@@ -25,25 +25,25 @@ public record TlsConfig(
   public List<FileReference> files() {
     var files = new ArrayList<FileReference>();
     key.ifPresent(
-        shown -> {
-          switch (shown) {
-            case KeyConfig.Pair(var certificates, var privateKey, _) -> {
+        keyConfig -> {
+          switch (keyConfig) {
+            case KeyConfig.PemFiles(var certificates, var privateKey, _) -> {
               files.add(certificates);
               files.add(privateKey);
             }
-            case KeyConfig.Stored(var store, _) -> addOf(store, files);
+            case KeyConfig.Store(var store, _) -> addStoreFiles(store, files);
           }
-          shown.keyPassword().flatMap(PasswordSource::inFile).ifPresent(files::add);
+          keyConfig.keyPassword().flatMap(PasswordSource::passwordFile).ifPresent(files::add);
         });
-    if (trust instanceof TrustConfig.Stored(var store, _)) {
-      addOf(store, files);
+    if (trust instanceof TrustConfig.Store(var store, _)) {
+      addStoreFiles(store, files);
     }
     return files;
   }
 
-  private static void addOf(StoreConfig store, List<FileReference> files) {
+  private static void addStoreFiles(StoreConfig store, List<FileReference> files) {
     files.add(store.file());
-    store.password().flatMap(PasswordSource::inFile).ifPresent(files::add);
+    store.password().flatMap(PasswordSource::passwordFile).ifPresent(files::add);
   }
 
   /** Returns the digest that each file had when the configuration was loaded. */
@@ -57,24 +57,24 @@ public record TlsConfig(
    * Returns a string that changes when the key or trust material does. Passwords appear only as
    * digests.
    */
-  public String material() {
-    return key + " " + (trust instanceof TrustConfig.Stored(var store, _) ? store : trust);
+  public String materialFingerprint() {
+    return key + " " + (trust instanceof TrustConfig.Store(var store, _) ? store : trust);
   }
 
   /** Returns a string that changes when the protocols or cipher suites do. */
-  public String manners() {
+  public String protocolFingerprint() {
     return protocols + " " + cipherSuites;
   }
 
   /** Returns the client authentication mode. */
   public TrustConfig.ClientAuth clientAuth() {
-    return trust instanceof TrustConfig.Stored(_, var clientAuth)
+    return trust instanceof TrustConfig.Store(_, var clientAuth)
         ? clientAuth
         : TrustConfig.ClientAuth.NONE;
   }
 
   /** Returns whether peer certificates and host names are verified. */
-  public boolean verifies() {
+  public boolean verifiesPeer() {
     return !(trust instanceof TrustConfig.Insecure);
   }
 }

@@ -11,30 +11,30 @@ public final class TlsMaterialException extends Exception {
 
   private static final long serialVersionUID = 1L;
 
-  private final String sentence;
+  private final String message;
 
   TlsMaterialException(String message) {
     super(message);
-    this.sentence = message;
+    this.message = message;
   }
 
   /** Returns the message, which is never null. */
-  public String sentence() {
-    return sentence;
+  public String message() {
+    return message;
   }
 
-  static TlsMaterialException unreadable(String key, Path file) {
-    var found =
+  static TlsMaterialException unreadable(String configKey, Path file) {
+    var actual =
         Files.isDirectory(file)
             ? "a directory"
             : Files.exists(file) ? "one that this process may not read" : "none";
     return new TlsMaterialException(
         "expected %s to be a file that can be read, found %s at %s; correct the path, or put it there"
-            .formatted(key, found, file));
+            .formatted(configKey, actual, file));
   }
 
-  static TlsMaterialException of(String key, String expected, String found, String advice) {
+  static TlsMaterialException of(String configKey, String expected, String actual, String remedy) {
     return new TlsMaterialException(
-        "expected %s to be %s, found %s; %s".formatted(key, expected, found, advice));
+        "expected %s to be %s, found %s; %s".formatted(configKey, expected, actual, remedy));
   }
 }

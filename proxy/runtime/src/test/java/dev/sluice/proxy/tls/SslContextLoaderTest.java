@@ -22,89 +22,101 @@ import org.junit.jupiter.api.io.TempDir;
 class SslContextLoaderTest {
 
   private static final String PASSWORD = "a-secret-of-ours";
-  private static final String WRONG = "another-secret";
+  private static final String WRONG_PASSWORD = "another-secret";
 
-  @TempDir private static Path folder;
+  @TempDir private static Path dir;
   private static IssuedCertificate root;
   private static IssuedCertificate server;
   private static IssuedCertificate rsa;
 
   @BeforeAll
-  static void issue() {
-    var authority = TestCertificateAuthority.create(folder, "ours");
+  static void issueCertificates() {
+    var authority = TestCertificateAuthority.create(dir, "ours");
     root = authority.root();
     server = authority.issue("server", "dns:localhost");
-    rsa = authority.issueBy("RSA", "rsa", "dns:localhost");
+    rsa = authority.issueWithAlgorithm("RSA", "rsa", "dns:localhost");
   }
 
   @Test
-  void a_pair_of_pem_files() throws Exception {
-    assertThat(opened(pair(server.privateKey(at("plain.key")), Optional.empty()))).isTrue();
-  }
-
-  @Test
-  void a_pem_key_that_is_encrypted() throws Exception {
-    assertThat(opened(pair(server.privateKey(at("encrypted.key"), PASSWORD), given(PASSWORD))))
+  void shouldLoadPemKeyAndCertificate() throws Exception {
+    assertThat(
+            loadsServerContext(
+                pemKeyConfig(server.writePrivateKey(path("plain.key")), Optional.empty())))
         .isTrue();
   }
 
   @Test
-  void an_rsa_key_as_openssl_wrote_them_formerly() throws Exception {
-    var key = pkcs1(rsa.key());
-    var certificates = FileReference.now(rsa.certificates(at("rsa.crt")));
-
-    assertThat(opened(new KeyConfig.Pair(certificates, FileReference.now(key), Optional.empty())))
+  void shouldLoadEncryptedPemKey() throws Exception {
+    assertThat(
+            loadsServerContext(
+                pemKeyConfig(
+                    server.writePrivateKey(path("encrypted.key"), PASSWORD),
+                    inlinePassword(PASSWORD))))
         .isTrue();
   }
 
   @Test
-  void a_pkcs12_store_and_a_jks_store() throws Exception {
+  void shouldLoadPkcs1RsaKey() throws Exception {
+    var key = writePkcs1(rsa.key());
+    var certificates = FileReference.read(rsa.writeCertificateChain(path("rsa.crt")));
+
+    assertThat(
+            loadsServerContext(
+                new KeyConfig.PemFiles(certificates, FileReference.read(key), Optional.empty())))
+        .isTrue();
+  }
+
+  @Test
+  void shouldLoadPkcs12AndJksKeyStores() throws Exception {
     for (var type : List.of(StoreConfig.Type.PKCS12, StoreConfig.Type.JKS)) {
-      var file = server.store(at("server." + type), type.name(), PASSWORD);
-      var store = new StoreConfig(FileReference.now(file), type, given(PASSWORD));
+      var file = server.writeKeyStore(path("server." + type), type.name(), PASSWORD);
+      var store = new StoreConfig(FileReference.read(file), type, inlinePassword(PASSWORD));
 
-      assertThat(opened(new KeyConfig.Stored(store, Optional.empty()))).as("%s", type).isTrue();
+      assertThat(loadsServerContext(new KeyConfig.Store(store, Optional.empty())))
+          .as("%s", type)
+          .isTrue();
     }
   }
 
   @Test
-  void a_password_in_a_file_ends_with_its_first_line() throws Exception {
-    var passwordFile = Files.writeString(at("password"), PASSWORD + "\nwhatever\n");
-    var file = server.store(at("by-file.p12"), "PKCS12", PASSWORD);
+  void shouldUseFirstLineOfPasswordFile() throws Exception {
+    var passwordFile = Files.writeString(path("password"), PASSWORD + "\nwhatever\n");
+    var file = server.writeKeyStore(path("by-file.p12"), "PKCS12", PASSWORD);
     var secret =
-        Optional.<PasswordSource>of(new PasswordSource.InFile(FileReference.now(passwordFile)));
+        Optional.<PasswordSource>of(new PasswordSource.FromFile(FileReference.read(passwordFile)));
 
     assertThat(
-            opened(
-                new KeyConfig.Stored(
-                    new StoreConfig(FileReference.now(file), StoreConfig.Type.PKCS12, secret),
+            loadsServerContext(
+                new KeyConfig.Store(
+                    new StoreConfig(FileReference.read(file), StoreConfig.Type.PKCS12, secret),
                     Optional.empty())))
         .isTrue();
   }
 
   @Test
-  void trust_in_pem_pkcs12_and_jks() throws Exception {
-    trusting(
+  void shouldLoadPemPkcs12AndJksTrustStores() throws Exception {
+    assertLoadsTrustStore(
         new StoreConfig(
-            FileReference.now(root.certificates(at("ca.crt"))),
+            FileReference.read(root.writeCertificateChain(path("ca.crt"))),
             StoreConfig.Type.PEM,
             Optional.empty()));
     for (var type : List.of(StoreConfig.Type.PKCS12, StoreConfig.Type.JKS)) {
-      var file = root.trustStore(at("trust." + type), type.name(), PASSWORD);
-      trusting(new StoreConfig(FileReference.now(file), type, given(PASSWORD)));
+      var file = root.writeTrustStore(path("trust." + type), type.name(), PASSWORD);
+      assertLoadsTrustStore(
+          new StoreConfig(FileReference.read(file), type, inlinePassword(PASSWORD)));
     }
   }
 
   @Test
-  void protocols_and_cipher_suites_are_chosen() throws Exception {
-    var spec =
+  void shouldApplyProtocolAndCipherSuiteLists() throws Exception {
+    var config =
         new TlsConfig(
-            Optional.of(pair(server.privateKey(at("plain.key")), Optional.empty())),
+            Optional.of(pemKeyConfig(server.writePrivateKey(path("plain.key")), Optional.empty())),
             new TrustConfig.Platform(),
             new AllowDenyList(List.of("TLSv1.3", "TLSv1.2"), List.of("TLSv1.3")),
             new AllowDenyList(List.of("TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"), List.of()));
     var engine =
-        SslContextLoader.towardsClients(spec)
+        SslContextLoader.forServer(config)
             .context()
             .newEngine(io.netty.buffer.ByteBufAllocator.DEFAULT);
 
@@ -114,25 +126,30 @@ class SslContextLoaderTest {
   }
 
   @Test
-  void a_wrong_password_is_told_with_its_key_and_without_itself() {
-    var store = server.store(at("closed.p12"), "PKCS12", PASSWORD);
-    var spec = new StoreConfig(FileReference.now(store), StoreConfig.Type.PKCS12, given(WRONG));
+  void shouldReportWrongPasswordWithoutRevealingIt() {
+    var store = server.writeKeyStore(path("closed.p12"), "PKCS12", PASSWORD);
+    var config =
+        new StoreConfig(
+            FileReference.read(store), StoreConfig.Type.PKCS12, inlinePassword(WRONG_PASSWORD));
 
-    assertThat(objection(new KeyConfig.Stored(spec, Optional.empty())))
+    assertThat(loadError(new KeyConfig.Store(config, Optional.empty())))
         .contains("tls.key.storePassword", "closed.p12", "does not open it")
-        .doesNotContain(WRONG);
-    assertThat(objection(pair(server.privateKey(at("closed.key"), PASSWORD), given(WRONG))))
+        .doesNotContain(WRONG_PASSWORD);
+    assertThat(
+            loadError(
+                pemKeyConfig(
+                    server.writePrivateKey(path("closed.key"), PASSWORD),
+                    inlinePassword(WRONG_PASSWORD))))
         .contains("tls.key.keyPassword", "closed.key")
-        .doesNotContain(WRONG);
+        .doesNotContain(WRONG_PASSWORD);
   }
 
   /** The key was generated with {@code openssl pkcs8 -topk8 -v2 des3}. */
   @Test
-  void a_key_that_is_encrypted_by_what_no_jdk_knows_is_not_called_a_wrong_password()
-      throws IOException {
+  void shouldNotReportUnsupportedEncryptionAsWrongPassword() throws IOException {
     var key =
         Files.writeString(
-            at("triple.key"),
+            path("triple.key"),
             """
             -----BEGIN ENCRYPTED PRIVATE KEY-----
             MIHjME4GCSqGSIb3DQEFDTBBMCkGCSqGSIb3DQEFDDAcBAjY0JWmdW3XoAICCAAw
@@ -143,123 +160,139 @@ class SslContextLoaderTest {
             -----END ENCRYPTED PRIVATE KEY-----
             """);
 
-    assertThat(objection(pair(key, given("not-secret"))))
+    assertThat(loadError(pemKeyConfig(key, inlinePassword("not-secret"))))
         .contains("tls.key.privateKeyFile", "encrypted by AES", "openssl pkcs8 -topk8 -v2 aes")
         .doesNotContain("keyPassword");
   }
 
   @Test
-  void a_password_that_is_lacking_is_asked_for() {
-    assertThat(objection(pair(server.privateKey(at("closed.key"), PASSWORD), Optional.empty())))
+  void shouldReportMissingPassword() {
+    assertThat(
+            loadError(
+                pemKeyConfig(
+                    server.writePrivateKey(path("closed.key"), PASSWORD), Optional.empty())))
         .contains("expected tls.key.keyPassword");
   }
 
   @Test
-  void a_file_that_is_not_there_is_named() {
-    assertThat(objection(pair(at("nowhere.key"), Optional.empty())))
+  void shouldReportMissingFile() {
+    assertThat(loadError(pemKeyConfig(path("nowhere.key"), Optional.empty())))
         .contains("tls.key.privateKeyFile", "found none", "nowhere.key");
   }
 
   @Test
-  void a_file_of_another_kind_is_named() throws IOException {
-    var nonsense = Files.writeString(at("nonsense.p12"), "nonsense");
+  void shouldReportWrongFileFormat() throws IOException {
+    var invalidFile = Files.writeString(path("nonsense.p12"), "nonsense");
 
     assertThat(
-            objection(
-                new KeyConfig.Stored(
+            loadError(
+                new KeyConfig.Store(
                     new StoreConfig(
-                        FileReference.now(nonsense), StoreConfig.Type.PKCS12, given(PASSWORD)),
+                        FileReference.read(invalidFile),
+                        StoreConfig.Type.PKCS12,
+                        inlinePassword(PASSWORD)),
                     Optional.empty())))
         .contains("tls.key.storeFile", "PKCS12", "storeType");
-    assertThat(objection(pair(nonsense, Optional.empty())))
+    assertThat(loadError(pemKeyConfig(invalidFile, Optional.empty())))
         .contains("tls.key.privateKeyFile", "PKCS#8", "openssl pkcs8");
   }
 
   @Test
-  void a_key_of_another_certificate_is_found_out() {
-    assertThat(objection(pair(rsa.privateKey(at("other.key")), Optional.empty())))
+  void shouldRejectKeyThatDoesNotMatchCertificate() {
+    assertThat(loadError(pemKeyConfig(rsa.writePrivateKey(path("other.key")), Optional.empty())))
         .contains("CN=server", "another key");
   }
 
   @Test
-  void a_trust_store_that_trusts_nobody_is_found_out() {
-    var store = server.store(at("keys-only.p12"), "PKCS12", PASSWORD);
-    var spec = new StoreConfig(FileReference.now(store), StoreConfig.Type.PKCS12, given(PASSWORD));
+  void shouldRejectTrustStoreWithoutCertificates() {
+    var store = server.writeKeyStore(path("keys-only.p12"), "PKCS12", PASSWORD);
+    var config =
+        new StoreConfig(
+            FileReference.read(store), StoreConfig.Type.PKCS12, inlinePassword(PASSWORD));
 
-    assertThat(catchThrowableOfType(TlsMaterialException.class, () -> trusting(spec)))
+    assertThat(
+            catchThrowableOfType(TlsMaterialException.class, () -> assertLoadsTrustStore(config)))
         .hasMessageContaining("tls.trust.storeFile")
         .hasMessageContaining("trusted certificates");
   }
 
   @Test
-  void a_protocol_that_nobody_knows_is_named() {
-    var spec =
+  void shouldReportUnknownProtocol() {
+    var config =
         new TlsConfig(
             Optional.empty(),
             new TrustConfig.Platform(),
             new AllowDenyList(List.of("TLSv1.9"), List.of()),
-            AllowDenyList.USUAL);
+            AllowDenyList.DEFAULT);
 
     assertThat(
             catchThrowableOfType(
-                TlsMaterialException.class, () -> SslContextLoader.towardsBrokers(spec)))
+                TlsMaterialException.class, () -> SslContextLoader.forClient(config)))
         .hasMessageContaining("tls.protocols.allow")
         .hasMessageContaining("'TLSv1.9'");
   }
 
   @Test
-  void what_is_compared_tells_no_password() {
-    var store = server.store(at("compared.p12"), "PKCS12", PASSWORD);
-    var spec = new StoreConfig(FileReference.now(store), StoreConfig.Type.PKCS12, given(PASSWORD));
+  void shouldNotExposePasswordInFingerprints() {
+    var store = server.writeKeyStore(path("compared.p12"), "PKCS12", PASSWORD);
+    var config =
+        new StoreConfig(
+            FileReference.read(store), StoreConfig.Type.PKCS12, inlinePassword(PASSWORD));
     var tls =
-        spec(Optional.of(new KeyConfig.Stored(spec, given(PASSWORD))), new TrustConfig.Insecure());
+        tlsConfig(
+            Optional.of(new KeyConfig.Store(config, inlinePassword(PASSWORD))),
+            new TrustConfig.Insecure());
 
-    assertThat(tls.toString() + tls.material() + tls.manners()).doesNotContain(PASSWORD);
+    assertThat(tls.toString() + tls.materialFingerprint() + tls.protocolFingerprint())
+        .doesNotContain(PASSWORD);
   }
 
-  private static Path at(String name) {
-    return folder.resolve(name);
+  private static Path path(String name) {
+    return dir.resolve(name);
   }
 
-  private static Optional<PasswordSource> given(String password) {
-    return Optional.of(new PasswordSource.Given(password));
+  private static Optional<PasswordSource> inlinePassword(String password) {
+    return Optional.of(new PasswordSource.Inline(password));
   }
 
-  private static KeyConfig pair(Path key, Optional<PasswordSource> password) {
-    return new KeyConfig.Pair(
-        FileReference.now(server.certificates(at("server.crt"))), FileReference.now(key), password);
+  private static KeyConfig pemKeyConfig(Path key, Optional<PasswordSource> password) {
+    return new KeyConfig.PemFiles(
+        FileReference.read(server.writeCertificateChain(path("server.crt"))),
+        FileReference.read(key),
+        password);
   }
 
-  private static TlsConfig spec(Optional<KeyConfig> key, TrustConfig trust) {
-    return new TlsConfig(key, trust, AllowDenyList.USUAL, AllowDenyList.USUAL);
+  private static TlsConfig tlsConfig(Optional<KeyConfig> key, TrustConfig trust) {
+    return new TlsConfig(key, trust, AllowDenyList.DEFAULT, AllowDenyList.DEFAULT);
   }
 
-  private static boolean opened(KeyConfig key) throws TlsMaterialException {
-    return SslContextLoader.towardsClients(spec(Optional.of(key), new TrustConfig.Platform()))
+  private static boolean loadsServerContext(KeyConfig key) throws TlsMaterialException {
+    return SslContextLoader.forServer(tlsConfig(Optional.of(key), new TrustConfig.Platform()))
         .context()
         .isServer();
   }
 
-  private static String objection(KeyConfig key) {
-    return catchThrowableOfType(TlsMaterialException.class, () -> opened(key)).sentence();
+  private static String loadError(KeyConfig key) {
+    return catchThrowableOfType(TlsMaterialException.class, () -> loadsServerContext(key))
+        .message();
   }
 
-  private static void trusting(StoreConfig store) throws TlsMaterialException {
-    var made =
-        SslContextLoader.towardsBrokers(
-            spec(Optional.empty(), new TrustConfig.Stored(store, ClientAuth.REQUIRED)));
-    assertThat(made.isClient()).isTrue();
+  private static void assertLoadsTrustStore(StoreConfig store) throws TlsMaterialException {
+    var context =
+        SslContextLoader.forClient(
+            tlsConfig(Optional.empty(), new TrustConfig.Store(store, ClientAuth.REQUIRED)));
+    assertThat(context.isClient()).isTrue();
   }
 
   /** Writes the PKCS#1 key that is wrapped in the PKCS#8 encoding. */
-  private static Path pkcs1(PrivateKey key) throws IOException {
+  private static Path writePkcs1(PrivateKey key) throws IOException {
     var pkcs8 = key.getEncoded();
     int header =
         // DER sequence header, version, algorithm identifier and octet string header.
         4 + 3 + 15 + 4;
     var inner = Arrays.copyOfRange(pkcs8, header, pkcs8.length);
     return Files.writeString(
-        at("rsa.key"),
+        path("rsa.key"),
         "-----BEGIN RSA PRIVATE KEY-----\n"
             + Base64.getMimeEncoder().encodeToString(inner)
             + "\n-----END RSA PRIVATE KEY-----\n");

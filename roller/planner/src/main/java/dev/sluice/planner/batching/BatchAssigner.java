@@ -6,123 +6,126 @@ import java.util.BitSet;
 /** Assigns nodes to batches by greedy graph coloring. Each instance produces one assignment. */
 final class BatchAssigner {
 
-  private final BatchConstraints puzzle;
+  private final BatchConstraints constraints;
   private final int[] batchOf;
-  private final BitSet[] forbidden;
-  private final int[] sizes;
-  private int batches;
-  private long work;
+  private final BitSet[] forbiddenBatches;
+  private final int[] batchSizes;
+  private int batchCount;
+  private long cost;
 
-  BatchAssigner(BatchConstraints puzzle) {
-    this.puzzle = puzzle;
-    this.batchOf = new int[puzzle.nodes];
-    this.forbidden = new BitSet[puzzle.nodes];
-    this.sizes = new int[puzzle.nodes];
+  BatchAssigner(BatchConstraints constraints) {
+    this.constraints = constraints;
+    this.batchOf = new int[constraints.nodeCount];
+    this.forbiddenBatches = new BitSet[constraints.nodeCount];
+    this.batchSizes = new int[constraints.nodeCount];
     Arrays.fill(batchOf, -1);
-    Arrays.setAll(forbidden, _ -> new BitSet());
+    Arrays.setAll(forbiddenBatches, _ -> new BitSet());
   }
 
   /** Assigns the node with the most forbidden batches first, breaking ties by degree (DSatur). */
-  Filled bySaturation() {
-    int[] degree = new int[puzzle.nodes];
-    Arrays.setAll(degree, puzzle.sharing::count);
-    for (int step = 0; step < puzzle.nodes; step++) {
+  Assignment assignBySaturation() {
+    int[] degree = new int[constraints.nodeCount];
+    Arrays.setAll(degree, constraints.neighbors::cardinality);
+    for (int step = 0; step < constraints.nodeCount; step++) {
       int best = -1;
       int bestSaturation = -1;
-      for (int node = 0; node < puzzle.nodes; node++) {
+      for (int node = 0; node < constraints.nodeCount; node++) {
         if (batchOf[node] >= 0) {
           continue;
         }
-        int saturation = forbidden[node].cardinality();
+        int saturation = forbiddenBatches[node].cardinality();
         if (saturation > bestSaturation
             || (saturation == bestSaturation && degree[node] > degree[best])) {
           best = node;
           bestSaturation = saturation;
         }
       }
-      put(best);
+      assign(best);
     }
-    return filled();
+    return toAssignment();
   }
 
   /**
    * Assigns nodes in the given order. If they are grouped by a previous assignment, the batch count
    * cannot grow.
    */
-  Filled inOrder(int[] order) {
+  Assignment assignInOrder(int[] order) {
     for (int node : order) {
-      put(node);
+      assign(node);
     }
-    return filled();
+    return toAssignment();
   }
 
-  private Filled filled() {
-    return new Filled(batchOf, batches, work);
+  private Assignment toAssignment() {
+    return new Assignment(batchOf, batchCount, cost);
   }
 
-  private void put(int node) {
-    int batch = forbidden[node].nextClearBit(0);
-    while (batch < batches && sizes[batch] + puzzle.weights[node] > puzzle.sizeMax) {
-      batch = forbidden[node].nextClearBit(batch + 1);
+  private void assign(int node) {
+    int batch = forbiddenBatches[node].nextClearBit(0);
+    while (batch < batchCount
+        && batchSizes[batch] + constraints.weights[node] > constraints.maxBatchSize) {
+      batch = forbiddenBatches[node].nextClearBit(batch + 1);
     }
-    batches = Math.max(batches, batch + 1);
-    sizes[batch] += puzzle.weights[node];
+    batchCount = Math.max(batchCount, batch + 1);
+    batchSizes[batch] += constraints.weights[node];
     batchOf[node] = batch;
-    BitMatrix conflicts = puzzle.conflicts;
-    for (int other = conflicts.next(node, 0); other >= 0; other = conflicts.next(node, other + 1)) {
+    BitMatrix conflicts = constraints.conflicts;
+    for (int other = conflicts.nextSetBit(node, 0);
+        other >= 0;
+        other = conflicts.nextSetBit(node, other + 1)) {
       forbid(other, batch);
     }
-    int end = puzzle.incidentOffsets[node + 1];
-    for (int at = puzzle.incidentOffsets[node]; at < end; at++) {
-      fillLimit(puzzle.incident[at], batch);
+    int end = constraints.incidentOffsets[node + 1];
+    for (int i = constraints.incidentOffsets[node]; i < end; i++) {
+      enforceLimit(constraints.incident[i], batch);
     }
-    work += conflicts.width + (end - puzzle.incidentOffsets[node]);
+    cost += conflicts.wordsPerRow + (end - constraints.incidentOffsets[node]);
   }
 
-  private void fillLimit(int limit, int batch) {
-    int from = puzzle.offsets[limit];
-    int to = puzzle.offsets[limit + 1];
-    int together = 0;
-    for (int at = from; at < to; at++) {
-      together += batchOf[puzzle.members[at]] == batch ? 1 : 0;
+  private void enforceLimit(int limit, int batch) {
+    int from = constraints.offsets[limit];
+    int to = constraints.offsets[limit + 1];
+    int membersInBatch = 0;
+    for (int i = from; i < to; i++) {
+      membersInBatch += batchOf[constraints.members[i]] == batch ? 1 : 0;
     }
-    if (together >= puzzle.slacks[limit]) {
-      for (int at = from; at < to; at++) {
-        forbid(puzzle.members[at], batch);
+    if (membersInBatch >= constraints.slacks[limit]) {
+      for (int i = from; i < to; i++) {
+        forbid(constraints.members[i], batch);
       }
     }
-    work += to - from;
+    cost += to - from;
   }
 
   private void forbid(int node, int batch) {
     if (batchOf[node] < 0) {
-      forbidden[node].set(batch);
+      forbiddenBatches[node].set(batch);
     }
   }
 
   /** The batch of each node. */
-  static final class Filled {
+  static final class Assignment {
     private final int[] batchOf;
-    private final int batches;
-    private final long work;
+    private final int batchCount;
+    private final long cost;
 
-    Filled(int[] batchOf, int batches, long work) {
+    Assignment(int[] batchOf, int batchCount, long cost) {
       this.batchOf = batchOf;
-      this.batches = batches;
-      this.work = work;
+      this.batchCount = batchCount;
+      this.cost = cost;
     }
 
     int[] batchOf() {
       return batchOf;
     }
 
-    int batches() {
-      return batches;
+    int batchCount() {
+      return batchCount;
     }
 
     /** Returns the number of steps that the assignment took, which is used to limit the search. */
-    long work() {
-      return work;
+    long cost() {
+      return cost;
     }
   }
 }

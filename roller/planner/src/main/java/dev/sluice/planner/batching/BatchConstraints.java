@@ -10,43 +10,43 @@ import java.util.Arrays;
  */
 public final class BatchConstraints {
 
-  final int nodes;
-  final int sizeMax;
+  final int nodeCount;
+  final int maxBatchSize;
   final int[] weights;
   final BitMatrix conflicts;
-  final BitMatrix sharing;
-  final int limits;
+  final BitMatrix neighbors;
+  final int limitCount;
   final int[] members;
   final int[] offsets;
   final int[] slacks;
   final int[] incident;
   final int[] incidentOffsets;
 
-  private BatchConstraints(Builder from, int sizeMax) {
-    if (sizeMax < 1) {
-      throw new IllegalArgumentException("expected batches of at least 1, found " + sizeMax);
+  private BatchConstraints(Builder builder, int maxBatchSize) {
+    if (maxBatchSize < 1) {
+      throw new IllegalArgumentException("expected batches of at least 1, found " + maxBatchSize);
     }
-    this.sizeMax = sizeMax;
-    nodes = from.nodes;
-    weights = from.weights;
-    conflicts = from.conflicts;
-    sharing = from.sharing;
-    limits = from.limits;
-    members = Arrays.copyOf(from.members, from.offsets[limits]);
-    offsets = Arrays.copyOf(from.offsets, limits + 1);
-    slacks = Arrays.copyOf(from.slacks, limits);
-    incidentOffsets = new int[nodes + 1];
+    this.maxBatchSize = maxBatchSize;
+    nodeCount = builder.nodeCount;
+    weights = builder.weights;
+    conflicts = builder.conflicts;
+    neighbors = builder.neighbors;
+    limitCount = builder.limitCount;
+    members = Arrays.copyOf(builder.members, builder.offsets[limitCount]);
+    offsets = Arrays.copyOf(builder.offsets, limitCount + 1);
+    slacks = Arrays.copyOf(builder.slacks, limitCount);
+    incidentOffsets = new int[nodeCount + 1];
     for (int member : members) {
       incidentOffsets[member + 1]++;
     }
-    for (int i = 0; i < nodes; i++) {
+    for (int i = 0; i < nodeCount; i++) {
       incidentOffsets[i + 1] += incidentOffsets[i];
     }
     incident = new int[members.length];
-    int[] next = Arrays.copyOf(incidentOffsets, nodes);
-    for (int limit = 0; limit < limits; limit++) {
-      for (int at = offsets[limit]; at < offsets[limit + 1]; at++) {
-        incident[next[members[at]]++] = limit;
+    int[] next = Arrays.copyOf(incidentOffsets, nodeCount);
+    for (int limit = 0; limit < limitCount; limit++) {
+      for (int index = offsets[limit]; index < offsets[limit + 1]; index++) {
+        incident[next[members[index]]++] = limit;
       }
     }
   }
@@ -54,64 +54,64 @@ public final class BatchConstraints {
   /**
    * Creates a builder.
    *
-   * @param nodes the number of nodes, which are indexed from 0
+   * @param nodeCount the number of nodes, which are indexed from 0
    */
-  public static Builder builder(int nodes) {
-    int[] ones = new int[nodes];
+  public static Builder builder(int nodeCount) {
+    int[] ones = new int[nodeCount];
     Arrays.fill(ones, 1);
-    return new Builder(nodes, ones);
+    return new Builder(nodeCount, ones);
   }
 
   /** Merges each group into one weighted node. The nodes of a group must not share a limit. */
-  BatchConstraints between(int[] group, int groups) {
-    int[] sizes = new int[groups];
-    for (int node = 0; node < nodes; node++) {
-      sizes[group[node]] += weights[node];
+  BatchConstraints contract(int[] groupOf, int groupCount) {
+    int[] sizes = new int[groupCount];
+    for (int node = 0; node < nodeCount; node++) {
+      sizes[groupOf[node]] += weights[node];
     }
-    Builder grouped = new Builder(groups, sizes);
-    for (int node = 0; node < nodes; node++) {
-      for (int other = conflicts.next(node, 0);
+    Builder grouped = new Builder(groupCount, sizes);
+    for (int node = 0; node < nodeCount; node++) {
+      for (int other = conflicts.nextSetBit(node, 0);
           other >= 0;
-          other = conflicts.next(node, other + 1)) {
-        grouped.pair(group[node], group[other]);
+          other = conflicts.nextSetBit(node, other + 1)) {
+        grouped.addConflict(groupOf[node], groupOf[other]);
       }
     }
-    int[] mapped = new int[nodes];
-    for (int limit = 0; limit < limits; limit++) {
+    int[] mapped = new int[nodeCount];
+    for (int limit = 0; limit < limitCount; limit++) {
       int count = 0;
-      for (int at = offsets[limit]; at < offsets[limit + 1]; at++) {
-        mapped[count++] = group[members[at]];
+      for (int index = offsets[limit]; index < offsets[limit + 1]; index++) {
+        mapped[count++] = groupOf[members[index]];
       }
-      grouped.atMost(slacks[limit], mapped, count);
+      grouped.addLimit(slacks[limit], mapped, count);
     }
-    return grouped.build(sizeMax);
+    return grouped.build(maxBatchSize);
   }
 
   /** Returns stricter constraints in which any two nodes that share a limit conflict. */
-  BatchConstraints strict() {
-    Builder strict = new Builder(nodes, weights);
-    strict.conflicts.copy(sharing);
-    strict.sharing.copy(sharing);
-    return strict.build(sizeMax);
+  BatchConstraints withoutSlack() {
+    Builder strict = new Builder(nodeCount, weights);
+    strict.conflicts.copyFrom(neighbors);
+    strict.neighbors.copyFrom(neighbors);
+    return strict.build(maxBatchSize);
   }
 
   /** Collects and deduplicates limits. */
   public static final class Builder {
-    private final int nodes;
+    private final int nodeCount;
     private final int[] weights;
     private final BitMatrix conflicts;
-    private final BitMatrix sharing;
+    private final BitMatrix neighbors;
     private int[] members = new int[64];
     private int[] offsets = new int[17];
     private int[] slacks = new int[16];
-    private int[] table = new int[32];
-    private int limits;
+    private int[] hashTable = new int[32];
+    private int limitCount;
 
-    private Builder(int nodes, int[] weights) {
-      this.nodes = nodes;
+    private Builder(int nodeCount, int[] weights) {
+      this.nodeCount = nodeCount;
       this.weights = weights;
-      this.conflicts = new BitMatrix(nodes);
-      this.sharing = new BitMatrix(nodes);
+      this.conflicts = new BitMatrix(nodeCount);
+      this.neighbors = new BitMatrix(nodeCount);
     }
 
     /**
@@ -120,96 +120,96 @@ public final class BatchConstraints {
      *
      * @param slack at least 1; a limit that cannot be exceeded is ignored
      */
-    public void atMost(int slack, int[] set, int count) {
+    public void addLimit(int slack, int[] nodes, int count) {
       if (slack < 1 || count <= slack) {
         return;
       }
       if (slack == 1) {
-        allPairs(set, count, conflicts);
-        allPairs(set, count, sharing);
+        setAllPairs(nodes, count, conflicts);
+        setAllPairs(nodes, count, neighbors);
         return;
       }
-      Arrays.sort(set, 0, count);
-      if (addUnlessKnown(slack, set, count)) {
-        allPairs(set, count, sharing);
+      Arrays.sort(nodes, 0, count);
+      if (addIfAbsent(slack, nodes, count)) {
+        setAllPairs(nodes, count, neighbors);
       }
     }
 
     /**
      * Builds the constraints.
      *
-     * @param sizeMax the maximum number of nodes in a batch, at least 1
+     * @param maxBatchSize the maximum number of nodes in a batch, at least 1
      */
-    public BatchConstraints build(int sizeMax) {
-      return new BatchConstraints(this, sizeMax);
+    public BatchConstraints build(int maxBatchSize) {
+      return new BatchConstraints(this, maxBatchSize);
     }
 
-    private void pair(int one, int other) {
-      conflicts.set(one, other);
-      sharing.set(one, other);
+    private void addConflict(int first, int second) {
+      conflicts.set(first, second);
+      neighbors.set(first, second);
     }
 
-    private static void allPairs(int[] set, int count, BitMatrix in) {
+    private static void setAllPairs(int[] nodes, int count, BitMatrix matrix) {
       for (int i = 1; i < count; i++) {
         for (int j = 0; j < i; j++) {
-          in.set(set[i], set[j]);
+          matrix.set(nodes[i], nodes[j]);
         }
       }
     }
 
-    private boolean addUnlessKnown(int slack, int[] set, int count) {
-      int at = slot(slack, set, count);
-      if (table[at] != 0) {
+    private boolean addIfAbsent(int slack, int[] nodes, int count) {
+      int index = findSlot(slack, nodes, count);
+      if (hashTable[index] != 0) {
         return false;
       }
-      int from = offsets[limits];
+      int from = offsets[limitCount];
       if (from + count > members.length) {
         members = Arrays.copyOf(members, Math.max(from + count, 2 * members.length));
       }
-      if (limits == slacks.length) {
-        slacks = Arrays.copyOf(slacks, 2 * limits);
-        offsets = Arrays.copyOf(offsets, 2 * limits + 1);
+      if (limitCount == slacks.length) {
+        slacks = Arrays.copyOf(slacks, 2 * limitCount);
+        offsets = Arrays.copyOf(offsets, 2 * limitCount + 1);
       }
-      System.arraycopy(set, 0, members, from, count);
-      slacks[limits] = slack;
-      offsets[++limits] = from + count;
-      table[at] = limits;
-      if (2 * limits > table.length) {
+      System.arraycopy(nodes, 0, members, from, count);
+      slacks[limitCount] = slack;
+      offsets[++limitCount] = from + count;
+      hashTable[index] = limitCount;
+      if (2 * limitCount > hashTable.length) {
         rehash();
       }
       return true;
     }
 
-    private int slot(int slack, int[] set, int count) {
-      int at = start(slack, set, 0, count);
-      while (table[at] != 0 && !sameAs(table[at] - 1, slack, set, count)) {
-        at = (at + 1) & (table.length - 1);
+    private int findSlot(int slack, int[] nodes, int count) {
+      int index = initialSlot(slack, nodes, 0, count);
+      while (hashTable[index] != 0 && !matches(hashTable[index] - 1, slack, nodes, count)) {
+        index = (index + 1) & (hashTable.length - 1);
       }
-      return at;
+      return index;
     }
 
-    private boolean sameAs(int limit, int slack, int[] set, int count) {
+    private boolean matches(int limit, int slack, int[] nodes, int count) {
       return slacks[limit] == slack
-          && Arrays.equals(members, offsets[limit], offsets[limit + 1], set, 0, count);
+          && Arrays.equals(members, offsets[limit], offsets[limit + 1], nodes, 0, count);
     }
 
-    private int start(int slack, int[] set, int from, int to) {
+    private int initialSlot(int slack, int[] nodes, int from, int to) {
       int hash = slack;
       for (int i = from; i < to; i++) {
-        hash = 31 * hash + set[i];
+        hash = 31 * hash + nodes[i];
       }
       hash *= 0x9E3779B9;
-      return (hash ^ (hash >>> 15)) & (table.length - 1);
+      return (hash ^ (hash >>> 15)) & (hashTable.length - 1);
     }
 
     private void rehash() {
-      table = new int[2 * table.length];
-      for (int limit = 0; limit < limits; limit++) {
-        int at = start(slacks[limit], members, offsets[limit], offsets[limit + 1]);
-        while (table[at] != 0) {
-          at = (at + 1) & (table.length - 1);
+      hashTable = new int[2 * hashTable.length];
+      for (int limit = 0; limit < limitCount; limit++) {
+        int index = initialSlot(slacks[limit], members, offsets[limit], offsets[limit + 1]);
+        while (hashTable[index] != 0) {
+          index = (index + 1) & (hashTable.length - 1);
         }
-        table[at] = limit + 1;
+        hashTable[index] = limit + 1;
       }
     }
   }

@@ -1,6 +1,6 @@
 package dev.sluice.planner.batching;
 
-import dev.sluice.planner.batching.BatchAssigner.Filled;
+import dev.sluice.planner.batching.BatchAssigner.Assignment;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -11,9 +11,9 @@ import java.util.SplittableRandom;
 public final class BatchSolver {
 
   /** The maximum number of steps spent improving an assignment. A step takes a few nanoseconds. */
-  static final long WORK_MAX = 20_000_000;
+  static final long MAX_COST = 20_000_000;
 
-  static final int ROUNDS_WITHOUT_GAIN_MAX = 200;
+  static final int MAX_ROUNDS_WITHOUT_IMPROVEMENT = 200;
 
   private BatchSolver() {}
 
@@ -22,21 +22,23 @@ public final class BatchSolver {
    * descending size, then by lowest node, and no later node could join the first batch. The result
    * is deterministic.
    */
-  public static List<int[]> of(BatchConstraints puzzle) {
-    if (puzzle.nodes == 0) {
+  public static List<int[]> solve(BatchConstraints constraints) {
+    if (constraints.nodeCount == 0) {
       return List.of();
     }
-    int bound = lowerBound(puzzle);
-    Filled best = new BatchAssigner(puzzle).bySaturation();
-    if (best.batches() > bound && puzzle.limits > 0) {
-      Filled grouped = byGroups(puzzle);
-      best = grouped.batches() < best.batches() ? grouped : best;
+    int minBatches = lowerBound(constraints);
+    Assignment best = new BatchAssigner(constraints).assignBySaturation();
+    if (best.batchCount() > minBatches && constraints.limitCount > 0) {
+      Assignment grouped = assignByGroups(constraints);
+      best = grouped.batchCount() < best.batchCount() ? grouped : best;
     }
-    if (best.batches() > bound) {
-      best = improve(puzzle, best, bound);
+    if (best.batchCount() > minBatches) {
+      best = improve(constraints, best, minBatches);
     }
     List<int[]> batches =
-        new ArrayList<>(lists(new BatchAssigner(puzzle).inOrder(order(best, largestFirst(best)))));
+        new ArrayList<>(
+            toBatches(
+                new BatchAssigner(constraints).assignInOrder(nodeOrder(best, largestFirst(best)))));
     batches
         .subList(1, batches.size())
         .sort(
@@ -49,32 +51,36 @@ public final class BatchSolver {
    * Groups nodes that share no limit, such as the brokers of a rack, then merges groups as slack
    * allows. This finds structure that assigning single nodes misses.
    */
-  private static Filled byGroups(BatchConstraints puzzle) {
-    Filled groups = new BatchAssigner(puzzle.strict()).bySaturation();
-    BatchConstraints between = puzzle.between(groups.batchOf(), groups.batches());
-    Filled together = new BatchAssigner(between).bySaturation();
-    int[] batchOf = new int[puzzle.nodes];
-    Arrays.setAll(batchOf, node -> together.batchOf()[groups.batchOf()[node]]);
-    return new Filled(batchOf, together.batches(), groups.work() + together.work());
+  private static Assignment assignByGroups(BatchConstraints constraints) {
+    Assignment groups = new BatchAssigner(constraints.withoutSlack()).assignBySaturation();
+    BatchConstraints contracted = constraints.contract(groups.batchOf(), groups.batchCount());
+    Assignment groupAssignment = new BatchAssigner(contracted).assignBySaturation();
+    int[] batchOf = new int[constraints.nodeCount];
+    Arrays.setAll(batchOf, node -> groupAssignment.batchOf()[groups.batchOf()[node]]);
+    return new Assignment(
+        batchOf, groupAssignment.batchCount(), groups.cost() + groupAssignment.cost());
   }
 
   /**
    * Applies iterated greedy coloring, which reorders whole batches and never increases their
    * number.
    */
-  private static Filled improve(BatchConstraints puzzle, Filled start, int bound) {
-    SplittableRandom chance = new SplittableRandom(puzzle.nodes);
-    Filled best = start;
-    Filled current = start;
-    long work = 0;
-    for (int idle = 0; idle < ROUNDS_WITHOUT_GAIN_MAX && work < WORK_MAX; idle++) {
-      Integer[] batches = idle % 2 == 0 ? shuffled(current, chance) : backwards(current);
-      current = new BatchAssigner(puzzle).inOrder(order(current, batches));
-      work += current.work();
-      if (current.batches() < best.batches()) {
+  private static Assignment improve(
+      BatchConstraints constraints, Assignment initial, int minBatches) {
+    SplittableRandom random = new SplittableRandom(constraints.nodeCount);
+    Assignment best = initial;
+    Assignment current = initial;
+    long cost = 0;
+    for (int idleRounds = 0;
+        idleRounds < MAX_ROUNDS_WITHOUT_IMPROVEMENT && cost < MAX_COST;
+        idleRounds++) {
+      Integer[] batches = idleRounds % 2 == 0 ? shuffled(current, random) : reversed(current);
+      current = new BatchAssigner(constraints).assignInOrder(nodeOrder(current, batches));
+      cost += current.cost();
+      if (current.batchCount() < best.batchCount()) {
         best = current;
-        idle = 0;
-        if (best.batches() <= bound) {
+        idleRounds = 0;
+        if (best.batchCount() <= minBatches) {
           break;
         }
       }
@@ -83,22 +89,22 @@ public final class BatchSolver {
   }
 
   /** Returns a lower bound on the number of batches, which may not be achievable. */
-  private static int lowerBound(BatchConstraints puzzle) {
-    int total = Arrays.stream(puzzle.weights).sum();
-    int bound = Math.ceilDiv(total, puzzle.sizeMax);
-    for (int limit = 0; limit < puzzle.limits; limit++) {
-      int members = puzzle.offsets[limit + 1] - puzzle.offsets[limit];
-      bound = Math.max(bound, Math.ceilDiv(members, puzzle.slacks[limit]));
+  private static int lowerBound(BatchConstraints constraints) {
+    int total = Arrays.stream(constraints.weights).sum();
+    int minBatches = Math.ceilDiv(total, constraints.maxBatchSize);
+    for (int limit = 0; limit < constraints.limitCount; limit++) {
+      int members = constraints.offsets[limit + 1] - constraints.offsets[limit];
+      minBatches = Math.max(minBatches, Math.ceilDiv(members, constraints.slacks[limit]));
     }
-    return Math.max(bound, clique(puzzle.conflicts, puzzle.nodes));
+    return Math.max(minBatches, greedyCliqueSize(constraints.conflicts, constraints.nodeCount));
   }
 
   /** Returns the size of a set of mutually conflicting nodes, not necessarily the largest. */
-  private static int clique(BitMatrix conflicts, int nodes) {
+  private static int greedyCliqueSize(BitMatrix conflicts, int nodeCount) {
     List<Integer> members = new ArrayList<>();
-    Integer[] order = new Integer[nodes];
+    Integer[] order = new Integer[nodeCount];
     Arrays.setAll(order, i -> i);
-    Arrays.sort(order, Comparator.comparingInt(node -> -conflicts.count(node)));
+    Arrays.sort(order, Comparator.comparingInt(node -> -conflicts.cardinality(node)));
     for (int node : order) {
       if (members.stream().allMatch(member -> conflicts.get(member, node))) {
         members.add(node);
@@ -107,52 +113,56 @@ public final class BatchSolver {
     return members.size();
   }
 
-  private static Integer[] largestFirst(Filled filled) {
-    List<int[]> lists = lists(filled);
-    Integer[] batches = numbers(filled.batches());
+  private static Integer[] largestFirst(Assignment assignment) {
+    List<int[]> nodesByBatch = toBatches(assignment);
+    Integer[] batches = range(assignment.batchCount());
     Arrays.sort(
         batches,
-        Comparator.<Integer>comparingInt(batch -> -lists.get(batch).length)
-            .thenComparingInt(batch -> lists.get(batch)[0]));
+        Comparator.<Integer>comparingInt(batch -> -nodesByBatch.get(batch).length)
+            .thenComparingInt(batch -> nodesByBatch.get(batch)[0]));
     return batches;
   }
 
-  private static Integer[] backwards(Filled filled) {
-    Integer[] batches = new Integer[filled.batches()];
-    Arrays.setAll(batches, i -> filled.batches() - 1 - i);
+  private static Integer[] reversed(Assignment assignment) {
+    Integer[] batches = new Integer[assignment.batchCount()];
+    Arrays.setAll(batches, i -> assignment.batchCount() - 1 - i);
     return batches;
   }
 
-  private static Integer[] shuffled(Filled filled, SplittableRandom chance) {
-    Integer[] batches = numbers(filled.batches());
+  private static Integer[] shuffled(Assignment assignment, SplittableRandom random) {
+    Integer[] batches = range(assignment.batchCount());
     for (int i = batches.length - 1; i > 0; i--) {
-      int j = chance.nextInt(i + 1);
-      Integer kept = batches[i];
+      int j = random.nextInt(i + 1);
+      Integer swapped = batches[i];
       batches[i] = batches[j];
-      batches[j] = kept;
+      batches[j] = swapped;
     }
     return batches;
   }
 
-  private static Integer[] numbers(int count) {
+  private static Integer[] range(int count) {
     Integer[] numbers = new Integer[count];
     Arrays.setAll(numbers, i -> i);
     return numbers;
   }
 
-  private static int[] order(Filled filled, Integer[] batches) {
-    List<int[]> lists = lists(filled);
-    return Arrays.stream(batches).flatMapToInt(batch -> Arrays.stream(lists.get(batch))).toArray();
+  private static int[] nodeOrder(Assignment assignment, Integer[] batches) {
+    List<int[]> nodesByBatch = toBatches(assignment);
+    return Arrays.stream(batches)
+        .flatMapToInt(batch -> Arrays.stream(nodesByBatch.get(batch)))
+        .toArray();
   }
 
-  private static List<int[]> lists(Filled filled) {
-    List<List<Integer>> lists = new ArrayList<>();
-    for (int batch = 0; batch < filled.batches(); batch++) {
-      lists.add(new ArrayList<>());
+  private static List<int[]> toBatches(Assignment assignment) {
+    List<List<Integer>> nodesByBatch = new ArrayList<>();
+    for (int batch = 0; batch < assignment.batchCount(); batch++) {
+      nodesByBatch.add(new ArrayList<>());
     }
-    for (int node = 0; node < filled.batchOf().length; node++) {
-      lists.get(filled.batchOf()[node]).add(node);
+    for (int node = 0; node < assignment.batchOf().length; node++) {
+      nodesByBatch.get(assignment.batchOf()[node]).add(node);
     }
-    return lists.stream().map(list -> list.stream().mapToInt(Integer::intValue).toArray()).toList();
+    return nodesByBatch.stream()
+        .map(list -> list.stream().mapToInt(Integer::intValue).toArray())
+        .toList();
   }
 }

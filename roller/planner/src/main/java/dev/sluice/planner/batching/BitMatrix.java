@@ -3,50 +3,50 @@ package dev.sluice.planner.batching;
 /** A symmetric bit matrix with an empty diagonal. A million entries take 125 KB. */
 final class BitMatrix {
 
-  final int width;
+  final int wordsPerRow;
   private final long[] words;
 
   BitMatrix(int size) {
-    width = (size + 63) >>> 6;
-    words = new long[size * width];
+    wordsPerRow = (size + 63) >>> 6;
+    words = new long[size * wordsPerRow];
   }
 
-  void set(int one, int other) {
-    if (one != other) {
-      words[one * width + (other >>> 6)] |= 1L << other;
-      words[other * width + (one >>> 6)] |= 1L << one;
+  void set(int row, int column) {
+    if (row != column) {
+      words[row * wordsPerRow + (column >>> 6)] |= 1L << column;
+      words[column * wordsPerRow + (row >>> 6)] |= 1L << row;
     }
   }
 
-  boolean get(int one, int other) {
-    return (words[one * width + (other >>> 6)] & (1L << other)) != 0;
+  boolean get(int row, int column) {
+    return (words[row * wordsPerRow + (column >>> 6)] & (1L << column)) != 0;
   }
 
   /** Returns the first set column of the row at or after the given column, or -1. */
-  int next(int row, int from) {
-    int word = from >>> 6;
-    if (word >= width) {
+  int nextSetBit(int row, int fromColumn) {
+    int word = fromColumn >>> 6;
+    if (word >= wordsPerRow) {
       return -1;
     }
-    long bits = words[row * width + word] & (-1L << from);
+    long bits = words[row * wordsPerRow + word] & (-1L << fromColumn);
     while (bits == 0) {
-      if (++word == width) {
+      if (++word == wordsPerRow) {
         return -1;
       }
-      bits = words[row * width + word];
+      bits = words[row * wordsPerRow + word];
     }
     return (word << 6) + Long.numberOfTrailingZeros(bits);
   }
 
-  int count(int row) {
-    int count = 0;
-    for (int word = row * width; word < (row + 1) * width; word++) {
-      count += Long.bitCount(words[word]);
+  int cardinality(int row) {
+    int cardinality = 0;
+    for (int word = row * wordsPerRow; word < (row + 1) * wordsPerRow; word++) {
+      cardinality += Long.bitCount(words[word]);
     }
-    return count;
+    return cardinality;
   }
 
-  void copy(BitMatrix from) {
-    System.arraycopy(from.words, 0, words, 0, words.length);
+  void copyFrom(BitMatrix source) {
+    System.arraycopy(source.words, 0, words, 0, words.length);
   }
 }

@@ -8,8 +8,8 @@ import java.util.Set;
  * How one node's configuration differs from the desired one. Lists are ordered by key.
  *
  * @param operations the dynamic updates to make
- * @param readOnly keys that require a restart
- * @param unknown keys that cannot be compared; never a reason to act
+ * @param restartKeys keys that require a restart
+ * @param unknownKeys keys that cannot be compared; never a reason to act
  * @param changes the effect on each setting that differs, including drift
  * @param managed the configs set by Sluice that the node still has
  * @param desiredClusterDefaults this node's desired value for each cluster-level setting
@@ -18,8 +18,8 @@ import java.util.Set;
  */
 public record ConfigDiff(
     List<ConfigOperation> operations,
-    List<String> readOnly,
-    List<String> unknown,
+    List<String> restartKeys,
+    List<String> unknownKeys,
     List<ConfigChange> changes,
     Set<ManagedConfig> managed,
     Map<String, String> desiredClusterDefaults,
@@ -29,17 +29,17 @@ public record ConfigDiff(
 
   public ConfigDiff {
     operations = List.copyOf(operations);
-    readOnly = List.copyOf(readOnly);
-    unknown = List.copyOf(unknown);
+    restartKeys = List.copyOf(restartKeys);
+    unknownKeys = List.copyOf(unknownKeys);
     changes = List.copyOf(changes);
     managed = Set.copyOf(managed);
     rejectedAtStartup = List.copyOf(rejectedAtStartup);
     desiredClusterDefaults = Map.copyOf(desiredClusterDefaults);
   }
 
-  public static ConfigDiff of(List<ConfigOperation> operations, List<String> readOnly) {
+  public static ConfigDiff of(List<ConfigOperation> operations, List<String> restartKeys) {
     return new ConfigDiff(
-        operations, readOnly, List.of(), List.of(), Set.of(), Map.of(), List.of());
+        operations, restartKeys, List.of(), List.of(), Set.of(), Map.of(), List.of());
   }
 
   /** Returns the result for a node without a desired configuration, which keeps its overrides. */
@@ -52,7 +52,7 @@ public record ConfigDiff(
    * changes that would be destructive on every running peer, or none if there is no peer.
    */
   public static List<ConfigChange> destructiveOnPeers(
-      DesiredConfig desired, List<CurrentConfig> peers, ConfigKeyCatalog table) {
+      DesiredConfig desired, List<CurrentConfig> peers, ConfigKeyCatalog catalog) {
     var changesByPeer =
         peers.stream()
             .map(
@@ -60,7 +60,7 @@ public record ConfigDiff(
                     between(
                             desired,
                             peer.withoutBrokerOverrides(),
-                            table,
+                            catalog,
                             Set.of(),
                             ConfigApprovals.NONE)
                         .changes()
@@ -86,8 +86,8 @@ public record ConfigDiff(
   public ConfigDiff skipped() {
     return new ConfigDiff(
         operations,
-        readOnly,
-        unknown,
+        restartKeys,
+        unknownKeys,
         changes.stream().map(ConfigChange::skipped).toList(),
         managed,
         desiredClusterDefaults,
@@ -102,9 +102,9 @@ public record ConfigDiff(
   public static ConfigDiff between(
       DesiredConfig desired,
       CurrentConfig actual,
-      ConfigKeyCatalog table,
+      ConfigKeyCatalog catalog,
       Set<ManagedConfig> managed,
       ConfigApprovals approvals) {
-    return new Comparison(desired, actual, table, managed, approvals).differences();
+    return new ConfigDiffCalculator(desired, actual, catalog, managed, approvals).calculate();
   }
 }

@@ -10,19 +10,19 @@ import java.util.TreeMap;
 /**
  * The broker config definitions of one Kafka release.
  *
- * @param kinds the definitions by config name
+ * @param keys the definitions by config name
  */
-public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> kinds) {
+public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> keys) {
 
   private static final String LISTENER_PREFIX = "listener.name.";
   private static final String NO_DEFAULT = "-";
 
   public ConfigKeyCatalog {
-    kinds = Collections.unmodifiableSortedMap(new TreeMap<>(kinds));
+    keys = Collections.unmodifiableSortedMap(new TreeMap<>(keys));
   }
 
-  public static ConfigKeyCatalog of(Map<String, ConfigKeyInfo> kinds) {
-    return new ConfigKeyCatalog(new TreeMap<>(kinds));
+  public static ConfigKeyCatalog of(Map<String, ConfigKeyInfo> keys) {
+    return new ConfigKeyCatalog(new TreeMap<>(keys));
   }
 
   /**
@@ -31,43 +31,43 @@ public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> kinds) {
    * with {@code #} are comments.
    */
   public static ConfigKeyCatalog parse(List<String> lines) {
-    SortedMap<String, ConfigKeyInfo> kinds = new TreeMap<>();
+    SortedMap<String, ConfigKeyInfo> keys = new TreeMap<>();
     for (String line : lines) {
       if (line.isBlank() || line.startsWith("#")) {
         continue;
       }
-      String[] cells = line.split("\t", -1);
-      if (cells.length != 5) {
+      String[] columns = line.split("\t", -1);
+      if (columns.length != 5) {
         throw new IllegalArgumentException(
             "expected key, scope, type, default and roles, separated by tabs, found '"
                 + line
                 + "'");
       }
-      kinds.put(
-          cells[0],
+      keys.put(
+          columns[0],
           new ConfigKeyInfo(
-              ConfigUpdateMode.valueOf(cells[1]),
-              ConfigKeyInfo.Form.valueOf(cells[2]),
-              cells[3].equals(NO_DEFAULT) ? null : cells[3],
-              cells[4].contains("c"),
-              cells[4].contains("b")));
+              ConfigUpdateMode.valueOf(columns[1]),
+              ConfigKeyInfo.ValueType.valueOf(columns[2]),
+              columns[3].equals(NO_DEFAULT) ? null : columns[3],
+              columns[4].contains("c"),
+              columns[4].contains("b")));
     }
-    return new ConfigKeyCatalog(kinds);
+    return new ConfigKeyCatalog(keys);
   }
 
   /** Returns the definition of a config, ignoring a listener prefix. */
-  Optional<ConfigKeyInfo> kind(String key) {
-    return Optional.ofNullable(kinds.get(baseKey(key)));
+  Optional<ConfigKeyInfo> find(String key) {
+    return Optional.ofNullable(keys.get(baseKey(key)));
   }
 
   /**
    * Returns whether two values of a config are equivalent. Values of unknown configs are compared
    * as strings.
    */
-  public boolean same(String key, String one, String other) {
-    return kind(key)
-        .map(kind -> kind.form().same(one, other))
-        .orElseGet(() -> one.strip().equals(other.strip()));
+  public boolean isEquivalent(String key, String left, String right) {
+    return find(key)
+        .map(keyInfo -> keyInfo.valueType().isEquivalent(left, right))
+        .orElseGet(() -> left.strip().equals(right.strip()));
   }
 
   /** Strips a prefix such as {@code listener.name.internal.scram-sha-512.} from a known key. */
@@ -76,7 +76,7 @@ public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> kinds) {
       for (int dot = key.indexOf('.', LISTENER_PREFIX.length());
           dot >= 0;
           dot = key.indexOf('.', dot + 1)) {
-        if (kinds.containsKey(key.substring(dot + 1))) {
+        if (keys.containsKey(key.substring(dot + 1))) {
           return key.substring(dot + 1);
         }
       }

@@ -6,25 +6,25 @@ import org.jspecify.annotations.Nullable;
 /**
  * The definition of a broker config.
  *
- * @param scope the level at which the config can be updated dynamically
+ * @param updateMode the level at which the config can be updated dynamically
  * @param defaultValue the default, or null if there is none
  * @param forControllers whether a dedicated controller uses the config
  * @param forBrokers whether a dedicated broker uses the config
  */
 public record ConfigKeyInfo(
-    ConfigUpdateMode scope,
-    Form form,
+    ConfigUpdateMode updateMode,
+    ValueType valueType,
     @Nullable String defaultValue,
     boolean forControllers,
     boolean forBrokers) {
 
   public ConfigKeyInfo {
-    Objects.requireNonNull(scope, "scope");
-    Objects.requireNonNull(form, "form");
+    Objects.requireNonNull(updateMode, "scope");
+    Objects.requireNonNull(valueType, "form");
   }
 
   /** Determines how values are parsed for comparison. */
-  public enum Form {
+  public enum ValueType {
     BOOLEAN,
     NUMBER,
     LIST,
@@ -36,24 +36,24 @@ public record ConfigKeyInfo(
      * Returns whether two strings denote the same value, such as {@code 1.024E8} and {@code
      * 102400000}.
      */
-    boolean same(String one, String other) {
-      String left = one.strip();
-      String right = other.strip();
+    boolean isEquivalent(String first, String second) {
+      String left = first.strip();
+      String right = second.strip();
       if (left.equals(right)) {
         return true;
       }
       return switch (this) {
         case BOOLEAN -> left.equalsIgnoreCase(right);
-        case NUMBER -> sameNumber(left, right);
+        case NUMBER -> numbersEqual(left, right);
         case LIST -> withoutSpaces(left).equals(withoutSpaces(right));
         case TEXT, SECRET -> false;
       };
     }
 
-    private static boolean sameNumber(String left, String right) {
+    private static boolean numbersEqual(String left, String right) {
       try {
-        boolean whole = isWhole(left) && isWhole(right);
-        return whole
+        boolean integers = isInteger(left) && isInteger(right);
+        return integers
             ? Long.parseLong(left) == Long.parseLong(right)
             : Double.compare(Double.parseDouble(left), Double.parseDouble(right)) == 0;
       } catch (NumberFormatException _) {
@@ -61,7 +61,7 @@ public record ConfigKeyInfo(
       }
     }
 
-    private static boolean isWhole(String text) {
+    private static boolean isInteger(String text) {
       return text.chars().allMatch(c -> c == '-' || c == '+' || (c >= '0' && c <= '9'));
     }
 

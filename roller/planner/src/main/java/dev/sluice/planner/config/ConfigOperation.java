@@ -11,7 +11,7 @@ public sealed interface ConfigOperation {
   ConfigUpdateMode scope();
 
   /** Describes the operation without revealing secrets. */
-  String sentence();
+  String message();
 
   /**
    * Sets a value.
@@ -26,13 +26,17 @@ public sealed interface ConfigOperation {
     }
 
     @Override
-    public String sentence() {
-      return "set " + key + where(scope) + " to " + (secret ? "a secret" : "'" + value + "'");
+    public String message() {
+      return "set "
+          + key
+          + describeScope(scope)
+          + " to "
+          + (secret ? "a secret" : "'" + value + "'");
     }
 
     @Override
     public String toString() {
-      return sentence();
+      return message();
     }
   }
 
@@ -43,13 +47,13 @@ public sealed interface ConfigOperation {
     }
 
     @Override
-    public String sentence() {
-      return "delete " + key + where(scope);
+    public String message() {
+      return "delete " + key + describeScope(scope);
     }
 
     @Override
     public String toString() {
-      return sentence();
+      return message();
     }
   }
 
@@ -60,7 +64,7 @@ public sealed interface ConfigOperation {
     }
   }
 
-  private static String where(ConfigUpdateMode scope) {
+  private static String describeScope(ConfigUpdateMode scope) {
     return scope == ConfigUpdateMode.PER_BROKER ? " at the broker" : " for the cluster";
   }
 }

@@ -12,12 +12,12 @@ import java.util.TreeSet;
  * The configuration that a node should have.
  *
  * @param values the values by config name
- * @param ignored config names, or prefixes ending in a dot, that are not compared
+ * @param ignoredKeys config names, or prefixes ending in a dot, that are not compared
  */
-public record DesiredConfig(SortedMap<String, String> values, Set<String> ignored) {
+public record DesiredConfig(SortedMap<String, String> values, Set<String> ignoredKeys) {
 
   /** Configs that identify a node or are assigned by the platform. */
-  public static final Set<String> IDENTITY =
+  public static final Set<String> IDENTITY_KEYS =
       Collections.unmodifiableSet(
           new TreeSet<>(
               List.of(
@@ -30,16 +30,16 @@ public record DesiredConfig(SortedMap<String, String> values, Set<String> ignore
 
   public DesiredConfig {
     values = Collections.unmodifiableSortedMap(new TreeMap<>(values));
-    ignored = Collections.unmodifiableSet(new TreeSet<>(ignored));
+    ignoredKeys = Collections.unmodifiableSet(new TreeSet<>(ignoredKeys));
   }
 
   public static DesiredConfig of(Map<String, String> values) {
-    return new DesiredConfig(new TreeMap<>(values), IDENTITY);
+    return new DesiredConfig(new TreeMap<>(values), IDENTITY_KEYS);
   }
 
   boolean ignores(String key) {
-    return ignored.stream()
-        .anyMatch(each -> each.endsWith(".") ? key.startsWith(each) : key.equals(each));
+    return ignoredKeys.stream()
+        .anyMatch(pattern -> pattern.endsWith(".") ? key.startsWith(pattern) : key.equals(pattern));
   }
 
   /** Omits the values, which may be secrets. */

@@ -48,9 +48,9 @@ final class DestructiveConfigs {
     };
   }
 
-  private static boolean isAtLeast(@Nullable String value, @Nullable String minimum) {
+  private static boolean isAtLeast(@Nullable String value, @Nullable String minIsr) {
     try {
-      return value != null && minimum != null && Long.parseLong(value) >= Long.parseLong(minimum);
+      return value != null && minIsr != null && Long.parseLong(value) >= Long.parseLong(minIsr);
     } catch (NumberFormatException _) {
       return false;
     }

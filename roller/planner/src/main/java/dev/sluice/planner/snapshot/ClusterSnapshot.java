@@ -14,33 +14,33 @@ import java.util.TreeMap;
  * The observed state of a cluster.
  *
  * @param now the time of the decision
- * @param servers the node statuses by node ID
+ * @param nodes the node statuses by node ID
  * @param quorum the metadata quorum
  * @param partitions the partitions of all topics; missing unless the decision needs them
  * @param reassignments the reassignments in progress
- * @param anotherRoll the name of another tool or operator that is restarting nodes
+ * @param concurrentRoll the name of another tool or operator that is restarting nodes
  * @param missingAcls missing cluster ACLs that make observations fail, so that retrying is futile
  * @param estimatedChanges by node ID, the destructive changes in the desired file of a node whose
  *     configuration cannot be read, relative to its running peers
  */
 public record ClusterSnapshot(
     Instant now,
-    SortedMap<Integer, NodeStatus> servers,
+    SortedMap<Integer, NodeStatus> nodes,
     Observed<QuorumStatus> quorum,
     Observed<PartitionTable> partitions,
     Observed<Reassignments> reassignments,
-    Optional<String> anotherRoll,
+    Optional<String> concurrentRoll,
     List<String> missingAcls,
     Map<Integer, List<ConfigChange>> estimatedChanges) {
 
   public ClusterSnapshot(
       Instant now,
-      SortedMap<Integer, NodeStatus> servers,
+      SortedMap<Integer, NodeStatus> nodes,
       Observed<QuorumStatus> quorum,
       Observed<PartitionTable> partitions,
       Observed<Reassignments> reassignments,
-      Optional<String> anotherRoll) {
-    this(now, servers, quorum, partitions, reassignments, anotherRoll, List.of(), Map.of());
+      Optional<String> concurrentRoll) {
+    this(now, nodes, quorum, partitions, reassignments, concurrentRoll, List.of(), Map.of());
   }
 
   public ClusterSnapshot {
@@ -48,41 +48,55 @@ public record ClusterSnapshot(
     Objects.requireNonNull(quorum, "quorum");
     Objects.requireNonNull(partitions, "partitions");
     Objects.requireNonNull(reassignments, "reassignments");
-    Objects.requireNonNull(anotherRoll, "anotherRoll");
+    Objects.requireNonNull(concurrentRoll, "anotherRoll");
     missingAcls = List.copyOf(missingAcls);
     estimatedChanges = Map.copyOf(estimatedChanges);
-    servers = Collections.unmodifiableSortedMap(new TreeMap<>(servers));
-    servers.forEach(
-        (id, server) -> {
-          if (id != server.id()) {
+    nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
+    nodes.forEach(
+        (id, node) -> {
+          if (id != node.id()) {
             throw new IllegalArgumentException(
-                "expected the reading of server " + id + ", found that of " + server.id());
+                "expected the reading of server " + id + ", found that of " + node.id());
           }
         });
   }
 
   /** Returns a copy in which observations made before the cutoff are missing. */
-  public ClusterSnapshot withFactsNotBefore(Instant oldest) {
-    SortedMap<Integer, NodeStatus> young = new TreeMap<>();
-    servers.forEach((id, server) -> young.put(id, server.withFactsNotBefore(oldest)));
+  public ClusterSnapshot expireBefore(Instant cutoff) {
+    SortedMap<Integer, NodeStatus> freshNodes = new TreeMap<>();
+    nodes.forEach((id, node) -> freshNodes.put(id, node.expireBefore(cutoff)));
     return new ClusterSnapshot(
         now,
-        young,
-        quorum.notBefore(oldest),
-        partitions.notBefore(oldest),
-        reassignments.notBefore(oldest),
-        anotherRoll,
+        freshNodes,
+        quorum.expireBefore(cutoff),
+        partitions.expireBefore(cutoff),
+        reassignments.expireBefore(cutoff),
+        concurrentRoll,
         missingAcls,
         estimatedChanges);
   }
 
-  public ClusterSnapshot withQuorum(Observed<QuorumStatus> other) {
+  public ClusterSnapshot withQuorum(Observed<QuorumStatus> newQuorum) {
     return new ClusterSnapshot(
-        now, servers, other, partitions, reassignments, anotherRoll, missingAcls, estimatedChanges);
+        now,
+        nodes,
+        newQuorum,
+        partitions,
+        reassignments,
+        concurrentRoll,
+        missingAcls,
+        estimatedChanges);
   }
 
-  public ClusterSnapshot withPartitions(Observed<PartitionTable> other) {
+  public ClusterSnapshot withPartitions(Observed<PartitionTable> newPartitions) {
     return new ClusterSnapshot(
-        now, servers, quorum, other, reassignments, anotherRoll, missingAcls, estimatedChanges);
+        now,
+        nodes,
+        quorum,
+        newPartitions,
+        reassignments,
+        concurrentRoll,
+        missingAcls,
+        estimatedChanges);
   }
 }

@@ -14,19 +14,19 @@ import java.util.Set;
  * @param roles the roles that the node currently runs with; not empty
  * @param platform the status reported by the platform
  * @param recovery the result of the log recovery probe
- * @param answering whether the node's listener responded; false only if the connection was refused
+ * @param responsive whether the node's listener responded; false only if the connection was refused
  *     or a request timed out
  * @param fenced whether the broker is fenced; false for a dedicated controller
- * @param configuration the difference between the current and desired configuration
+ * @param configDiff the difference between the current and desired configuration
  */
 public record NodeStatus(
     int id,
-    Set<Role> roles,
+    Set<NodeRole> roles,
     Observed<PlatformStatus> platform,
     Observed<RecoveryStatus> recovery,
-    Observed<Boolean> answering,
+    Observed<Boolean> responsive,
     Observed<Boolean> fenced,
-    Observed<ConfigDiff> configuration) {
+    Observed<ConfigDiff> configDiff) {
 
   public NodeStatus {
     if (id < 0 || roles.isEmpty()) {
@@ -36,28 +36,28 @@ public record NodeStatus(
     roles = Collections.unmodifiableSet(EnumSet.copyOf(roles));
     Objects.requireNonNull(platform, "platform");
     Objects.requireNonNull(recovery, "recovery");
-    Objects.requireNonNull(answering, "answering");
+    Objects.requireNonNull(responsive, "answering");
     Objects.requireNonNull(fenced, "fenced");
-    Objects.requireNonNull(configuration, "configuration");
+    Objects.requireNonNull(configDiff, "configuration");
   }
 
-  public boolean broker() {
-    return roles.contains(Role.BROKER);
+  public boolean isBroker() {
+    return roles.contains(NodeRole.BROKER);
   }
 
-  public boolean controller() {
-    return roles.contains(Role.CONTROLLER);
+  public boolean isController() {
+    return roles.contains(NodeRole.CONTROLLER);
   }
 
   /** Returns a copy in which observations made before the cutoff are missing. */
-  NodeStatus withFactsNotBefore(Instant oldest) {
+  NodeStatus expireBefore(Instant cutoff) {
     return new NodeStatus(
         id,
         roles,
-        platform.notBefore(oldest),
-        recovery.notBefore(oldest),
-        answering.notBefore(oldest),
-        fenced.notBefore(oldest),
-        configuration.notBefore(oldest));
+        platform.expireBefore(cutoff),
+        recovery.expireBefore(cutoff),
+        responsive.expireBefore(cutoff),
+        fenced.expireBefore(cutoff),
+        configDiff.expireBefore(cutoff));
   }
 }

@@ -15,52 +15,52 @@ public sealed interface Observed<T> {
   /**
    * A successful observation.
    *
-   * @param takenAt when the observation started
+   * @param observedAt when the observation started
    */
-  record Known<T>(T value, Instant takenAt) implements Observed<T> {
+  record Known<T>(T value, Instant observedAt) implements Observed<T> {
     public Known {
       Objects.requireNonNull(value, "value");
-      Objects.requireNonNull(takenAt, "takenAt");
+      Objects.requireNonNull(observedAt, "takenAt");
     }
   }
 
   /**
    * An observation that failed or was not attempted. It implies neither health nor failure.
    *
-   * @param why a clause that can follow a colon
+   * @param reason a clause that can follow a colon
    */
-  record Missing<T>(String why) implements Observed<T> {
+  record Missing<T>(String reason) implements Observed<T> {
     public Missing {
-      if (why.isBlank()) {
+      if (reason.isBlank()) {
         throw new IllegalArgumentException(
             "expected a reason why the fact is missing, found none; say who did not answer");
       }
     }
   }
 
-  static <T> Observed<T> known(T value, Instant takenAt) {
-    return new Known<>(value, takenAt);
+  static <T> Observed<T> known(T value, Instant observedAt) {
+    return new Known<>(value, observedAt);
   }
 
-  static <T> Observed<T> missing(String why) {
-    return new Missing<>(why);
+  static <T> Observed<T> missing(String reason) {
+    return new Missing<>(reason);
   }
 
   /** Returns this observation, or a missing one if it was made before the cutoff. */
-  default Observed<T> notBefore(Instant oldest) {
+  default Observed<T> expireBefore(Instant cutoff) {
     return switch (this) {
-      case Known<T>(_, Instant takenAt) when takenAt.isBefore(oldest) ->
-          new Missing<>("the reading of " + takenAt + " is too old to decide on");
+      case Known<T>(_, Instant observedAt) when observedAt.isBefore(cutoff) ->
+          new Missing<>("the reading of " + observedAt + " is too old to decide on");
       case Known<T> known -> known;
       case Missing<T> missing -> missing;
     };
   }
 
   /** Transforms the value if it is known. */
-  default <U> Observed<U> map(Function<T, U> part) {
+  default <U> Observed<U> map(Function<T, U> mapper) {
     return switch (this) {
-      case Known<T>(T value, Instant takenAt) -> new Known<>(part.apply(value), takenAt);
-      case Missing<T>(String why) -> new Missing<>(why);
+      case Known<T>(T value, Instant observedAt) -> new Known<>(mapper.apply(value), observedAt);
+      case Missing<T>(String reason) -> new Missing<>(reason);
     };
   }
 }

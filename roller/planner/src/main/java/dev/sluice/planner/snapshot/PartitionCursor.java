@@ -13,82 +13,82 @@ public final class PartitionCursor {
   static final int ELIGIBLE = 2;
 
   /** The maximum number of replicas that the encoding supports. */
-  public static final int REPLICAS_MAX = 127;
+  public static final int MAX_REPLICAS = 127;
 
   String topic = "";
-  int number;
-  int minimum;
-  int size;
-  final int[] indexes = new int[REPLICAS_MAX];
-  final byte[] marks = new byte[REPLICAS_MAX];
+  int partition;
+  int minIsr;
+  int replicaCount;
+  final int[] nodeIndexes = new int[MAX_REPLICAS];
+  final byte[] flags = new byte[MAX_REPLICAS];
 
-  private final int[] servers;
+  private final int[] nodeIds;
 
-  PartitionCursor(int[] servers) {
-    this.servers = servers;
+  PartitionCursor(int[] nodeIds) {
+    this.nodeIds = nodeIds;
   }
 
   public String topic() {
     return topic;
   }
 
-  public int number() {
-    return number;
+  public int partition() {
+    return partition;
   }
 
   /** Returns the topic's {@code min.insync.replicas}. */
-  public int minimum() {
-    return minimum;
+  public int minIsr() {
+    return minIsr;
   }
 
-  public int size() {
-    return size;
+  public int replicaCount() {
+    return replicaCount;
   }
 
   /** Returns the node ID of the replica at the given position. */
   public int replica(int position) {
-    return servers[indexes[position]];
+    return nodeIds[nodeIndexes[position]];
   }
 
-  /** Returns the index of the replica's node in {@link PartitionTable#servers()}. */
-  public int index(int position) {
-    return indexes[position];
+  /** Returns the index of the replica's node in {@link PartitionTable#nodeIds()}. */
+  public int nodeIndex(int position) {
+    return nodeIndexes[position];
   }
 
-  public boolean inSync(int position) {
-    return (marks[position] & IN_SYNC) != 0;
+  public boolean isInSync(int position) {
+    return (flags[position] & IN_SYNC) != 0;
   }
 
   /** Returns whether the replica is an eligible leader outside the ISR (KIP-966). */
-  public boolean eligible(int position) {
-    return (marks[position] & ELIGIBLE) != 0;
+  public boolean isEligibleLeader(int position) {
+    return (flags[position] & ELIGIBLE) != 0;
   }
 
   /**
    * Returns whether the replication factor exceeds min ISR. Otherwise every restart takes the
    * partition below min ISR and waiting cannot help, so it does not block restarts.
    */
-  public boolean constrains() {
-    return size > minimum;
+  public boolean hasSpareReplica() {
+    return replicaCount > minIsr;
   }
 
   /** Returns the name in the form {@code topic-partition}. */
   public String name() {
-    return topic + "-" + number;
+    return topic + "-" + partition;
   }
 
   public List<Integer> replicas() {
-    List<Integer> copy = new ArrayList<>(size);
-    for (int i = 0; i < size; i++) {
+    List<Integer> copy = new ArrayList<>(replicaCount);
+    for (int i = 0; i < replicaCount; i++) {
       copy.add(replica(i));
     }
     return copy;
   }
 
-  public List<Integer> inSync() {
-    List<Integer> copy = new ArrayList<>(size);
-    for (int i = 0; i < size; i++) {
-      if (inSync(i)) {
+  public List<Integer> isr() {
+    List<Integer> copy = new ArrayList<>(replicaCount);
+    for (int i = 0; i < replicaCount; i++) {
+      if (isInSync(i)) {
         copy.add(replica(i));
       }
     }

@@ -18,45 +18,46 @@ import java.util.function.Consumer;
  */
 public final class PartitionTable {
 
-  public static final PartitionTable NONE = builder().build();
+  public static final PartitionTable EMPTY = builder().build();
 
   /** The maximum number of partitions, about twice that of the largest known clusters. */
-  public static final int PARTITIONS_MAX = 4_000_000;
+  public static final int MAX_PARTITIONS = 4_000_000;
 
   /** The maximum number of distinct nodes that host replicas. */
-  public static final int SERVERS_MAX = 65_535;
+  public static final int MAX_NODES = 65_535;
 
-  private static final int CHUNK_BYTES_MIN = 1 << 9;
-  private static final int CHUNK_BYTES_MAX = 1 << 16;
+  private static final int MIN_CHUNK_BYTES = 1 << 9;
+  private static final int MAX_CHUNK_BYTES = 1 << 16;
 
   private final List<byte[]> chunks;
   private final List<Run> runs;
-  private final int[] servers;
-  private final int[] outOfSync;
+  private final int[] nodeIds;
+  private final int[] outOfSyncCounts;
   private final int count;
-  private final int withNoneToSpare;
-  private final long bytes;
-  private final Visibility visibility;
+  private final int countWithoutSpareReplica;
+  private final long sizeInBytes;
+  private final PartitionVisibility visibility;
 
-  private PartitionTable(Builder from) {
-    this.chunks = List.copyOf(from.chunks);
-    this.runs = List.copyOf(from.runs);
-    this.servers = Arrays.copyOf(from.servers, from.serverCount);
-    this.outOfSync = Arrays.copyOf(from.outOfSync, from.serverCount);
-    this.count = from.count;
-    this.withNoneToSpare = from.withNoneToSpare;
-    this.bytes = from.bytes;
-    this.visibility = from.visibility;
+  private PartitionTable(Builder builder) {
+    this.chunks = List.copyOf(builder.chunks);
+    this.runs = List.copyOf(builder.runs);
+    this.nodeIds = Arrays.copyOf(builder.nodeIds, builder.nodeCount);
+    this.outOfSyncCounts = Arrays.copyOf(builder.outOfSyncCounts, builder.nodeCount);
+    this.count = builder.count;
+    this.countWithoutSpareReplica = builder.countWithoutSpareReplica;
+    this.sizeInBytes = builder.sizeInBytes;
+    this.visibility = builder.visibility;
   }
 
   /** Consecutive partitions of one topic and the position of their encoded data. */
-  private record Run(String topic, int minimum, int first, int length, int chunk, int offset) {}
+  private record Run(
+      String topic, int minIsr, int firstPartition, int length, int chunk, int offset) {}
 
   public static Builder builder() {
     return new Builder();
   }
 
-  public Visibility visibility() {
+  public PartitionVisibility visibility() {
     return visibility;
   }
 
@@ -65,25 +66,25 @@ public final class PartitionTable {
   }
 
   /** Returns the number of partitions whose replication factor does not exceed min ISR. */
-  public int withNoneToSpare() {
-    return withNoneToSpare;
+  public int countWithoutSpareReplica() {
+    return countWithoutSpareReplica;
   }
 
   /** Returns the encoded size of the partitions, excluding topic names. */
-  public long bytes() {
-    return bytes;
+  public long sizeInBytes() {
+    return sizeInBytes;
   }
 
   /** Returns the IDs of the nodes that host replicas, in order of first appearance. */
-  public int[] servers() {
-    return servers.clone();
+  public int[] nodeIds() {
+    return nodeIds.clone();
   }
 
   /** Returns the number of the node's replicas that are not in the ISR. */
-  public int outOfSync(int server) {
-    for (int i = 0; i < servers.length; i++) {
-      if (servers[i] == server) {
-        return outOfSync[i];
+  public int outOfSyncCount(int nodeId) {
+    for (int i = 0; i < nodeIds.length; i++) {
+      if (nodeIds[i] == nodeId) {
+        return outOfSyncCounts[i];
       }
     }
     return 0;
@@ -91,118 +92,125 @@ public final class PartitionTable {
 
   /** Visits every partition in insertion order. */
   public void forEach(Consumer<PartitionCursor> visitor) {
-    PartitionCursor cursor = new PartitionCursor(servers);
+    PartitionCursor cursor = new PartitionCursor(nodeIds);
     for (Run run : runs) {
       cursor.topic = run.topic;
-      cursor.minimum = run.minimum;
+      cursor.minIsr = run.minIsr;
       int chunk = run.chunk;
       int offset = run.offset;
-      byte[] from = chunks.get(chunk);
+      byte[] buffer = chunks.get(chunk);
       for (int i = 0; i < run.length; i++) {
-        if (offset == from.length || from[offset] == 0) {
-          from = chunks.get(++chunk);
+        if (offset == buffer.length || buffer[offset] == 0) {
+          buffer = chunks.get(++chunk);
           offset = 0;
         }
-        cursor.number = run.first + i;
-        offset = read(from, offset, cursor);
+        cursor.partition = run.firstPartition + i;
+        offset = read(buffer, offset, cursor);
         visitor.accept(cursor);
       }
     }
   }
 
-  private static int read(byte[] from, int start, PartitionCursor into) {
-    int size = from[start];
-    int maskBytes = (size + 7) >>> 3;
-    int at = start + 1 + 2 * maskBytes;
-    into.size = size;
-    for (int i = 0; i < size; i++) {
-      int inSync = (from[start + 1 + (i >>> 3)] >>> (i & 7)) & 1;
-      int eligible = (from[start + 1 + maskBytes + (i >>> 3)] >>> (i & 7)) & 1;
-      into.marks[i] = (byte) (inSync | (eligible << 1));
-      into.indexes[i] = ((from[at] & 0xff) << 8) | (from[at + 1] & 0xff);
-      at += 2;
+  private static int read(byte[] buffer, int start, PartitionCursor cursor) {
+    int replicaCount = buffer[start];
+    int maskBytes = (replicaCount + 7) >>> 3;
+    int position = start + 1 + 2 * maskBytes;
+    cursor.replicaCount = replicaCount;
+    for (int i = 0; i < replicaCount; i++) {
+      int inSync = (buffer[start + 1 + (i >>> 3)] >>> (i & 7)) & 1;
+      int eligible = (buffer[start + 1 + maskBytes + (i >>> 3)] >>> (i & 7)) & 1;
+      cursor.flags[i] = (byte) (inSync | (eligible << 1));
+      cursor.nodeIndexes[i] = ((buffer[position] & 0xff) << 8) | (buffer[position + 1] & 0xff);
+      position += 2;
     }
-    return at;
+    return position;
   }
 
   /** Encodes partitions as they are added, without retaining the input arrays. */
   public static final class Builder {
     private final List<byte[]> chunks = new ArrayList<>();
     private final List<Run> runs = new ArrayList<>();
-    private final Map<Integer, Integer> indexes = new HashMap<>();
-    private int[] servers = new int[16];
-    private int[] outOfSync = new int[16];
-    private int serverCount;
+    private final Map<Integer, Integer> indexByNodeId = new HashMap<>();
+    private int[] nodeIds = new int[16];
+    private int[] outOfSyncCounts = new int[16];
+    private int nodeCount;
     private int count;
-    private int withNoneToSpare;
-    private long bytes;
-    private byte[] current = new byte[0];
-    private int used;
+    private int countWithoutSpareReplica;
+    private long sizeInBytes;
+    private byte[] currentChunk = new byte[0];
+    private int chunkOffset;
     private String topic = "";
-    private int minimum;
+    private int minIsr;
     private int runFirst;
     private int runLength;
     private int runChunk;
     private int runOffset;
-    private Visibility visibility = Visibility.COMPLETE;
+    private PartitionVisibility visibility = PartitionVisibility.COMPLETE;
 
     private Builder() {}
 
     /**
      * Starts a topic.
      *
-     * @param minimum the topic's {@code min.insync.replicas}
+     * @param minIsr the topic's {@code min.insync.replicas}
      */
-    public Builder topic(String name, int minimum) {
+    public Builder topic(String name, int minIsr) {
       endRun();
       this.topic = name;
-      this.minimum = minimum;
+      this.minIsr = minIsr;
       return this;
     }
 
     /**
      * Adds a partition to the current topic.
      *
-     * @param replicas the node IDs, at most {@link PartitionCursor#REPLICAS_MAX}
-     * @param inSync the ISR; members that are not replicas are ignored
+     * @param replicas the node IDs, at most {@link PartitionCursor#MAX_REPLICAS}
+     * @param isr the ISR; members that are not replicas are ignored
      * @param eligible the eligible leader replicas (KIP-966)
      */
-    public Builder partition(int number, int[] replicas, int[] inSync, int[] eligible) {
-      int size = replicas.length;
-      if (size == 0 || size > PartitionCursor.REPLICAS_MAX || count == PARTITIONS_MAX) {
+    public Builder partition(int partition, int[] replicas, int[] isr, int[] eligible) {
+      int replicaCount = replicas.length;
+      if (replicaCount == 0
+          || replicaCount > PartitionCursor.MAX_REPLICAS
+          || count == MAX_PARTITIONS) {
         throw new IllegalArgumentException(
             "expected 1 to %d replicas and at most %d partitions, found %d replicas in %s-%d, partition %d"
                 .formatted(
-                    PartitionCursor.REPLICAS_MAX, PARTITIONS_MAX, size, topic, number, count + 1));
+                    PartitionCursor.MAX_REPLICAS,
+                    MAX_PARTITIONS,
+                    replicaCount,
+                    topic,
+                    partition,
+                    count + 1));
       }
-      int maskBytes = (size + 7) >>> 3;
-      int length = 1 + 2 * maskBytes + 2 * size;
-      if (used + length > current.length) {
-        int next = Math.clamp(2L * current.length, CHUNK_BYTES_MIN, CHUNK_BYTES_MAX);
-        current = new byte[next];
-        chunks.add(current);
-        used = 0;
+      int maskBytes = (replicaCount + 7) >>> 3;
+      int length = 1 + 2 * maskBytes + 2 * replicaCount;
+      if (chunkOffset + length > currentChunk.length) {
+        int chunkSize = Math.clamp(2L * currentChunk.length, MIN_CHUNK_BYTES, MAX_CHUNK_BYTES);
+        currentChunk = new byte[chunkSize];
+        chunks.add(currentChunk);
+        chunkOffset = 0;
       }
-      if (runLength == 0 || number != runFirst + runLength) {
+      if (runLength == 0 || partition != runFirst + runLength) {
         endRun();
-        runFirst = number;
+        runFirst = partition;
         runChunk = chunks.size() - 1;
-        runOffset = used;
+        runOffset = chunkOffset;
       }
-      write(replicas, inSync, eligible, maskBytes);
-      used += length;
-      bytes += length;
+      write(replicas, isr, eligible, maskBytes);
+      chunkOffset += length;
+      sizeInBytes += length;
       runLength++;
       count++;
-      withNoneToSpare += size <= minimum ? 1 : 0;
+      countWithoutSpareReplica += replicaCount <= minIsr ? 1 : 0;
       return this;
     }
 
-    public Builder partition(int number, int[] replicas, int[] inSync) {
-      return partition(number, replicas, inSync, new int[0]);
+    public Builder partition(int partition, int[] replicas, int[] isr) {
+      return partition(partition, replicas, isr, new int[0]);
     }
 
-    public Builder visibility(Visibility visibility) {
+    public Builder visibility(PartitionVisibility visibility) {
       this.visibility = visibility;
       return this;
     }
@@ -212,54 +220,54 @@ public final class PartitionTable {
       return new PartitionTable(this);
     }
 
-    private void write(int[] replicas, int[] inSync, int[] eligible, int maskBytes) {
-      int size = replicas.length;
-      current[used] = (byte) size;
-      for (int i = 0; i < size; i++) {
-        int index = index(replicas[i]);
+    private void write(int[] replicas, int[] isr, int[] eligible, int maskBytes) {
+      int replicaCount = replicas.length;
+      currentChunk[chunkOffset] = (byte) replicaCount;
+      for (int i = 0; i < replicaCount; i++) {
+        int index = getOrAddIndex(replicas[i]);
         int bit = 1 << (i & 7);
-        if (contains(inSync, replicas[i])) {
-          current[used + 1 + (i >>> 3)] |= (byte) bit;
+        if (contains(isr, replicas[i])) {
+          currentChunk[chunkOffset + 1 + (i >>> 3)] |= (byte) bit;
         } else {
-          outOfSync[index]++;
+          outOfSyncCounts[index]++;
           if (contains(eligible, replicas[i])) {
-            current[used + 1 + maskBytes + (i >>> 3)] |= (byte) bit;
+            currentChunk[chunkOffset + 1 + maskBytes + (i >>> 3)] |= (byte) bit;
           }
         }
-        int at = used + 1 + 2 * maskBytes + 2 * i;
-        current[at] = (byte) (index >>> 8);
-        current[at + 1] = (byte) index;
+        int position = chunkOffset + 1 + 2 * maskBytes + 2 * i;
+        currentChunk[position] = (byte) (index >>> 8);
+        currentChunk[position + 1] = (byte) index;
       }
     }
 
-    private int index(int server) {
-      Integer known = indexes.get(server);
-      if (known != null) {
-        return known;
+    private int getOrAddIndex(int nodeId) {
+      Integer existing = indexByNodeId.get(nodeId);
+      if (existing != null) {
+        return existing;
       }
-      if (serverCount == SERVERS_MAX) {
+      if (nodeCount == MAX_NODES) {
         throw new IllegalArgumentException(
-            "expected at most " + SERVERS_MAX + " servers, found one more: " + server);
+            "expected at most " + MAX_NODES + " servers, found one more: " + nodeId);
       }
-      if (serverCount == servers.length) {
-        servers = Arrays.copyOf(servers, 2 * serverCount);
-        outOfSync = Arrays.copyOf(outOfSync, 2 * serverCount);
+      if (nodeCount == nodeIds.length) {
+        nodeIds = Arrays.copyOf(nodeIds, 2 * nodeCount);
+        outOfSyncCounts = Arrays.copyOf(outOfSyncCounts, 2 * nodeCount);
       }
-      servers[serverCount] = server;
-      indexes.put(server, serverCount);
-      return serverCount++;
+      nodeIds[nodeCount] = nodeId;
+      indexByNodeId.put(nodeId, nodeCount);
+      return nodeCount++;
     }
 
     private void endRun() {
       if (runLength > 0) {
-        runs.add(new Run(topic, minimum, runFirst, runLength, runChunk, runOffset));
+        runs.add(new Run(topic, minIsr, runFirst, runLength, runChunk, runOffset));
       }
       runLength = 0;
     }
 
-    private static boolean contains(int[] in, int wanted) {
-      for (int each : in) {
-        if (each == wanted) {
+    private static boolean contains(int[] values, int target) {
+      for (int value : values) {
+        if (value == target) {
           return true;
         }
       }

@@ -11,71 +11,86 @@ import java.util.Optional;
  * @param since when the process entered its state; for {@link ProcessState#RUNNING}, the start
  *     time, which identifies the process
  * @param ready whether the platform's readiness check passes
- * @param why the platform's explanation of a process that does not start; may be empty
- * @param revisionRunning the revision that the process started with; empty if there is no process
- * @param revisionDesired the revision that a new process would start with
- * @param asked the restarts requested by the operator or the platform
- * @param forbidden a clause that explains why the platform would reject a restart now; empty if no
- *     obstacle is known
+ * @param reason the platform's explanation of a process that does not start; may be empty
+ * @param runningRevision the revision that the process started with; empty if there is no process
+ * @param desiredRevision the revision that a new process would start with
+ * @param restartRequests the restarts requested by the operator or the platform
+ * @param forbiddenReason a clause that explains why the platform would reject a restart now; empty
+ *     if no obstacle is known
  */
 public record PlatformStatus(
-    ProcessState phase,
+    ProcessState processState,
     Instant since,
     boolean ready,
-    String why,
-    String revisionRunning,
-    String revisionDesired,
-    List<Asked> asked,
-    Optional<String> forbidden) {
+    String reason,
+    String runningRevision,
+    String desiredRevision,
+    List<RestartRequest> restartRequests,
+    Optional<String> forbiddenReason) {
 
   public PlatformStatus {
-    Objects.requireNonNull(phase, "phase");
+    Objects.requireNonNull(processState, "phase");
     Objects.requireNonNull(since, "since");
-    Objects.requireNonNull(why, "why");
-    Objects.requireNonNull(revisionRunning, "revisionRunning");
-    Objects.requireNonNull(revisionDesired, "revisionDesired");
-    Objects.requireNonNull(forbidden, "forbidden");
-    asked = List.copyOf(asked);
+    Objects.requireNonNull(reason, "why");
+    Objects.requireNonNull(runningRevision, "revisionRunning");
+    Objects.requireNonNull(desiredRevision, "revisionDesired");
+    Objects.requireNonNull(forbiddenReason, "forbidden");
+    restartRequests = List.copyOf(restartRequests);
   }
 
   /** Creates the status of a node that the platform allows to restart. */
   public PlatformStatus(
-      ProcessState phase,
+      ProcessState processState,
       Instant since,
       boolean ready,
-      String why,
-      String revisionRunning,
-      String revisionDesired,
-      List<Asked> asked) {
-    this(phase, since, ready, why, revisionRunning, revisionDesired, asked, Optional.empty());
+      String reason,
+      String runningRevision,
+      String desiredRevision,
+      List<RestartRequest> restartRequests) {
+    this(
+        processState,
+        since,
+        ready,
+        reason,
+        runningRevision,
+        desiredRevision,
+        restartRequests,
+        Optional.empty());
   }
 
   /** Returns a copy with the given restart requests. */
-  public PlatformStatus withAsked(List<Asked> reasons) {
+  public PlatformStatus withRestartRequests(List<RestartRequest> requests) {
     return new PlatformStatus(
-        phase, since, ready, why, revisionRunning, revisionDesired, reasons, forbidden);
+        processState,
+        since,
+        ready,
+        reason,
+        runningRevision,
+        desiredRevision,
+        requests,
+        forbiddenReason);
   }
 
-  public boolean running() {
-    return phase == ProcessState.RUNNING;
+  public boolean isRunning() {
+    return processState == ProcessState.RUNNING;
   }
 
   /**
    * A request to restart a node.
    *
    * @param detail the requester's explanation
-   * @param at the time of the request; a process that started later fulfills it
+   * @param requestedAt the time of the request; a process that started later fulfills it
    */
-  public record Asked(Kind kind, String detail, Instant at) {
-    public Asked {
-      Objects.requireNonNull(kind, "kind");
+  public record RestartRequest(RestartTrigger trigger, String detail, Instant requestedAt) {
+    public RestartRequest {
+      Objects.requireNonNull(trigger, "kind");
       Objects.requireNonNull(detail, "detail");
-      Objects.requireNonNull(at, "at");
+      Objects.requireNonNull(requestedAt, "at");
     }
   }
 
   /** The cause of a restart request. */
-  public enum Kind {
+  public enum RestartTrigger {
     /** The operator requested the restart. */
     BY_HAND,
     /** The process must reload a certificate or CA. */

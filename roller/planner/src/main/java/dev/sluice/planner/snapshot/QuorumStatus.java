@@ -20,10 +20,10 @@ public record QuorumStatus(
     OptionalInt leader, List<Replica> voters, List<Replica> observers, Duration fetchTimeout) {
 
   /** The zero UUID, which Kafka reports for the voters of a static quorum. */
-  public static final UUID ANY_DIRECTORY = new UUID(0, 0);
+  public static final UUID NO_DIRECTORY_ID = new UUID(0, 0);
 
   /** Indicates that a replica's last caught-up time is unknown. */
-  public static final long NEVER = -1;
+  public static final long UNKNOWN_TIMESTAMP = -1;
 
   public QuorumStatus {
     Objects.requireNonNull(leader, "leader");
@@ -39,30 +39,32 @@ public record QuorumStatus(
    * Returns whether the process that a node started at the given time is caught up with the leader.
    */
   public boolean isCaughtUp(int nodeId, Instant startedAt) {
-    long leaderTimeMs = leader.isPresent() ? caughtUpAt(leader.getAsInt()) : NEVER;
+    long leaderTimeMs =
+        leader.isPresent() ? lastCaughtUpTimeMs(leader.getAsInt()) : UNKNOWN_TIMESTAMP;
     long oldestMs = leaderTimeMs - fetchTimeout.toMillis();
     // Within a fetch timeout of the start, the last fetch may be that of the previous process.
-    return leaderTimeMs != NEVER
+    return leaderTimeMs != UNKNOWN_TIMESTAMP
         && oldestMs > startedAt.toEpochMilli()
-        && caughtUpAt(nodeId) >= oldestMs;
+        && lastCaughtUpTimeMs(nodeId) >= oldestMs;
   }
 
-  private long caughtUpAt(int nodeId) {
+  private long lastCaughtUpTimeMs(int nodeId) {
     return Stream.concat(voters.stream(), observers.stream())
         .filter(replica -> replica.id() == nodeId)
-        .mapToLong(Replica::caughtUpAt)
+        .mapToLong(Replica::lastCaughtUpTimeMs)
         .max()
-        .orElse(NEVER);
+        .orElse(UNKNOWN_TIMESTAMP);
   }
 
   /**
    * A replica of the metadata log, identified by node ID and directory ID.
    *
-   * @param caughtUpAt when the replica was last caught up, by the leader's clock, or {@link #NEVER}
+   * @param lastCaughtUpTimeMs when the replica was last caught up, by the leader's clock, or {@link
+   *     #UNKNOWN_TIMESTAMP}
    */
-  public record Replica(int id, UUID directory, long caughtUpAt) {
+  public record Replica(int id, UUID directoryId, long lastCaughtUpTimeMs) {
     public Replica {
-      Objects.requireNonNull(directory, "directory");
+      Objects.requireNonNull(directoryId, "directory");
     }
   }
 }

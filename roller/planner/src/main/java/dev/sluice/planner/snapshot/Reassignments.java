@@ -8,17 +8,17 @@ import java.util.TreeMap;
 /**
  * The partition reassignments in progress.
  *
- * @param byServer sample partition names for each node involved in a reassignment
+ * @param byNode sample partition names for each node involved in a reassignment
  */
-public record Reassignments(SortedMap<Integer, String> byServer) {
+public record Reassignments(SortedMap<Integer, String> byNode) {
 
   public static final Reassignments NONE = new Reassignments(new TreeMap<>());
 
   public Reassignments {
-    byServer = Collections.unmodifiableSortedMap(new TreeMap<>(byServer));
+    byNode = Collections.unmodifiableSortedMap(new TreeMap<>(byNode));
   }
 
-  public static Reassignments of(Map<Integer, String> byServer) {
-    return new Reassignments(new TreeMap<>(byServer));
+  public static Reassignments of(Map<Integer, String> byNode) {
+    return new Reassignments(new TreeMap<>(byNode));
   }
 }

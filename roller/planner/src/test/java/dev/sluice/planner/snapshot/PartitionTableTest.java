@@ -13,86 +13,87 @@ import org.junit.jupiter.api.Test;
 class PartitionTableTest {
 
   @Test
-  void what_was_put_in_comes_out_again() {
-    SplittableRandom chance = new SplittableRandom(1);
+  void shouldRoundTripPartitions() {
+    SplittableRandom random = new SplittableRandom(1);
     PartitionTable.Builder builder = PartitionTable.builder();
     List<String> expected = new ArrayList<>();
     for (int topic = 0; topic < 300; topic++) {
-      int minimum = chance.nextInt(1, 4);
-      builder.topic("t" + topic, minimum);
-      int number = 0;
-      for (int i = chance.nextInt(20); i > 0; i--) {
-        number += chance.nextInt(5) == 0 ? 7 : 1; // Partition numbers may have gaps.
+      int minIsr = random.nextInt(1, 4);
+      builder.topic("t" + topic, minIsr);
+      int partition = 0;
+      for (int i = random.nextInt(20); i > 0; i--) {
+        partition += random.nextInt(5) == 0 ? 7 : 1; // Partition numbers may have gaps.
         int[] replicas =
-            chance.ints(0, 1_000_000).distinct().limit(chance.nextInt(1, 20)).toArray();
-        int[] inSync = Arrays.copyOf(replicas, chance.nextInt(replicas.length + 1));
-        builder.partition(number, replicas, inSync);
-        expected.add(line("t" + topic, number, minimum, replicas, inSync));
+            random.ints(0, 1_000_000).distinct().limit(random.nextInt(1, 20)).toArray();
+        int[] isr = Arrays.copyOf(replicas, random.nextInt(replicas.length + 1));
+        builder.partition(partition, replicas, isr);
+        expected.add(describe("t" + topic, partition, minIsr, replicas, isr));
       }
     }
-    List<String> found = new ArrayList<>();
+    List<String> actual = new ArrayList<>();
     PartitionTable partitions = builder.build();
     partitions.forEach(
-        each ->
-            found.add(
-                line(
-                    each.topic(),
-                    each.number(),
-                    each.minimum(),
-                    ints(each.replicas()),
-                    ints(each.inSync()))));
-    assertThat(found).isEqualTo(expected);
+        cursor ->
+            actual.add(
+                describe(
+                    cursor.topic(),
+                    cursor.partition(),
+                    cursor.minIsr(),
+                    toArray(cursor.replicas()),
+                    toArray(cursor.isr()))));
+    assertThat(actual).isEqualTo(expected);
     assertThat(partitions.count()).isEqualTo(expected.size());
   }
 
   @Test
-  void a_partition_of_up_to_six_replicas_takes_at_most_16_bytes() {
-    for (int replication = 1; replication <= 6; replication++) {
-      int[] replicas = new int[replication];
+  void shouldUseAtMost16BytesForUpToSixReplicas() {
+    for (int replicationFactor = 1; replicationFactor <= 6; replicationFactor++) {
+      int[] replicas = new int[replicationFactor];
       Arrays.setAll(replicas, i -> i);
-      PartitionTable one =
+      PartitionTable table =
           PartitionTable.builder().topic("t", 1).partition(0, replicas, replicas).build();
-      assertThat(one.bytes()).isLessThanOrEqualTo(16);
+      assertThat(table.sizeInBytes()).isLessThanOrEqualTo(16);
     }
   }
 
   @Test
-  void eligible_leaders_are_those_that_are_out_of_sync() {
-    PartitionTable one =
+  void shouldMarkOnlyOutOfSyncReplicasAsEligibleLeaders() {
+    PartitionTable table =
         PartitionTable.builder()
             .topic("t", 2)
             .partition(0, new int[] {4, 5, 6}, new int[] {4}, new int[] {4, 6})
             .build();
-    one.forEach(
-        each -> {
-          assertThat(each.eligible(0)).isFalse();
-          assertThat(each.eligible(1)).isFalse();
-          assertThat(each.eligible(2)).isTrue();
+    table.forEach(
+        cursor -> {
+          assertThat(cursor.isEligibleLeader(0)).isFalse();
+          assertThat(cursor.isEligibleLeader(1)).isFalse();
+          assertThat(cursor.isEligibleLeader(2)).isTrue();
         });
-    assertThat(one.outOfSync(4)).isZero();
-    assertThat(one.outOfSync(6)).isOne();
-    assertThat(one.outOfSync(9)).isZero();
+    assertThat(table.outOfSyncCount(4)).isZero();
+    assertThat(table.outOfSyncCount(6)).isOne();
+    assertThat(table.outOfSyncCount(9)).isZero();
   }
 
   @Test
-  void more_replicas_than_the_bound_are_refused_by_name() {
+  void shouldRejectTooManyReplicas() {
     PartitionTable.Builder builder = PartitionTable.builder().topic("wide", 1);
     assertThatThrownBy(() -> builder.partition(3, new int[128], new int[0]))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("128 replicas in wide-3");
   }
 
-  private static String line(String topic, int number, int minimum, int[] replicas, int[] inSync) {
+  private static String describe(
+      String topic, int partition, int minIsr, int[] replicas, int[] isr) {
     return topic
         + "-"
-        + number
+        + partition
         + " "
-        + minimum
+        + minIsr
         + Arrays.toString(replicas)
-        + Arrays.toString(inSync);
+        + Arrays.toString(isr);
   }
 
-  private static int[] ints(List<Integer> list) {
+  private static int[] toArray(List<Integer> list) {
     return list.stream().mapToInt(Integer::intValue).toArray();
   }
 }

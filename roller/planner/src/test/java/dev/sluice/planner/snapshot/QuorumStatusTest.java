@@ -31,6 +31,6 @@ class QuorumStatusTest {
   }
 
   private static Replica voter(int id, long caughtUpAtMs) {
-    return new Replica(id, QuorumStatus.ANY_DIRECTORY, caughtUpAtMs);
+    return new Replica(id, QuorumStatus.NO_DIRECTORY_ID, caughtUpAtMs);
   }
 }

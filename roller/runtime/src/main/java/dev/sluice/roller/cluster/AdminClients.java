@@ -17,28 +17,30 @@ import org.apache.kafka.common.KafkaFuture;
 /** Holds the Admin clients for a cluster's brokers and controllers during a roll. Thread-safe. */
 public final class AdminClients implements AutoCloseable {
 
-  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
-  private static final String REQUEST_TIMEOUT_MILLIS = "3000";
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+  private static final String REQUEST_TIMEOUT_MS = "3000";
 
   /**
    * Makes the client rebootstrap soon after a loss of quorum. A controller without a leader reports
    * no other controllers, which by default stalls the client for five minutes (Kafka 4.4.0). The
    * value must exceed the connection setup time, because a rebootstrap closes all connections.
    */
-  private static final String REBOOTSTRAP_MILLIS = "10000";
+  private static final String REBOOTSTRAP_TRIGGER_MS = "10000";
 
-  private final Way brokers;
-  private final Optional<Way> controllers;
-  private final Map<String, Object> controllerSettings;
+  private final ConfiguredClient brokers;
+  private final Optional<ConfiguredClient> controllers;
+  private final Map<String, Object> controllerConfig;
 
   private AdminClients(
-      Way brokers, Optional<Way> controllers, Map<String, Object> controllerSettings) {
+      ConfiguredClient brokers,
+      Optional<ConfiguredClient> controllers,
+      Map<String, Object> controllerConfig) {
     this.brokers = brokers;
     this.controllers = controllers;
-    this.controllerSettings = controllerSettings;
+    this.controllerConfig = controllerConfig;
   }
 
-  private record Way(Admin admin, Map<String, Object> settings) {}
+  private record ConfiguredClient(Admin admin, Map<String, Object> config) {}
 
   /** Opens clients that use the same properties for brokers and controllers. */
   public static AdminClients open(
@@ -59,35 +61,37 @@ public final class AdminClients implements AutoCloseable {
       Optional<String> controllers,
       Map<String, String> properties,
       Map<String, String> controllerProperties) {
-    Way first = way(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, brokers, properties);
+    ConfiguredClient brokerClient =
+        createClient(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, brokers, properties);
     try {
       return new AdminClients(
-          first,
+          brokerClient,
           controllers.map(
-              servers ->
-                  way(
+              addresses ->
+                  createClient(
                       AdminClientConfig.BOOTSTRAP_CONTROLLERS_CONFIG,
-                      servers,
+                      addresses,
                       controllerProperties)),
           new HashMap<>(controllerProperties));
     } catch (RuntimeException e) {
-      first.admin().close(Duration.ZERO); // Avoid leaking a client on every retry.
+      brokerClient.admin().close(Duration.ZERO); // Avoid leaking a client on every retry.
       throw e;
     }
   }
 
-  private static Way way(String key, String servers, Map<String, String> properties) {
-    Map<String, Object> settings = new HashMap<>(properties);
+  private static ConfiguredClient createClient(
+      String bootstrapKey, String addresses, Map<String, String> properties) {
+    Map<String, Object> config = new HashMap<>(properties);
     // A shared properties file may name bootstrap servers, and the client rejects having both keys.
-    settings.remove(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG);
-    settings.remove(AdminClientConfig.BOOTSTRAP_CONTROLLERS_CONFIG);
-    settings.put(key, servers);
-    settings.putIfAbsent(AdminClientConfig.CLIENT_ID_CONFIG, "sluice-roller");
-    settings.putIfAbsent(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, REQUEST_TIMEOUT_MILLIS);
-    settings.putIfAbsent(
-        AdminClientConfig.METADATA_RECOVERY_REBOOTSTRAP_TRIGGER_MS_CONFIG, REBOOTSTRAP_MILLIS);
-    settings.putIfAbsent(AdminClientConfig.ENABLE_METRICS_PUSH_CONFIG, "false");
-    return new Way(Admin.create(settings), settings);
+    config.remove(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG);
+    config.remove(AdminClientConfig.BOOTSTRAP_CONTROLLERS_CONFIG);
+    config.put(bootstrapKey, addresses);
+    config.putIfAbsent(AdminClientConfig.CLIENT_ID_CONFIG, "sluice-roller");
+    config.putIfAbsent(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, REQUEST_TIMEOUT_MS);
+    config.putIfAbsent(
+        AdminClientConfig.METADATA_RECOVERY_REBOOTSTRAP_TRIGGER_MS_CONFIG, REBOOTSTRAP_TRIGGER_MS);
+    config.putIfAbsent(AdminClientConfig.ENABLE_METRICS_PUSH_CONFIG, "false");
+    return new ConfiguredClient(Admin.create(config), config);
   }
 
   Admin brokers() {
@@ -95,7 +99,7 @@ public final class AdminClients implements AutoCloseable {
   }
 
   Optional<Admin> controllers() {
-    return controllers.map(Way::admin);
+    return controllers.map(ConfiguredClient::admin);
   }
 
   /** Returns the client used to describe the metadata quorum. */
@@ -104,62 +108,63 @@ public final class AdminClients implements AutoCloseable {
   }
 
   /** Returns the client that can access a node's config, if there is one. */
-  Optional<Admin> of(NodeConfig server) {
-    return server.broker() ? Optional.of(brokers()) : controllers();
+  Optional<Admin> forNode(NodeConfig node) {
+    return node.isBroker() ? Optional.of(brokers()) : controllers();
   }
 
   /** Returns the client config for connecting directly to a node. */
-  Map<String, Object> settings(NodeConfig server) {
-    return server.broker()
-        ? brokers.settings()
-        : controllers.map(Way::settings).orElse(controllerSettings);
+  Map<String, Object> configFor(NodeConfig node) {
+    return node.isBroker()
+        ? brokers.config()
+        : controllers.map(ConfiguredClient::config).orElse(controllerConfig);
   }
 
   /**
    * Fetches the cluster ID. Queries brokers and controllers concurrently and uses the first
    * response, so that an unresponsive group causes no delay.
    *
-   * @param limit the overall timeout
+   * @param timeout the overall timeout
    */
-  public String clusterId(Duration limit) throws ExecutionException, InterruptedException {
-    var first = new CompletableFuture<String>();
-    var asked =
+  public String fetchClusterId(Duration timeout) throws ExecutionException, InterruptedException {
+    var result = new CompletableFuture<String>();
+    var requests =
         Stream.concat(Stream.of(brokers()), controllers().stream())
-            .map(admin -> clusterId(admin, first))
+            .map(admin -> fetchClusterId(admin, result))
             .toArray(CompletableFuture<?>[]::new);
     var _ =
-        CompletableFuture.allOf(asked)
+        CompletableFuture.allOf(requests)
             .whenComplete(
                 (_, failure) -> {
                   if (failure != null) {
-                    first.completeExceptionally(failure);
+                    result.completeExceptionally(failure);
                   }
                 });
     try {
-      return first.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+      return result.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException | ExecutionException e) {
-      String nobody = controllers().isPresent() ? "no broker and no controller" : "no broker";
-      throw new ExecutionException(nobody + " answered within " + limit, e);
+      String subject = controllers().isPresent() ? "no broker and no controller" : "no broker";
+      throw new ExecutionException(subject + " answered within " + timeout, e);
     }
   }
 
-  private static CompletableFuture<?> clusterId(Admin admin, CompletableFuture<String> first) {
+  private static CompletableFuture<?> fetchClusterId(
+      Admin admin, CompletableFuture<String> result) {
     return admin
         .describeCluster()
         .clusterId()
         .toCompletionStage()
-        .thenAccept(first::complete)
+        .thenAccept(result::complete)
         .toCompletableFuture();
   }
 
-  static <T> T get(KafkaFuture<T> future, Duration limit)
+  static <T> T get(KafkaFuture<T> future, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
-    return future.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+    return future.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   @Override
   public void close() {
-    brokers().close(CLOSE_LIMIT);
-    controllers().ifPresent(admin -> admin.close(CLOSE_LIMIT));
+    brokers().close(CLOSE_TIMEOUT);
+    controllers().ifPresent(admin -> admin.close(CLOSE_TIMEOUT));
   }
 }

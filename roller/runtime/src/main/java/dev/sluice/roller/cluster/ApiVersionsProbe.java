@@ -38,27 +38,27 @@ import org.apache.kafka.common.utils.internals.LogContext;
  */
 final class ApiVersionsProbe {
 
-  private static final int CONNECTIONS_IDLE_MILLIS = 60_000;
+  private static final int CONNECTIONS_MAX_IDLE_MS = 60_000;
   private static final int BUFFER_BYTES = 64 << 10;
-  private static final long BACKOFF_MILLIS = 50;
+  private static final long BACKOFF_MS = 50;
 
   private ApiVersionsProbe() {}
 
-  sealed interface Answer {
+  sealed interface Result {
 
     /**
      * The node responded.
      *
-     * @param word empty if DescribeCluster returned an error or is unsupported, as on controllers
-     *     before Kafka 3.7
+     * @param clusterInfo empty if DescribeCluster returned an error or is unsupported, as on
+     *     controllers before Kafka 3.7
      */
-    record Given(Optional<Word> word) implements Answer {}
+    record Responded(Optional<ClusterInfo> clusterInfo) implements Result {}
 
     /** The connection was refused or closed. */
-    record Refusal() implements Answer {}
+    record Refused() implements Result {}
 
     /** The connection or a request timed out. */
-    record Silence() implements Answer {}
+    record TimedOut() implements Result {}
   }
 
   /**
@@ -67,70 +67,72 @@ final class ApiVersionsProbe {
    * @param activeController negative if the node knows of no active controller; empty for broker
    *     endpoints, which report an arbitrary broker instead
    */
-  record Word(String clusterId, OptionalInt activeController) {}
+  record ClusterInfo(String clusterId, OptionalInt activeController) {}
 
   /**
    * Probes a node.
    *
    * @param address {@code host:port}
-   * @param settings the client config for this endpoint type
-   * @param limitMillis applies separately to connecting, ApiVersions and DescribeCluster
+   * @param clientConfig the client config for this endpoint type
+   * @param timeoutMs applies separately to connecting, ApiVersions and DescribeCluster
    */
-  static Answer of(
-      String address, EndpointType kind, Map<String, Object> settings, int limitMillis) {
+  static Result probe(
+      String address, EndpointType endpointType, Map<String, Object> clientConfig, int timeoutMs) {
     int colon = address.lastIndexOf(':');
     Node node =
         new Node(0, address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
-    if (!isConnectable(node, limitMillis)) {
-      return new Answer.Refusal();
+    if (!isConnectable(node, timeoutMs)) {
+      return new Result.Refused();
     }
-    AdminClientConfig config = new AdminClientConfig(settings);
-    LogContext log = new LogContext("[sluice-roller handshake] ");
+    AdminClientConfig config = new AdminClientConfig(clientConfig);
+    LogContext logContext = new LogContext("[sluice-roller handshake] ");
     try (Metrics metrics = new Metrics();
         Selector selector =
             new Selector(
-                CONNECTIONS_IDLE_MILLIS,
+                CONNECTIONS_MAX_IDLE_MS,
                 metrics,
                 Time.SYSTEM,
                 "handshake",
-                ClientUtils.createChannelBuilder(config, Time.SYSTEM, log),
-                log);
-        NetworkClient client = client(selector, node, limitMillis, log)) {
-      return NetworkClientUtils.awaitReady(client, node, Time.SYSTEM, limitMillis)
-          ? word(client, node, kind, limitMillis)
-          : new Answer.Silence();
+                ClientUtils.createChannelBuilder(config, Time.SYSTEM, logContext),
+                logContext);
+        NetworkClient client = createClient(selector, node, timeoutMs, logContext)) {
+      return NetworkClientUtils.awaitReady(client, node, Time.SYSTEM, timeoutMs)
+          ? describeCluster(client, node, endpointType, timeoutMs)
+          : new Result.TimedOut();
     } catch (IOException _) {
-      return new Answer.Refusal();
+      return new Result.Refused();
     }
   }
 
-  private static Answer word(NetworkClient client, Node node, EndpointType kind, int limitMillis) {
-    var question =
+  private static Result describeCluster(
+      NetworkClient client, Node node, EndpointType endpointType, int timeoutMs) {
+    var request =
         new DescribeClusterRequest.Builder(
-            new DescribeClusterRequestData().setEndpointType(kind.id()));
+            new DescribeClusterRequestData().setEndpointType(endpointType.id()));
     try {
       ClientResponse response =
           NetworkClientUtils.sendAndReceive(
               client,
               client.newClientRequest(
-                  node.idString(), question, Time.SYSTEM.milliseconds(), true, limitMillis, null),
+                  node.idString(), request, Time.SYSTEM.milliseconds(), true, timeoutMs, null),
               Time.SYSTEM);
-      return new Answer.Given(word(response, kind));
+      return new Result.Responded(parseClusterInfo(response, endpointType));
     } catch (UnsupportedVersionException _) {
-      return new Answer.Given(Optional.empty());
+      return new Result.Responded(Optional.empty());
     } catch (IOException _) {
-      return new Answer.Silence(); // ApiVersions succeeded, but DescribeCluster got no response.
+      return new Result.TimedOut(); // ApiVersions succeeded, but DescribeCluster got no response.
     }
   }
 
-  private static Optional<Word> word(ClientResponse response, EndpointType kind) {
-    return response.responseBody() instanceof DescribeClusterResponse said
-            && said.data().errorCode() == Errors.NONE.code()
+  private static Optional<ClusterInfo> parseClusterInfo(
+      ClientResponse response, EndpointType endpointType) {
+    return response.responseBody() instanceof DescribeClusterResponse body
+            && body.data().errorCode() == Errors.NONE.code()
         ? Optional.of(
-            new Word(
-                said.data().clusterId(),
-                kind == EndpointType.CONTROLLER
-                    ? OptionalInt.of(said.data().controllerId())
+            new ClusterInfo(
+                body.data().clusterId(),
+                endpointType == EndpointType.CONTROLLER
+                    ? OptionalInt.of(body.data().controllerId())
                     : OptionalInt.empty()))
         : Optional.empty();
   }
@@ -139,9 +141,9 @@ final class ApiVersionsProbe {
    * Tries a plain socket first, to avoid NetworkClient warnings about a node that is still
    * starting.
    */
-  private static boolean isConnectable(Node node, int limitMillis) {
+  private static boolean isConnectable(Node node, int timeoutMs) {
     try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(node.host(), node.port()), limitMillis);
+      socket.connect(new InetSocketAddress(node.host(), node.port()), timeoutMs);
       return true;
     } catch (SocketTimeoutException _) {
       return true; // A timeout is not a refusal.
@@ -150,24 +152,24 @@ final class ApiVersionsProbe {
     }
   }
 
-  private static NetworkClient client(
-      Selector selector, Node node, int limitMillis, LogContext log) {
+  private static NetworkClient createClient(
+      Selector selector, Node node, int timeoutMs, LogContext logContext) {
     return new NetworkClient(
         selector,
         new ManualMetadataUpdater(List.of(node)),
         "sluice-roller",
         1,
-        BACKOFF_MILLIS,
-        BACKOFF_MILLIS,
+        BACKOFF_MS,
+        BACKOFF_MS,
         BUFFER_BYTES,
         BUFFER_BYTES,
-        limitMillis,
-        limitMillis,
-        limitMillis,
+        timeoutMs,
+        timeoutMs,
+        timeoutMs,
         Time.SYSTEM,
         true,
         new ApiVersions(),
-        log,
+        logContext,
         MetadataRecoveryStrategy.NONE,
         BootstrapConfiguration.DISABLED,
         false);

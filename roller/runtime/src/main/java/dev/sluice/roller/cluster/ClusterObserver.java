@@ -4,31 +4,31 @@ import static dev.sluice.roller.cluster.MissingAclCollector.ALTER;
 import static dev.sluice.roller.cluster.MissingAclCollector.DESCRIBE;
 
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.RollHistory;
-import dev.sluice.planner.RollPolicy;
 import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigKeyCatalog;
 import dev.sluice.planner.config.CurrentConfig;
 import dev.sluice.planner.config.CurrentConfigEntry;
 import dev.sluice.planner.config.DesiredConfig;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Observed.Known;
 import dev.sluice.planner.snapshot.Observed.Missing;
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.planner.snapshot.PlatformStatus.Asked;
-import dev.sluice.planner.snapshot.PlatformStatus.Kind;
+import dev.sluice.planner.snapshot.PlatformStatus.RestartRequest;
+import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.Reassignments;
-import dev.sluice.planner.snapshot.Role;
 import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.Observation;
-import dev.sluice.roller.Observer;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RecoveryProbe;
+import dev.sluice.roller.RollObserver;
 import dev.sluice.roller.RollRequest;
 import java.io.IOException;
 import java.time.Clock;
@@ -59,23 +59,24 @@ import org.apache.kafka.common.errors.UnsupportedVersionException;
  *
  * <p>Partitions are described only when the planner needs them. Use only on the roll thread.
  */
-public final class ClusterObserver implements Observer, AutoCloseable {
+public final class ClusterObserver implements RollObserver, AutoCloseable {
 
   /**
    * Describing partitions takes many requests. By default, a slower result would be too stale to
    * use.
    */
-  private static final int PARTITIONS_LIMIT_FACTOR = 3;
+  private static final int PARTITION_TIMEOUT_FACTOR = 3;
 
-  private static final String NOT_NEEDED = "nobody looked: nothing to do depends on them";
+  private static final String PARTITIONS_NOT_NEEDED =
+      "nobody looked: nothing to do depends on them";
 
-  private final Parts parts;
-  private final ConfigKeyCatalog keys = ConfigKeyCatalogLoader.load();
+  private final Context context;
+  private final ConfigKeyCatalog keyCatalog = ConfigKeyCatalogLoader.load();
   private final Clock clock;
-  private final ParallelProbeRunner gathering;
-  private final ParallelProbeRunner partitionGathering;
-  private final PortProbe ports;
-  private final QuorumLossDetector leaderless = new QuorumLossDetector();
+  private final ParallelProbeRunner probeRunner;
+  private final ParallelProbeRunner partitionProbeRunner;
+  private final NodeListenerProbe listenerProbe;
+  private final QuorumLossDetector quorumLossDetector = new QuorumLossDetector();
   private final MissingAclCollector missingAcls = new MissingAclCollector();
 
   /** Nodes that are configured as brokers or were seen as brokers. */
@@ -85,143 +86,170 @@ public final class ClusterObserver implements Observer, AutoCloseable {
    * The observer's dependencies and settings.
    *
    * @param clusterId the expected cluster ID; responses from other clusters are rejected
-   * @param servers the nodes to observe
+   * @param nodes the nodes to observe
    * @param request the roll request; empty when only planning
-   * @param limit the timeout of one observation
+   * @param timeout the timeout of one observation
    */
-  public record Parts(
+  public record Context(
       String clusterId,
-      AdminClients kafka,
+      AdminClients adminClients,
       Platform platform,
-      RecoveryProbe recovery,
-      DesiredConfigSource desired,
-      List<NodeConfig> servers,
+      RecoveryProbe recoveryProbe,
+      DesiredConfigSource configSource,
+      List<NodeConfig> nodes,
       Optional<RollRequest> request,
-      Duration limit) {
-    public Parts {
-      servers = List.copyOf(servers);
+      Duration timeout) {
+    public Context {
+      nodes = List.copyOf(nodes);
     }
 
     /** Returns a copy with the given request. */
-    public Parts with(RollRequest asked) {
-      return new Parts(
-          clusterId, kafka, platform, recovery, desired, servers, Optional.of(asked), limit);
+    public Context withRequest(RollRequest newRequest) {
+      return new Context(
+          clusterId,
+          adminClients,
+          platform,
+          recoveryProbe,
+          configSource,
+          nodes,
+          Optional.of(newRequest),
+          timeout);
     }
   }
 
-  public ClusterObserver(Parts parts, Clock clock) {
-    this.parts = parts;
+  public ClusterObserver(Context context, Clock clock) {
+    this.context = context;
     this.clock = clock;
-    this.gathering = new ParallelProbeRunner(clock, parts.limit());
-    this.partitionGathering =
-        new ParallelProbeRunner(clock, parts.limit().multipliedBy(PARTITIONS_LIMIT_FACTOR));
-    this.ports = new PortProbe(parts, missingAcls);
-    parts.servers().stream().filter(NodeConfig::broker).map(NodeConfig::id).forEach(brokerIds::add);
+    this.probeRunner = new ParallelProbeRunner(clock, context.timeout());
+    this.partitionProbeRunner =
+        new ParallelProbeRunner(clock, context.timeout().multipliedBy(PARTITION_TIMEOUT_FACTOR));
+    this.listenerProbe = new NodeListenerProbe(context, missingAcls);
+    context.nodes().stream()
+        .filter(NodeConfig::isBroker)
+        .map(NodeConfig::id)
+        .forEach(brokerIds::add);
   }
 
   @Override
-  public Observation look(RollHistory memory, RollPolicy policy) throws InterruptedException {
-    Cheap seen = cheap(memory, policy);
-    ClusterSnapshot cheap = seen.view();
-    if (!Planner.looksAtPartitions(cheap, memory, policy)) {
-      return Observation.of(cheap);
+  public Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException {
+    BaseObservation base = observeWithoutPartitions(history, policy);
+    ClusterSnapshot baseSnapshot = base.snapshot();
+    if (!Planner.needsPartitions(baseSnapshot, history, policy)) {
+      return Observation.of(baseSnapshot);
     }
-    return switch (seen.registered()) {
-      case Missing<Map<Integer, Node>>(String why) ->
-          Observation.of(cheap.withPartitions(Observed.missing(why)));
+    return switch (base.registeredBrokers()) {
+      case Missing<Map<Integer, Node>>(String reason) ->
+          Observation.of(baseSnapshot.withPartitions(Observed.missing(reason)));
       case Known<Map<Integer, Node>>(Map<Integer, Node> brokers, _) ->
-          withPartitions(cheap, brokers.values());
+          withPartitions(baseSnapshot, brokers.values());
     };
   }
 
-  private Observation withPartitions(ClusterSnapshot cheap, Collection<Node> brokers)
+  private Observation withPartitions(ClusterSnapshot baseSnapshot, Collection<Node> brokers)
       throws InterruptedException {
-    Observed<PartitionProbe.Reduced> reduced =
-        partitionGathering
-            .ask(
+    Observed<PartitionProbe.Result> result =
+        partitionProbeRunner
+            .submit(
                 "partitions",
-                partitionGathering.deadline(),
-                () -> PartitionProbe.of(parts.kafka().brokers(), brokers, parts.limit()))
-            .answer();
-    ClusterSnapshot view =
+                partitionProbeRunner.newDeadlineNanos(),
+                () ->
+                    PartitionProbe.describe(
+                        context.adminClients().brokers(), brokers, context.timeout()))
+            .await();
+    ClusterSnapshot snapshot =
         new ClusterSnapshot(
             clock.instant(),
-            cheap.servers(),
-            cheap.quorum(),
-            reduced.map(PartitionProbe.Reduced::partitions),
-            cheap.reassignments(),
-            cheap.anotherRoll(),
-            cheap.missingAcls(),
-            cheap.estimatedChanges());
-    return reduced instanceof Known<PartitionProbe.Reduced>(PartitionProbe.Reduced read, _)
-        ? new Observation(view, read.astray(), read.starving())
-        : Observation.of(view);
+            baseSnapshot.nodes(),
+            baseSnapshot.quorum(),
+            result.map(PartitionProbe.Result::partitions),
+            baseSnapshot.reassignments(),
+            baseSnapshot.concurrentRoll(),
+            baseSnapshot.missingAcls(),
+            baseSnapshot.estimatedChanges());
+    return result instanceof Known<PartitionProbe.Result>(PartitionProbe.Result value, _)
+        ? new Observation(snapshot, value.nonPreferredLeaders(), value.underMinIsr())
+        : Observation.of(snapshot);
   }
 
   /**
    * A snapshot without partitions, and the brokers to query for them if the cluster ID was
    * verified.
    */
-  private record Cheap(ClusterSnapshot view, Observed<Map<Integer, Node>> registered) {}
+  private record BaseObservation(
+      ClusterSnapshot snapshot, Observed<Map<Integer, Node>> registeredBrokers) {}
 
-  private Cheap cheap(RollHistory memory, RollPolicy policy) throws InterruptedException {
-    long deadline = gathering.deadline();
-    var brokers = gathering.ask("brokers", deadline, this::brokers);
+  private BaseObservation observeWithoutPartitions(RollHistory history, RollPolicy policy)
+      throws InterruptedException {
+    long deadlineNanos = probeRunner.newDeadlineNanos();
+    var brokers = probeRunner.submit("brokers", deadlineNanos, this::fetchBrokers);
     var controllers =
-        gathering.ask("controllers", deadline, missingAcls.requiring(ALTER, this::controllers));
-    var quorum = gathering.ask("quorum", deadline, this::quorum);
+        probeRunner.submit(
+            "controllers", deadlineNanos, missingAcls.requiring(ALTER, this::fetchControllers));
+    var quorum = probeRunner.submit("quorum", deadlineNanos, this::fetchQuorum);
     var reassignments =
-        gathering.ask(
-            "reassignments", deadline, missingAcls.requiring(DESCRIBE, this::reassignments));
-    List<PendingNodeProbes> questions = new ArrayList<>();
-    for (NodeConfig server : parts.servers()) {
-      questions.add(ask(server, deadline));
+        probeRunner.submit(
+            "reassignments",
+            deadlineNanos,
+            missingAcls.requiring(DESCRIBE, this::fetchReassignments));
+    List<PendingNodeProbes> pendingProbes = new ArrayList<>();
+    for (NodeConfig node : context.nodes()) {
+      pendingProbes.add(submitProbes(node, deadlineNanos));
     }
-    Observed<Map<Integer, Node>> registered = brokers.answer();
-    Observed<Map<Integer, Node>> known = controllers.answer();
-    ports.remember(registered, known);
-    questions.replaceAll(
-        each -> each.port().isPresent() ? each : each.withPort(port(each.server(), deadline)));
-    Observed<QuorumStatus> described =
-        unlessMissing(parts.kafka().controllers().isPresent() ? known : registered, quorum);
-    Observed<Reassignments> moving = unlessMissing(registered, reassignments);
-    List<NodeProbeResults> answers = new ArrayList<>();
-    for (PendingNodeProbes each : questions) {
-      answers.add(each.answers());
+    Observed<Map<Integer, Node>> registeredBrokers = brokers.await();
+    Observed<Map<Integer, Node>> registeredControllers = controllers.await();
+    listenerProbe.addDiscoveredAddresses(registeredBrokers, registeredControllers);
+    pendingProbes.replaceAll(
+        probes ->
+            probes.listener().isPresent()
+                ? probes
+                : probes.withListener(submitListenerProbe(probes.node(), deadlineNanos)));
+    Observed<QuorumStatus> describedQuorum =
+        awaitIfVerified(
+            context.adminClients().controllers().isPresent()
+                ? registeredControllers
+                : registeredBrokers,
+            quorum);
+    Observed<Reassignments> activeReassignments = awaitIfVerified(registeredBrokers, reassignments);
+    List<NodeProbeResults> results = new ArrayList<>();
+    for (PendingNodeProbes probes : pendingProbes) {
+      results.add(probes.awaitAll());
     }
-    Observed<QuorumStatus> seenQuorum = leaderless.judge(described, answers, clock.instant());
-    SortedMap<Integer, NodeStatus> servers = new TreeMap<>();
-    for (NodeProbeResults each : answers) {
-      servers.put(each.server().id(), reading(each, registered, seenQuorum, memory, policy));
+    Observed<QuorumStatus> quorumStatus =
+        quorumLossDetector.evaluate(describedQuorum, results, clock.instant());
+    SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
+    for (NodeProbeResults probes : results) {
+      nodes.put(
+          probes.node().id(),
+          toNodeStatus(probes, registeredBrokers, quorumStatus, history, policy));
     }
-    ClusterSnapshot view =
+    ClusterSnapshot snapshot =
         new ClusterSnapshot(
             clock.instant(),
-            servers,
-            seenQuorum,
-            Observed.<PartitionTable>missing(NOT_NEEDED),
-            moving,
+            nodes,
+            quorumStatus,
+            Observed.<PartitionTable>missing(PARTITIONS_NOT_NEEDED),
+            activeReassignments,
             Optional.empty(),
             missingAcls.drain(),
-            estimatedChanges(answers, servers));
-    return new Cheap(view, registered);
+            estimatedChanges(results, nodes));
+    return new BaseObservation(snapshot, registeredBrokers);
   }
 
   private Map<Integer, List<ConfigChange>> estimatedChanges(
-      List<NodeProbeResults> answers, Map<Integer, NodeStatus> nodes) {
-    Map<Set<Role>, List<CurrentConfig>> peersByRoles = new HashMap<>();
+      List<NodeProbeResults> results, Map<Integer, NodeStatus> nodes) {
+    Map<Set<NodeRole>, List<CurrentConfig>> peersByRoles = new HashMap<>();
     List<NodeConfig> unreadable = new ArrayList<>();
-    for (NodeProbeResults node : answers) {
-      Set<Role> roles = Objects.requireNonNull(nodes.get(node.server().id())).roles();
-      if (PortProbe.configuration(node.port())
+    for (NodeProbeResults node : results) {
+      Set<NodeRole> roles = Objects.requireNonNull(nodes.get(node.node().id())).roles();
+      if (NodeListenerProbe.configOf(node.listener())
           instanceof Known<Map<String, CurrentConfigEntry>>(var entries, _)) {
         peersByRoles
             .computeIfAbsent(roles, _ -> new ArrayList<>())
             .add(
                 CurrentConfig.of(
-                    entries, roles.contains(Role.BROKER), roles.contains(Role.CONTROLLER)));
+                    entries, roles.contains(NodeRole.BROKER), roles.contains(NodeRole.CONTROLLER)));
       } else {
-        unreadable.add(node.server());
+        unreadable.add(node.node());
       }
     }
     Map<Integer, List<ConfigChange>> changes = new HashMap<>();
@@ -230,12 +258,13 @@ public final class ClusterObserver implements Observer, AutoCloseable {
           peersByRoles.getOrDefault(
               Objects.requireNonNull(nodes.get(node.id())).roles(), List.of());
       try {
-        parts
-            .desired()
-            .of(node)
+        context
+            .configSource()
+            .load(node)
             .ifPresent(
                 desired ->
-                    changes.put(node.id(), ConfigDiff.destructiveOnPeers(desired, peers, keys)));
+                    changes.put(
+                        node.id(), ConfigDiff.destructiveOnPeers(desired, peers, keyCatalog)));
       } catch (IOException _) {
         // The node's own observation reports the unreadable file.
       }
@@ -244,30 +273,36 @@ public final class ClusterObserver implements Observer, AutoCloseable {
   }
 
   /** Awaits a result, and discards it unless the same endpoint has confirmed the cluster ID. */
-  private static <T> Observed<T> unlessMissing(
-      Observed<Map<Integer, Node>> members, ParallelProbeRunner.Asked<T> asked)
+  private static <T> Observed<T> awaitIfVerified(
+      Observed<Map<Integer, Node>> members, ParallelProbeRunner.PendingProbe<T> probe)
       throws InterruptedException {
-    Observed<T> answer = asked.answer();
-    return members instanceof Missing<Map<Integer, Node>>(String why)
-        ? Observed.missing(why)
-        : answer;
+    Observed<T> result = probe.await();
+    return members instanceof Missing<Map<Integer, Node>>(String reason)
+        ? Observed.missing(reason)
+        : result;
   }
 
   /** Submits a node's probes. The listener probe is deferred if the address is not known yet. */
-  private PendingNodeProbes ask(NodeConfig server, long deadline) {
-    String of = " of " + server.id();
+  private PendingNodeProbes submitProbes(NodeConfig node, long deadlineNanos) {
+    String suffix = " of " + node.id();
     return new PendingNodeProbes(
-        server,
-        gathering.ask("platform" + of, deadline, () -> parts.platform().look(server)),
-        gathering.ask("recovery" + of, deadline, () -> parts.recovery().look(server)),
-        ports.knows(server) ? Optional.of(port(server, deadline)) : Optional.empty());
+        node,
+        probeRunner.submit(
+            "platform" + suffix, deadlineNanos, () -> context.platform().status(node)),
+        probeRunner.submit(
+            "recovery" + suffix, deadlineNanos, () -> context.recoveryProbe().probe(node)),
+        listenerProbe.hasAddress(node)
+            ? Optional.of(submitListenerProbe(node, deadlineNanos))
+            : Optional.empty());
   }
 
-  private ParallelProbeRunner.Asked<PortProbe.Seen> port(NodeConfig server, long deadline) {
-    return gathering.ask("port of " + server.id(), deadline, () -> ports.look(server));
+  private ParallelProbeRunner.PendingProbe<NodeListenerProbe.Result> submitListenerProbe(
+      NodeConfig node, long deadlineNanos) {
+    return probeRunner.submit(
+        "port of " + node.id(), deadlineNanos, () -> listenerProbe.probe(node));
   }
 
-  private Map<Integer, Node> brokers() throws Exception {
+  private Map<Integer, Node> fetchBrokers() throws Exception {
     Map<Integer, Node> brokers;
     try {
       brokers = describeBrokers(true);
@@ -288,74 +323,90 @@ public final class ClusterObserver implements Observer, AutoCloseable {
 
   private Map<Integer, Node> describeBrokers(boolean includeFenced) throws Exception {
     var options = new DescribeClusterOptions().includeFencedBrokers(includeFenced);
-    return MembersProbe.of(parts.kafka().brokers(), options, parts.clusterId(), parts.limit());
+    return ClusterMembershipProbe.describe(
+        context.adminClients().brokers(), options, context.clusterId(), context.timeout());
   }
 
-  private Map<Integer, Node> controllers() throws Exception {
-    Optional<Admin> controllers = parts.kafka().controllers();
+  private Map<Integer, Node> fetchControllers() throws Exception {
+    Optional<Admin> controllers = context.adminClients().controllers();
     return controllers.isEmpty()
         ? Map.of()
-        : MembersProbe.of(
-            controllers.get(), new DescribeClusterOptions(), parts.clusterId(), parts.limit());
+        : ClusterMembershipProbe.describe(
+            controllers.get(),
+            new DescribeClusterOptions(),
+            context.clusterId(),
+            context.timeout());
   }
 
-  private QuorumStatus quorum() throws Exception {
-    Callable<QuorumStatus> request = () -> QuorumProbe.of(parts.kafka(), parts.limit());
+  private QuorumStatus fetchQuorum() throws Exception {
+    Callable<QuorumStatus> request =
+        () -> QuorumProbe.describe(context.adminClients(), context.timeout());
     // The controller client also fails this request if it only lacks Alter, which it needs to
     // bootstrap. Listing the reassignments detects a missing Describe in that case.
-    return parts.kafka().controllers().isPresent()
+    return context.adminClients().controllers().isPresent()
         ? request.call()
         : missingAcls.requiring(DESCRIBE, request).call();
   }
 
-  private Reassignments reassignments() throws Exception {
-    var options = new ListPartitionReassignmentsOptions().timeoutMs((int) parts.limit().toMillis());
-    Map<Integer, String> byServer = new TreeMap<>();
+  private Reassignments fetchReassignments() throws Exception {
+    var options =
+        new ListPartitionReassignmentsOptions().timeoutMs((int) context.timeout().toMillis());
+    Map<Integer, String> partitionByNode = new TreeMap<>();
     AdminClients.get(
-            parts.kafka().brokers().listPartitionReassignments(options).reassignments(),
-            parts.limit())
+            context.adminClients().brokers().listPartitionReassignments(options).reassignments(),
+            context.timeout())
         .forEach(
-            (partition, moving) ->
-                moving.replicas().forEach(id -> byServer.putIfAbsent(id, partition.toString())));
-    return Reassignments.of(byServer);
+            (partition, reassignment) ->
+                reassignment
+                    .replicas()
+                    .forEach(id -> partitionByNode.putIfAbsent(id, partition.toString())));
+    return Reassignments.of(partitionByNode);
   }
 
-  private NodeStatus reading(
-      NodeProbeResults told,
+  private NodeStatus toNodeStatus(
+      NodeProbeResults results,
       Observed<Map<Integer, Node>> brokers,
       Observed<QuorumStatus> quorum,
-      RollHistory memory,
+      RollHistory history,
       RollPolicy policy) {
-    NodeConfig server = told.server();
-    Set<Role> roles = actualRoles(server, brokers, quorum);
+    NodeConfig node = results.node();
+    Set<NodeRole> roles = actualRoles(node, brokers, quorum);
     return new NodeStatus(
-        server.id(),
+        node.id(),
         roles,
-        told.platform().map(reading -> withRequest(server, reading)),
-        told.recovery(),
-        answering(told, roles, quorum, policy.patience().startGrace()),
-        brokers.map(nodes -> roles.contains(Role.BROKER) && isFenced(nodes, server)),
-        differences(server, roles, PortProbe.configuration(told.port()), memory, policy));
+        results.platform().map(status -> withRequest(node, status)),
+        results.recovery(),
+        responsiveness(results, roles, quorum, policy.timeouts().startupTimeout()),
+        brokers.map(nodes -> roles.contains(NodeRole.BROKER) && isFenced(nodes, node)),
+        configDiff(node, roles, NodeListenerProbe.configOf(results.listener()), history, policy));
   }
 
   /**
    * Falls back to the quorum status for a dedicated controller whose listener is not accessible.
    */
-  private Observed<Boolean> answering(
-      NodeProbeResults told, Set<Role> roles, Observed<QuorumStatus> quorum, Duration grace) {
-    NodeConfig server = told.server();
-    Observed<Boolean> probed = ports.answering(server, told.port(), told.platform(), grace);
+  private Observed<Boolean> responsiveness(
+      NodeProbeResults results,
+      Set<NodeRole> roles,
+      Observed<QuorumStatus> quorum,
+      Duration startupTimeout) {
+    NodeConfig node = results.node();
+    Observed<Boolean> probed =
+        listenerProbe.responsiveness(node, results.listener(), results.platform(), startupTimeout);
     // A probe that failed outright may have reached a node of another cluster.
-    boolean probeFailed = ports.knows(server) && told.port() instanceof Missing<PortProbe.Seen>;
-    if (roles.contains(Role.BROKER) || parts.kafka().controllers().isPresent() || probeFailed) {
+    boolean probeFailed =
+        listenerProbe.hasAddress(node)
+            && results.listener() instanceof Missing<NodeListenerProbe.Result>;
+    if (roles.contains(NodeRole.BROKER)
+        || context.adminClients().controllers().isPresent()
+        || probeFailed) {
       return probed;
     }
     if (quorum instanceof Known<QuorumStatus>(QuorumStatus status, Instant at)
-        && told.platform() instanceof Known<PlatformStatus>(PlatformStatus process, _)
-        && status.isCaughtUp(server.id(), process.since())) {
+        && results.platform() instanceof Known<PlatformStatus>(PlatformStatus process, _)
+        && status.isCaughtUp(node.id(), process.since())) {
       return Observed.known(true, at);
     }
-    return ports.knows(server)
+    return listenerProbe.hasAddress(node)
         ? probed
         : Observed.missing("the metadata quorum does not report the controller as caught up");
   }
@@ -363,67 +414,73 @@ public final class ClusterObserver implements Observer, AutoCloseable {
   /**
    * Returns the roles reported by Kafka, or the configured roles if Kafka does not report the node.
    */
-  static Set<Role> actualRoles(
-      NodeConfig server, Observed<Map<Integer, Node>> brokers, Observed<QuorumStatus> quorum) {
+  static Set<NodeRole> actualRoles(
+      NodeConfig node, Observed<Map<Integer, Node>> brokers, Observed<QuorumStatus> quorum) {
     if (!(brokers instanceof Known<Map<Integer, Node>>(Map<Integer, Node> nodes, _)
-        && quorum instanceof Known<QuorumStatus>(QuorumStatus seen, _))) {
-      return server.roles();
+        && quorum instanceof Known<QuorumStatus>(QuorumStatus status, _))) {
+      return node.roles();
     }
-    Set<Role> roles = EnumSet.noneOf(Role.class);
-    if (nodes.containsKey(server.id())) {
-      roles.add(Role.BROKER);
+    Set<NodeRole> roles = EnumSet.noneOf(NodeRole.class);
+    if (nodes.containsKey(node.id())) {
+      roles.add(NodeRole.BROKER);
     }
-    if (seen.voters().stream().anyMatch(voter -> voter.id() == server.id())) {
-      roles.add(Role.CONTROLLER);
+    if (status.voters().stream().anyMatch(voter -> voter.id() == node.id())) {
+      roles.add(NodeRole.CONTROLLER);
     }
-    return roles.isEmpty() ? server.roles() : roles;
+    return roles.isEmpty() ? node.roles() : roles;
   }
 
   /** Treats an unregistered broker as fenced, because it serves no partitions either. */
-  private static boolean isFenced(Map<Integer, Node> brokers, NodeConfig server) {
-    Node node = brokers.get(server.id());
-    return node == null || node.isFenced();
+  private static boolean isFenced(Map<Integer, Node> brokers, NodeConfig node) {
+    Node broker = brokers.get(node.id());
+    return broker == null || broker.isFenced();
   }
 
-  private PlatformStatus withRequest(NodeConfig server, PlatformStatus platform) {
-    Optional<RollRequest> request = parts.request().filter(each -> each.includes(server.id()));
+  private PlatformStatus withRequest(NodeConfig node, PlatformStatus platform) {
+    Optional<RollRequest> request =
+        context.request().filter(candidate -> candidate.includes(node.id()));
     if (request.isEmpty() || request.get().reason().isEmpty()) {
       return platform;
     }
-    List<Asked> asked = new ArrayList<>(platform.asked());
-    asked.add(new Asked(Kind.BY_HAND, request.get().reason().get(), request.get().requestedAt()));
-    return platform.withAsked(asked);
+    List<RestartRequest> requests = new ArrayList<>(platform.restartRequests());
+    requests.add(
+        new RestartRequest(
+            RestartTrigger.BY_HAND, request.get().reason().get(), request.get().requestedAt()));
+    return platform.withRestartRequests(requests);
   }
 
-  private Observed<ConfigDiff> differences(
-      NodeConfig server,
-      Set<Role> roles,
+  private Observed<ConfigDiff> configDiff(
+      NodeConfig node,
+      Set<NodeRole> roles,
       Observed<Map<String, CurrentConfigEntry>> entries,
-      RollHistory memory,
+      RollHistory history,
       RollPolicy policy) {
     try {
-      Optional<DesiredConfig> desired = parts.desired().of(server);
+      Optional<DesiredConfig> desired = context.configSource().load(node);
       if (desired.isEmpty()) {
         return Observed.known(
-            ConfigDiff.notCompared(memory.managedConfigs().of(server.id())), clock.instant());
+            ConfigDiff.notCompared(history.managedConfigs().forNode(node.id())), clock.instant());
       }
       return entries.map(
-          found ->
+          currentEntries ->
               ConfigDiff.between(
                   desired.get(),
                   CurrentConfig.of(
-                      found, roles.contains(Role.BROKER), roles.contains(Role.CONTROLLER)),
-                  keys,
-                  memory.managedConfigs().of(server.id()),
+                      currentEntries,
+                      roles.contains(NodeRole.BROKER),
+                      roles.contains(NodeRole.CONTROLLER)),
+                  keyCatalog,
+                  history.managedConfigs().forNode(node.id()),
                   policy.configApprovals()));
     } catch (IOException e) {
-      return Observed.missing("what is desired could not be read: " + ParallelProbeRunner.said(e));
+      return Observed.missing(
+          "what is desired could not be read: " + ParallelProbeRunner.errorMessage(e));
     }
   }
 
   @Override
   public void close() {
-    gathering.close();
-    partitionGathering.close();
+    probeRunner.close();
+    partitionProbeRunner.close();
   }
 }

@@ -12,13 +12,13 @@ import java.util.Objects;
 /** Loads the bundled catalog of Kafka config keys. */
 public final class ConfigKeyCatalogLoader {
 
-  private static final String TABLE = "kafka-4.4.0.tsv";
+  private static final String RESOURCE = "kafka-4.4.0.tsv";
 
   private ConfigKeyCatalogLoader() {}
 
   public static ConfigKeyCatalog load() {
-    try (InputStream in = ConfigKeyCatalog.class.getResourceAsStream(TABLE)) {
-      byte[] bytes = Objects.requireNonNull(in, TABLE).readAllBytes();
+    try (InputStream in = ConfigKeyCatalog.class.getResourceAsStream(RESOURCE)) {
+      byte[] bytes = Objects.requireNonNull(in, RESOURCE).readAllBytes();
       return ConfigKeyCatalog.parse(new String(bytes, StandardCharsets.UTF_8).lines().toList());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -29,10 +29,10 @@ public final class ConfigKeyCatalogLoader {
    * Returns whether a key can be compared and updated without a restart. Sensitive values cannot be
    * compared.
    */
-  public static boolean changesWhileRunning(ConfigKeyCatalog table, String key) {
-    ConfigKeyInfo kind = table.kinds().get(key);
-    return kind != null
-        && kind.scope() != ConfigUpdateMode.READ_ONLY
-        && kind.form() != ConfigKeyInfo.Form.SECRET;
+  public static boolean isDynamicallyUpdatable(ConfigKeyCatalog catalog, String key) {
+    ConfigKeyInfo info = catalog.keys().get(key);
+    return info != null
+        && info.updateMode() != ConfigUpdateMode.READ_ONLY
+        && info.valueType() != ConfigKeyInfo.ValueType.SECRET;
   }
 }

@@ -18,5 +18,5 @@ public interface DesiredConfigSource {
    * @return empty if the node's config should not be compared
    * @throws IOException if the config cannot be read
    */
-  Optional<DesiredConfig> of(NodeConfig server) throws IOException;
+  Optional<DesiredConfig> load(NodeConfig node) throws IOException;
 }

@@ -23,20 +23,20 @@ import org.apache.kafka.common.config.ConfigResource;
 final class DynamicConfigUpdater {
 
   /** The resource name for cluster-wide defaults. */
-  private static final String CLUSTER = "";
+  private static final String CLUSTER_DEFAULT = "";
 
-  private static final Duration READ_BACK_EVERY = Duration.ofMillis(200);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
   private final Admin admin;
-  private final int server;
-  private final Duration limit;
-  private final ConfigKeyCatalog keys;
+  private final int nodeId;
+  private final Duration timeout;
+  private final ConfigKeyCatalog keyCatalog;
 
-  DynamicConfigUpdater(Admin admin, int server, Duration limit, ConfigKeyCatalog keys) {
-    this.keys = keys;
+  DynamicConfigUpdater(Admin admin, int nodeId, Duration timeout, ConfigKeyCatalog keyCatalog) {
+    this.keyCatalog = keyCatalog;
     this.admin = admin;
-    this.server = server;
-    this.limit = limit;
+    this.nodeId = nodeId;
+    this.timeout = timeout;
   }
 
   /**
@@ -44,44 +44,49 @@ final class DynamicConfigUpdater {
    *
    * @return a message naming the keys that did not take effect in time, or empty on success
    */
-  Optional<String> make(List<ConfigOperation> operations)
+  Optional<String> apply(List<ConfigOperation> operations)
       throws ExecutionException, InterruptedException, TimeoutException {
     Map<ConfigResource, java.util.Collection<AlterConfigOp>> changes = new HashMap<>();
     for (ConfigOperation operation : operations) {
-      changes.computeIfAbsent(resource(operation), _ -> new ArrayList<>()).add(op(operation));
+      changes
+          .computeIfAbsent(resource(operation), _ -> new ArrayList<>())
+          .add(toAlterConfigOp(operation));
     }
-    var options = new AlterConfigsOptions().timeoutMs((int) limit.toMillis());
-    AdminClients.get(admin.incrementalAlterConfigs(changes, options).all(), limit);
-    return readBack(operations);
+    var options = new AlterConfigsOptions().timeoutMs((int) timeout.toMillis());
+    AdminClients.get(admin.incrementalAlterConfigs(changes, options).all(), timeout);
+    return awaitApplied(operations);
   }
 
-  private Optional<String> readBack(List<ConfigOperation> operations)
+  private Optional<String> awaitApplied(List<ConfigOperation> operations)
       throws ExecutionException, InterruptedException, TimeoutException {
-    long deadline = System.nanoTime() + limit.toNanos();
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
     while (true) {
-      Map<String, CurrentConfigEntry> found = ConfigurationProbe.of(admin, server, limit);
-      List<String> missing =
+      Map<String, CurrentConfigEntry> current = NodeConfigProbe.describe(admin, nodeId, timeout);
+      List<String> pendingKeys =
           operations.stream()
-              .filter(operation -> !hasEffect(operation, found))
+              .filter(operation -> !isApplied(operation, current))
               .map(ConfigOperation::key)
               .toList();
-      if (missing.isEmpty()) {
+      if (pendingKeys.isEmpty()) {
         return Optional.empty();
       }
-      if (System.nanoTime() > deadline) {
-        return Optional.of("accepted, and read back without effect: " + String.join(", ", missing));
+      if (System.nanoTime() > deadlineNanos) {
+        return Optional.of(
+            "accepted, and read back without effect: " + String.join(", ", pendingKeys));
       }
-      Thread.sleep(READ_BACK_EVERY);
+      Thread.sleep(POLL_INTERVAL);
     }
   }
 
-  private boolean hasEffect(ConfigOperation operation, Map<String, CurrentConfigEntry> found) {
-    CurrentConfigEntry entry = found.get(operation.key());
+  private boolean isApplied(ConfigOperation operation, Map<String, CurrentConfigEntry> current) {
+    CurrentConfigEntry entry = current.get(operation.key());
     return switch (operation) {
       case ConfigOperation.Set(_, _, _, boolean secret) when secret ->
           entry != null && entry.source() != CurrentConfigEntry.Source.DEFAULT;
       case ConfigOperation.Set(String key, _, String value, _) ->
-          entry != null && entry.value() != null && keys.same(key, value, entry.value());
+          entry != null
+              && entry.value() != null
+              && keyCatalog.isEquivalent(key, value, entry.value());
       case ConfigOperation.Delete(_, ConfigUpdateMode scope) ->
           entry == null
               || entry.source()
@@ -94,10 +99,12 @@ final class DynamicConfigUpdater {
   private ConfigResource resource(ConfigOperation operation) {
     return new ConfigResource(
         ConfigResource.Type.BROKER,
-        operation.scope() == ConfigUpdateMode.PER_BROKER ? Integer.toString(server) : CLUSTER);
+        operation.scope() == ConfigUpdateMode.PER_BROKER
+            ? Integer.toString(nodeId)
+            : CLUSTER_DEFAULT);
   }
 
-  private static AlterConfigOp op(ConfigOperation operation) {
+  private static AlterConfigOp toAlterConfigOp(ConfigOperation operation) {
     return switch (operation) {
       case ConfigOperation.Set(String key, _, String value, _) ->
           new AlterConfigOp(new ConfigEntry(key, value), OpType.SET);

@@ -7,7 +7,7 @@ import dev.sluice.roller.NodeConfig;
 
 /** The results of {@link PendingNodeProbes}. */
 record NodeProbeResults(
-    NodeConfig server,
+    NodeConfig node,
     Observed<PlatformStatus> platform,
     Observed<RecoveryStatus> recovery,
-    Observed<PortProbe.Seen> port) {}
+    Observed<NodeListenerProbe.Result> listener) {}

@@ -23,81 +23,81 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 final class ParallelProbeRunner implements AutoCloseable {
 
-  private static final int SAID_MAX_CHARACTERS = 300;
+  private static final int MAX_MESSAGE_CHARS = 300;
 
-  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-  private final Map<String, Future<?>> hanging = new ConcurrentHashMap<>();
+  private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+  private final Map<String, Future<?>> inFlight = new ConcurrentHashMap<>();
   private final Clock clock;
-  private final Duration limit;
+  private final Duration timeout;
 
   /**
    * Creates a runner.
    *
-   * @param limit the timeout of one observation
+   * @param timeout the timeout of one observation
    */
-  ParallelProbeRunner(Clock clock, Duration limit) {
+  ParallelProbeRunner(Clock clock, Duration timeout) {
     this.clock = clock;
-    this.limit = limit;
+    this.timeout = timeout;
   }
 
-  /** A submitted probe. Call {@link #answer} only once. */
+  /** A submitted probe. Call {@link #await} only once. */
   @FunctionalInterface
-  interface Asked<T> {
-    Observed<T> answer() throws InterruptedException;
+  interface PendingProbe<T> {
+    Observed<T> await() throws InterruptedException;
   }
 
   /** Returns the {@link System#nanoTime} deadline of an observation that starts now. */
-  long deadline() {
-    return System.nanoTime() + limit.toNanos();
+  long newDeadlineNanos() {
+    return System.nanoTime() + timeout.toNanos();
   }
 
   /**
    * Submits a probe.
    *
-   * @param slot identifies the probe and its target
+   * @param key identifies the probe and its target
    */
-  <T> Asked<T> ask(String slot, long deadline, Callable<T> question) {
-    Future<?> before = hanging.get(slot);
-    if (before != null && !before.isDone()) {
+  <T> PendingProbe<T> submit(String key, long deadlineNanos, Callable<T> probe) {
+    Future<?> previous = inFlight.get(key);
+    if (previous != null && !previous.isDone()) {
       return () -> Observed.missing("it has not yet answered what it was asked before");
     }
-    AtomicReference<Instant> at = new AtomicReference<>(clock.instant());
-    Future<T> future = threads.submit(question);
-    hanging.put(slot, future);
-    return () -> answer(slot, deadline, future, at.get());
+    AtomicReference<Instant> startedAt = new AtomicReference<>(clock.instant());
+    Future<T> future = executor.submit(probe);
+    inFlight.put(key, future);
+    return () -> await(key, deadlineNanos, future, startedAt.get());
   }
 
-  private <T> Observed<T> answer(String slot, long deadline, Future<T> future, Instant at)
+  private <T> Observed<T> await(String key, long deadlineNanos, Future<T> future, Instant startedAt)
       throws InterruptedException {
     try {
-      T value = future.get(Math.max(0, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
-      hanging.remove(slot, future);
-      return Observed.known(value, at);
+      T value = future.get(Math.max(0, deadlineNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
+      inFlight.remove(key, future);
+      return Observed.known(value, startedAt);
     } catch (TimeoutException _) {
       future.cancel(true);
-      return Observed.missing("no answer within " + limit.toSeconds() + "s");
+      return Observed.missing("no answer within " + timeout.toSeconds() + "s");
     } catch (ExecutionException e) {
-      hanging.remove(slot, future);
-      return Observed.missing(said(e.getCause() == null ? e : e.getCause()));
+      inFlight.remove(key, future);
+      return Observed.missing(errorMessage(e.getCause() == null ? e : e.getCause()));
     }
   }
 
   /** Returns the message of the unwrapped failure as one line of bounded length. */
-  static String said(Throwable failure) {
-    Throwable reason = failure;
-    while ((reason instanceof ExecutionException
-            || reason instanceof java.util.concurrent.CompletionException)
-        && reason.getCause() != null) {
-      reason = reason.getCause();
+  static String errorMessage(Throwable failure) {
+    Throwable cause = failure;
+    while ((cause instanceof ExecutionException
+            || cause instanceof java.util.concurrent.CompletionException)
+        && cause.getCause() != null) {
+      cause = cause.getCause();
     }
-    String message = String.valueOf(reason.getMessage()).strip().replace('\n', ' ');
-    String said =
-        message.isBlank() || message.equals("null") ? reason.getClass().getSimpleName() : message;
-    return said.substring(0, Math.min(SAID_MAX_CHARACTERS, said.length()));
+    String message = String.valueOf(cause.getMessage()).strip().replace('\n', ' ');
+    String description =
+        message.isBlank() || message.equals("null") ? cause.getClass().getSimpleName() : message;
+    return description.substring(0, Math.min(MAX_MESSAGE_CHARS, description.length()));
   }
 
   @Override
   public void close() {
-    threads.shutdownNow();
+    executor.shutdownNow();
   }
 }

@@ -3,9 +3,9 @@ package dev.sluice.roller.cluster;
 import static java.util.Objects.requireNonNull;
 
 import dev.sluice.planner.snapshot.PartitionTable;
-import dev.sluice.planner.snapshot.Visibility;
+import dev.sluice.planner.snapshot.PartitionVisibility;
 import dev.sluice.roller.Observation;
-import dev.sluice.roller.Observation.Astray;
+import dev.sluice.roller.Observation.NonPreferredLeader;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -39,47 +39,50 @@ final class PartitionProbe {
   /**
    * Chunks are sized to this target using the average partition count of the topics read so far.
    */
-  static final int CHUNK_PARTITIONS = 2_000;
+  static final int TARGET_CHUNK_PARTITIONS = 2_000;
 
-  static final int CHUNK_TOPICS_MAX = 250;
+  static final int MAX_CHUNK_TOPICS = 250;
 
   /** Small, because the average partition count is not known yet. */
-  private static final int CHUNK_TOPICS_FIRST = 16;
+  private static final int INITIAL_CHUNK_TOPICS = 16;
 
-  private static final String MINIMUM = "min.insync.replicas";
-  private static final int[] NONE = new int[0];
+  private static final String MIN_ISR_CONFIG = "min.insync.replicas";
+  private static final int[] NO_IDS = new int[0];
 
   private final Admin admin;
-  private final int limitMillis;
+  private final int timeoutMs;
   private final PartitionTable.Builder builder = PartitionTable.builder();
-  private final List<Astray> astray = new ArrayList<>();
-  private final List<String> starving = new ArrayList<>();
+  private final List<NonPreferredLeader> nonPreferredLeaders = new ArrayList<>();
+  private final List<String> underMinIsr = new ArrayList<>();
   private final MissingAclCollector missingAcls = new MissingAclCollector();
   private final NavigableSet<String> unknownTopics = new TreeSet<>();
-  private int topics;
-  private int partitions;
+  private int topicCount;
+  private int partitionCount;
 
-  record Reduced(PartitionTable partitions, List<Astray> astray, List<String> starving) {}
+  record Result(
+      PartitionTable partitions,
+      List<NonPreferredLeader> nonPreferredLeaders,
+      List<String> underMinIsr) {}
 
-  private PartitionProbe(Admin admin, Duration limit) {
+  private PartitionProbe(Admin admin, Duration timeout) {
     this.admin = admin;
-    this.limitMillis = (int) limit.toMillis();
+    this.timeoutMs = (int) timeout.toMillis();
   }
 
   /**
    * Describes all partitions.
    *
    * @param brokers the registered brokers
-   * @param limit the timeout of each request
+   * @param timeout the timeout of each request
    */
-  static Reduced of(Admin admin, Collection<Node> brokers, Duration limit)
+  static Result describe(Admin admin, Collection<Node> brokers, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
-    return new PartitionProbe(admin, limit).readAll(brokers);
+    return new PartitionProbe(admin, timeout).readAll(brokers);
   }
 
-  private Reduced readAll(Collection<Node> brokers)
+  private Result readAll(Collection<Node> brokers)
       throws ExecutionException, InterruptedException, TimeoutException {
-    var lister = new TopicLister(admin, brokers, Duration.ofMillis(limitMillis), missingAcls);
+    var lister = new TopicLister(admin, brokers, Duration.ofMillis(timeoutMs), missingAcls);
     readInChunks(List.copyOf(lister.list()));
     if (!unknownTopics.isEmpty()) {
       // An unknown topic was either deleted or is too new for the broker that responded.
@@ -92,41 +95,43 @@ final class PartitionProbe {
       String reason = "brokers disagree on whether topic " + unknownTopics.getFirst() + " exists";
       brokers.forEach(broker -> unverified.putIfAbsent(broker.id(), reason));
     }
-    builder.visibility(new Visibility(missingAcls.drain(), unverified));
-    return new Reduced(builder.build(), astray, starving);
+    builder.visibility(new PartitionVisibility(missingAcls.drain(), unverified));
+    return new Result(builder.build(), nonPreferredLeaders, underMinIsr);
   }
 
   private void readInChunks(List<String> names)
       throws ExecutionException, InterruptedException, TimeoutException {
     for (int from = 0; from < names.size(); ) {
-      int to = Math.min(from + chunk(), names.size());
-      read(names.subList(from, to));
+      int to = Math.min(from + nextChunkSize(), names.size());
+      readChunk(names.subList(from, to));
       from = to;
     }
   }
 
-  private int chunk() {
-    return topics == 0
-        ? CHUNK_TOPICS_FIRST
+  private int nextChunkSize() {
+    return topicCount == 0
+        ? INITIAL_CHUNK_TOPICS
         : Math.clamp(
-            (long) CHUNK_PARTITIONS * topics / Math.max(1, partitions), 1, CHUNK_TOPICS_MAX);
+            (long) TARGET_CHUNK_PARTITIONS * topicCount / Math.max(1, partitionCount),
+            1,
+            MAX_CHUNK_TOPICS);
   }
 
-  private void read(List<String> names)
+  private void readChunk(List<String> names)
       throws ExecutionException, InterruptedException, TimeoutException {
-    var minima = minima(names);
+    var minIsrByTopic = fetchMinIsr(names);
     var options =
         new DescribeTopicsOptions()
-            .partitionSizeLimitPerResponse(CHUNK_PARTITIONS)
-            .timeoutMs(limitMillis);
-    Map<String, KafkaFuture<TopicDescription>> described =
+            .partitionSizeLimitPerResponse(TARGET_CHUNK_PARTITIONS)
+            .timeoutMs(timeoutMs);
+    Map<String, KafkaFuture<TopicDescription>> futures =
         admin.describeTopics(TopicCollection.ofTopicNames(names), options).topicNameValues();
     for (String name : names) {
-      Integer minimum = minima.get(name);
+      Integer minIsr = minIsrByTopic.get(name);
       Optional<TopicDescription> topic =
-          topicResult(name, MissingAclCollector.DESCRIBE, requireNonNull(described.get(name)));
-      if (minimum != null && topic.isPresent()) {
-        reduce(name, minimum, topic.get().partitions());
+          topicResult(name, MissingAclCollector.DESCRIBE, requireNonNull(futures.get(name)));
+      if (minIsr != null && topic.isPresent()) {
+        addTopic(name, minIsr, topic.get().partitions());
       }
     }
   }
@@ -149,56 +154,59 @@ final class PartitionProbe {
   }
 
   /** Returns the min ISR of each topic whose configuration can be described. */
-  private Map<String, Integer> minima(List<String> names)
+  private Map<String, Integer> fetchMinIsr(List<String> names)
       throws ExecutionException, InterruptedException, TimeoutException {
     List<ConfigResource> resources =
         names.stream().map(name -> new ConfigResource(ConfigResource.Type.TOPIC, name)).toList();
-    var options = new DescribeConfigsOptions().timeoutMs(limitMillis);
-    Map<ConfigResource, KafkaFuture<Config>> described =
+    var options = new DescribeConfigsOptions().timeoutMs(timeoutMs);
+    Map<ConfigResource, KafkaFuture<Config>> futures =
         admin.describeConfigs(resources, options).values();
-    Map<String, Integer> minima = new HashMap<>();
+    Map<String, Integer> minIsrByTopic = new HashMap<>();
     for (ConfigResource resource : resources) {
       topicResult(
               resource.name(),
               MissingAclCollector.DESCRIBE_CONFIGS,
-              requireNonNull(described.get(resource)))
+              requireNonNull(futures.get(resource)))
           .ifPresent(
-              config -> minima.put(resource.name(), Integer.valueOf(config.get(MINIMUM).value())));
+              config ->
+                  minIsrByTopic.put(
+                      resource.name(), Integer.valueOf(config.get(MIN_ISR_CONFIG).value())));
     }
-    return minima;
+    return minIsrByTopic;
   }
 
-  private void reduce(String name, int minimum, List<TopicPartitionInfo> infos) {
-    topics++;
-    builder.topic(name, minimum);
+  private void addTopic(String name, int minIsr, List<TopicPartitionInfo> infos) {
+    topicCount++;
+    builder.topic(name, minIsr);
     for (TopicPartitionInfo info : infos) {
-      partitions++;
-      int[] inSync = ids(info.isr());
-      builder.partition(info.partition(), ids(info.replicas()), inSync, ids(info.elr()));
-      noteLeader(name, info);
-      if (inSync.length < minimum
-          && info.replicas().size() > minimum
-          && starving.size() < Observation.STARVING_MAX) {
-        starving.add(name + "-" + info.partition());
+      partitionCount++;
+      int[] isr = ids(info.isr());
+      builder.partition(info.partition(), ids(info.replicas()), isr, ids(info.elr()));
+      checkPreferredLeader(name, info);
+      if (isr.length < minIsr
+          && info.replicas().size() > minIsr
+          && underMinIsr.size() < Observation.MAX_UNDER_MIN_ISR) {
+        underMinIsr.add(name + "-" + info.partition());
       }
     }
   }
 
-  private void noteLeader(String name, TopicPartitionInfo info) {
-    if (info.replicas().isEmpty() || astray.size() == Observation.ASTRAY_MAX) {
+  private void checkPreferredLeader(String name, TopicPartitionInfo info) {
+    if (info.replicas().isEmpty()
+        || nonPreferredLeaders.size() == Observation.MAX_NON_PREFERRED_LEADERS) {
       return;
     }
     Node preferred = info.replicas().getFirst();
-    boolean led = info.leader() != null && info.leader().id() == preferred.id();
+    boolean isLeader = info.leader() != null && info.leader().id() == preferred.id();
     boolean inSync = info.isr().stream().anyMatch(node -> node.id() == preferred.id());
-    if (!led && inSync) {
-      astray.add(new Astray(name, info.partition(), preferred.id()));
+    if (!isLeader && inSync) {
+      nonPreferredLeaders.add(new NonPreferredLeader(name, info.partition(), preferred.id()));
     }
   }
 
   private static int[] ids(@org.jspecify.annotations.Nullable List<Node> nodes) {
     if (nodes == null || nodes.isEmpty()) {
-      return NONE;
+      return NO_IDS;
     }
     int[] ids = new int[nodes.size()];
     for (int i = 0; i < ids.length; i++) {
@@ -209,6 +217,6 @@ final class PartitionProbe {
 
   private <T> T get(KafkaFuture<T> future)
       throws ExecutionException, InterruptedException, TimeoutException {
-    return AdminClients.get(future, Duration.ofMillis(limitMillis));
+    return AdminClients.get(future, Duration.ofMillis(timeoutMs));
   }
 }

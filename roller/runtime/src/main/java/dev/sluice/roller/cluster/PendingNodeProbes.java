@@ -3,27 +3,27 @@ package dev.sluice.roller.cluster;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.RecoveryStatus;
 import dev.sluice.roller.NodeConfig;
-import dev.sluice.roller.cluster.ParallelProbeRunner.Asked;
+import dev.sluice.roller.cluster.ParallelProbeRunner.PendingProbe;
 import java.util.Optional;
 
 /**
  * The in-flight probes of one node.
  *
- * @param port the probe of the node's listener and config; empty until its address is known
+ * @param listener the probe of the node's listener and config; empty until its address is known
  */
 record PendingNodeProbes(
-    NodeConfig server,
-    Asked<PlatformStatus> platform,
-    Asked<RecoveryStatus> recovery,
-    Optional<Asked<PortProbe.Seen>> port) {
+    NodeConfig node,
+    PendingProbe<PlatformStatus> platform,
+    PendingProbe<RecoveryStatus> recovery,
+    Optional<PendingProbe<NodeListenerProbe.Result>> listener) {
 
-  PendingNodeProbes withPort(Asked<PortProbe.Seen> asked) {
-    return new PendingNodeProbes(server, platform, recovery, Optional.of(asked));
+  PendingNodeProbes withListener(PendingProbe<NodeListenerProbe.Result> probe) {
+    return new PendingNodeProbes(node, platform, recovery, Optional.of(probe));
   }
 
   /** Waits for each probe until its deadline. Call once, after all probes have been submitted. */
-  NodeProbeResults answers() throws InterruptedException {
+  NodeProbeResults awaitAll() throws InterruptedException {
     return new NodeProbeResults(
-        server, platform.answer(), recovery.answer(), port.orElseThrow().answer());
+        node, platform.await(), recovery.await(), listener.orElseThrow().await());
   }
 }

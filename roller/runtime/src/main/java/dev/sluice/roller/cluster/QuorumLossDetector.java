@@ -1,12 +1,12 @@
 package dev.sluice.roller.cluster;
 
+import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Observed.Known;
 import dev.sluice.planner.snapshot.Observed.Missing;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
-import dev.sluice.planner.snapshot.Role;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -25,13 +25,13 @@ import java.util.OptionalInt;
 final class QuorumLossDetector {
 
   /** Longer than a normal election, during which there is no leader either. */
-  static final Duration COUNTS_AFTER = Duration.ofSeconds(5);
+  static final Duration ELECTION_GRACE_PERIOD = Duration.ofSeconds(5);
 
   /** A placeholder: without a leader, no voter is caught up regardless of this value. */
   private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(2);
 
-  private List<Replica> voters = List.of();
-  private Optional<Instant> since = Optional.empty();
+  private List<Replica> lastKnownVoters = List.of();
+  private Optional<Instant> leaderlessSince = Optional.empty();
 
   /**
    * Returns the described quorum if available, and otherwise infers its status from the
@@ -39,54 +39,62 @@ final class QuorumLossDetector {
    *
    * @param now the time at which all probes had completed
    */
-  Observed<QuorumStatus> judge(
-      Observed<QuorumStatus> described, List<NodeProbeResults> servers, Instant now) {
+  Observed<QuorumStatus> evaluate(
+      Observed<QuorumStatus> quorum, List<NodeProbeResults> nodes, Instant now) {
     List<NodeProbeResults> controllers =
-        servers.stream().filter(each -> each.server().roles().contains(Role.CONTROLLER)).toList();
-    if (described instanceof Known<QuorumStatus>(QuorumStatus seen, _)) {
-      voters = seen.voters();
-      since = Optional.empty();
-      return described;
+        nodes.stream().filter(node -> node.node().roles().contains(NodeRole.CONTROLLER)).toList();
+    if (quorum instanceof Known<QuorumStatus>(QuorumStatus result, _)) {
+      lastKnownVoters = result.voters();
+      leaderlessSince = Optional.empty();
+      return quorum;
     }
-    Optional<Instant> told =
-        controllers.stream().flatMap(each -> denied(each).stream()).min(Instant::compareTo);
-    boolean all = controllers.stream().allMatch(each -> isAway(each) || denied(each).isPresent());
-    if (told.isEmpty() || !all) {
-      since = Optional.empty();
-      return described;
+    Optional<Instant> earliestReport =
+        controllers.stream()
+            .flatMap(node -> noLeaderReportedAt(node).stream())
+            .min(Instant::compareTo);
+    boolean unanimous =
+        controllers.stream().allMatch(node -> isDown(node) || noLeaderReportedAt(node).isPresent());
+    if (earliestReport.isEmpty() || !unanimous) {
+      leaderlessSince = Optional.empty();
+      return quorum;
     }
-    Instant first = since.orElse(told.get());
-    since = Optional.of(first);
-    return Duration.between(first, now).compareTo(COUNTS_AFTER) < 0
+    Instant since = leaderlessSince.orElse(earliestReport.get());
+    leaderlessSince = Optional.of(since);
+    return Duration.between(since, now).compareTo(ELECTION_GRACE_PERIOD) < 0
         ? Observed.missing("no controller knows of an active one, which may be an election")
         : Observed.known(
             new QuorumStatus(OptionalInt.empty(), voters(controllers), List.of(), FETCH_TIMEOUT),
-            told.get());
+            earliestReport.get());
   }
 
   /**
    * Returns the last known voters, or the configured controllers if the quorum was never described.
    */
   private List<Replica> voters(List<NodeProbeResults> controllers) {
-    return voters.isEmpty()
+    return lastKnownVoters.isEmpty()
         ? controllers.stream()
             .map(
-                each ->
-                    new Replica(each.server().id(), QuorumStatus.ANY_DIRECTORY, QuorumStatus.NEVER))
+                node ->
+                    new Replica(
+                        node.node().id(),
+                        QuorumStatus.NO_DIRECTORY_ID,
+                        QuorumStatus.UNKNOWN_TIMESTAMP))
             .toList()
-        : voters;
+        : lastKnownVoters;
   }
 
-  private static Optional<Instant> denied(NodeProbeResults controller) {
-    return switch (controller.port()) {
-      case Known<PortProbe.Seen>(PortProbe.Seen seen, Instant at) when seen.knowsOfNoController() ->
-          Optional.of(at);
-      case Known<PortProbe.Seen> _, Missing<PortProbe.Seen> _ -> Optional.empty();
+  private static Optional<Instant> noLeaderReportedAt(NodeProbeResults controller) {
+    return switch (controller.listener()) {
+      case Known<NodeListenerProbe.Result>(NodeListenerProbe.Result result, Instant observedAt)
+          when result.reportsNoActiveController() ->
+          Optional.of(observedAt);
+      case Known<NodeListenerProbe.Result> _, Missing<NodeListenerProbe.Result> _ ->
+          Optional.empty();
     };
   }
 
-  private static boolean isAway(NodeProbeResults controller) {
+  private static boolean isDown(NodeProbeResults controller) {
     return controller.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)
-        && !platform.running();
+        && !platform.isRunning();
   }
 }

@@ -15,21 +15,22 @@ import org.apache.kafka.clients.admin.QuorumInfo;
 /** Describes the metadata quorum. */
 final class QuorumProbe {
 
-  private static final String FETCH_TIMEOUT = "controller.quorum.fetch.timeout.ms";
+  private static final String FETCH_TIMEOUT_CONFIG = "controller.quorum.fetch.timeout.ms";
 
   /** Kafka's default, used if the leader's value cannot be read. */
-  private static final Duration FETCH_TIMEOUT_DEFAULT = Duration.ofSeconds(2);
+  private static final Duration DEFAULT_FETCH_TIMEOUT = Duration.ofSeconds(2);
 
   /** Reading the fetch timeout is optional, so it must not use up the time of the observation. */
   private static final int CONFIG_TIMEOUT_DIVISOR = 4;
 
   private QuorumProbe() {}
 
-  static QuorumStatus of(AdminClients kafka, Duration limit)
+  static QuorumStatus describe(AdminClients adminClients, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
-    var options = new DescribeMetadataQuorumOptions().timeoutMs((int) limit.toMillis());
+    var options = new DescribeMetadataQuorumOptions().timeoutMs((int) timeout.toMillis());
     QuorumInfo quorum =
-        AdminClients.get(kafka.quorum().describeMetadataQuorum(options).quorumInfo(), limit);
+        AdminClients.get(
+            adminClients.quorum().describeMetadataQuorum(options).quorumInfo(), timeout);
     if (quorum.leaderId() < 0) {
       // One node's view does not prove that the quorum has no leader.
       throw new ExecutionException(
@@ -40,7 +41,7 @@ final class QuorumProbe {
         OptionalInt.of(quorum.leaderId()),
         replicas(quorum.voters()),
         replicas(quorum.observers()),
-        fetchTimeout(kafka, quorum.leaderId(), limit.dividedBy(CONFIG_TIMEOUT_DIVISOR)));
+        fetchTimeout(adminClients, quorum.leaderId(), timeout.dividedBy(CONFIG_TIMEOUT_DIVISOR)));
   }
 
   private static List<Replica> replicas(List<QuorumInfo.ReplicaState> states) {
@@ -52,26 +53,27 @@ final class QuorumProbe {
                     new UUID(
                         state.replicaDirectoryId().getMostSignificantBits(),
                         state.replicaDirectoryId().getLeastSignificantBits()),
-                    state.lastCaughtUpTimestamp().orElse(QuorumStatus.NEVER)))
+                    state.lastCaughtUpTimestamp().orElse(QuorumStatus.UNKNOWN_TIMESTAMP)))
         .toList();
   }
 
-  private static Duration fetchTimeout(AdminClients kafka, int leader, Duration limit)
+  private static Duration fetchTimeout(AdminClients adminClients, int leaderId, Duration timeout)
       throws InterruptedException {
     try {
       // The broker client would wait for a dedicated controller to register as a broker.
-      if (kafka.controllers().isEmpty()
-          && AdminClients.get(kafka.brokers().describeCluster().nodes(), limit).stream()
-              .noneMatch(broker -> broker.id() == leader)) {
-        return FETCH_TIMEOUT_DEFAULT;
+      if (adminClients.controllers().isEmpty()
+          && AdminClients.get(adminClients.brokers().describeCluster().nodes(), timeout).stream()
+              .noneMatch(broker -> broker.id() == leaderId)) {
+        return DEFAULT_FETCH_TIMEOUT;
       }
       CurrentConfigEntry entry =
-          ConfigurationProbe.of(kafka.quorum(), leader, limit).get(FETCH_TIMEOUT);
+          NodeConfigProbe.describe(adminClients.quorum(), leaderId, timeout)
+              .get(FETCH_TIMEOUT_CONFIG);
       return entry == null || entry.value() == null
-          ? FETCH_TIMEOUT_DEFAULT
+          ? DEFAULT_FETCH_TIMEOUT
           : Duration.ofMillis(Long.parseLong(entry.value()));
     } catch (ExecutionException | TimeoutException | NumberFormatException _) {
-      return FETCH_TIMEOUT_DEFAULT;
+      return DEFAULT_FETCH_TIMEOUT;
     }
   }
 }

@@ -119,6 +119,7 @@ final class TopicLister {
 
   private void onLogDirsFailed(int brokerId, Exception failure) {
     missingAcls.onClusterRequestFailed(MissingAclCollector.DESCRIBE, failure);
-    unverifiedBrokers.put(brokerId, "DescribeLogDirs failed: " + ParallelProbeRunner.said(failure));
+    unverifiedBrokers.put(
+        brokerId, "DescribeLogDirs failed: " + ParallelProbeRunner.errorMessage(failure));
   }
 }

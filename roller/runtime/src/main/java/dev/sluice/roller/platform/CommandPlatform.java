@@ -16,27 +16,27 @@ import java.util.concurrent.ConcurrentHashMap;
 /** Observes and restarts nodes by running commands such as {@code ssh} and {@code systemctl}. */
 public final class CommandPlatform implements Platform {
 
-  private static final String UNTOLD = "";
+  private static final String UNKNOWN_REVISION = "";
 
   private final Commands commands;
-  private final SortedMap<Integer, Map<String, String>> values;
-  private final Map<Integer, UnderWay> underWay = new ConcurrentHashMap<>();
+  private final SortedMap<Integer, Map<String, String>> variables;
+  private final Map<Integer, PendingRestart> pendingRestarts = new ConcurrentHashMap<>();
 
   /**
    * A restart whose command is still running.
    *
-   * @param process the start time of the process being replaced; the epoch if unspecified
+   * @param expectedSince the start time of the process being replaced; the epoch if unspecified
    */
-  private record UnderWay(Instant asked, Instant process) {}
+  private record PendingRestart(Instant requestedAt, Instant expectedSince) {}
 
   /**
    * Creates the platform.
    *
-   * @param values the placeholder values, by node ID
+   * @param variables the placeholder values, by node ID
    */
-  public CommandPlatform(Commands commands, SortedMap<Integer, Map<String, String>> values) {
+  public CommandPlatform(Commands commands, SortedMap<Integer, Map<String, String>> variables) {
     this.commands = commands;
-    this.values = values;
+    this.variables = variables;
   }
 
   /**
@@ -47,16 +47,16 @@ public final class CommandPlatform implements Platform {
    * @param revision prints {@code running=...} and {@code desired=...}; if absent, revisions are
    *     not compared
    * @param log prints the tail of the node's log
-   * @param lookLimit the timeout of the status, revision and log commands
-   * @param restartLimit the timeout of the restart command; must allow for a controlled shutdown
+   * @param statusTimeout the timeout of the status, revision and log commands
+   * @param restartTimeout the timeout of the restart command; must allow for a controlled shutdown
    */
   public record Commands(
       CommandTemplate restart,
       CommandTemplate status,
       Optional<CommandTemplate> revision,
       Optional<CommandTemplate> log,
-      Duration lookLimit,
-      Duration restartLimit) {}
+      Duration statusTimeout,
+      Duration restartTimeout) {}
 
   /**
    * Finds two nodes whose restart or status commands are identical, which indicates a missing
@@ -64,18 +64,18 @@ public final class CommandPlatform implements Platform {
    *
    * @return a message naming the nodes and the command, or empty if all commands are distinct
    */
-  public static Optional<String> shared(
-      Commands commands, List<NodeConfig> servers, Map<Integer, Map<String, String>> values) {
+  public static Optional<String> findSharedCommand(
+      Commands commands, List<NodeConfig> nodes, Map<Integer, Map<String, String>> variables) {
     for (CommandTemplate template : List.of(commands.restart(), commands.status())) {
-      Map<List<String>, Integer> seen = new HashMap<>();
-      for (NodeConfig server : servers) {
+      Map<List<String>, Integer> nodeByCommand = new HashMap<>();
+      for (NodeConfig node : nodes) {
         try {
-          List<String> command = template.of(server, values.getOrDefault(server.id(), Map.of()));
-          Integer other = seen.putIfAbsent(command, server.id());
-          if (other != null) {
+          List<String> command = template.expand(node, variables.getOrDefault(node.id(), Map.of()));
+          Integer otherNodeId = nodeByCommand.putIfAbsent(command, node.id());
+          if (otherNodeId != null) {
             return Optional.of(
                 "servers %d and %d share the command '%s'"
-                    .formatted(other, server.id(), String.join(" ", command)));
+                    .formatted(otherNodeId, node.id(), String.join(" ", command)));
           }
         } catch (IllegalArgumentException _) {
           // An undefined placeholder is reported when the command is run.
@@ -88,63 +88,64 @@ public final class CommandPlatform implements Platform {
   @Override
   public String name() {
     return "commands ("
-        + commands.status().words().getFirst()
+        + commands.status().arguments().getFirst()
         + (commands.revision().isPresent() ? ")" : "; revisions are not compared)");
   }
 
   @Override
-  public PlatformStatus look(NodeConfig server) throws IOException, InterruptedException {
-    CommandStatus status = status(server);
-    UnderWay restart = underWay.get(server.id());
-    if (restart != null && restart.process().equals(status.since())) {
+  public PlatformStatus status(NodeConfig node) throws IOException, InterruptedException {
+    CommandStatus status = runStatusCommand(node);
+    PendingRestart restart = pendingRestarts.get(node.id());
+    if (restart != null && restart.expectedSince().equals(status.since())) {
       // The status still shows the old process, which is about to stop.
-      throw new IOException("the command that restarts it runs since " + restart.asked());
+      throw new IOException("the command that restarts it runs since " + restart.requestedAt());
     }
     Map<String, String> revision = Map.of();
     if (commands.revision().isPresent()) {
-      revision = CommandStatus.pairs(run(commands.revision().get(), server));
+      revision = CommandStatus.parsePairs(run(commands.revision().get(), node));
       if (!revision.containsKey("desired") || !revision.containsKey("running")) {
         throw new IOException(
             "expected running=... and desired=... of the revision command, found " + revision);
       }
     }
     return new PlatformStatus(
-        status.phase(),
+        status.processState(),
         status.since(),
         status.ready(),
-        status.why(),
-        revision.getOrDefault("running", UNTOLD),
-        revision.getOrDefault("desired", UNTOLD),
+        status.reason(),
+        revision.getOrDefault("running", UNKNOWN_REVISION),
+        revision.getOrDefault("desired", UNKNOWN_REVISION),
         List.of());
   }
 
   @Override
-  public void restart(NodeConfig server, Optional<Instant> process)
+  public void restart(NodeConfig node, Optional<Instant> expectedSince)
       throws IOException, InterruptedException {
-    var begins = new UnderWay(Instant.now(), process.orElse(Instant.EPOCH));
-    UnderWay before = underWay.putIfAbsent(server.id(), begins);
-    if (before != null) {
-      throw new IOException("the command that restarts it runs since " + before.asked());
+    var pending = new PendingRestart(Instant.now(), expectedSince.orElse(Instant.EPOCH));
+    PendingRestart existing = pendingRestarts.putIfAbsent(node.id(), pending);
+    if (existing != null) {
+      throw new IOException("the command that restarts it runs since " + existing.requestedAt());
     }
     try {
-      if (process.isPresent() && !process.get().equals(status(server).since())) {
+      if (expectedSince.isPresent()
+          && !expectedSince.get().equals(runStatusCommand(node).since())) {
         return; // Already restarted.
       }
-      List<String> command = filled(commands.restart(), server);
-      CommandResult.of(command, commands.restartLimit()).checked(command);
+      List<String> command = expand(commands.restart(), node);
+      CommandResult.run(command, commands.restartTimeout()).outputOrThrow(command);
     } finally {
-      underWay.remove(server.id(), begins);
+      pendingRestarts.remove(node.id(), pending);
     }
   }
 
   @Override
-  public List<String> lastWords(NodeConfig server, int most) {
+  public List<String> logTail(NodeConfig node, int maxLines) {
     if (commands.log().isEmpty()) {
       return List.of();
     }
     try {
-      List<String> lines = run(commands.log().get(), server).lines().toList();
-      return lines.subList(Math.max(0, lines.size() - most), lines.size());
+      List<String> lines = run(commands.log().get(), node).lines().toList();
+      return lines.subList(Math.max(0, lines.size() - maxLines), lines.size());
     } catch (IOException e) {
       return List.of("(its log could not be read: " + e.getMessage() + ")");
     } catch (InterruptedException _) {
@@ -157,26 +158,26 @@ public final class CommandPlatform implements Platform {
    * Ignores the exit code if the output is valid, because systemctl can exit with a nonzero code
    * for a stopped unit.
    */
-  private CommandStatus status(NodeConfig server) throws IOException, InterruptedException {
-    List<String> command = filled(commands.status(), server);
-    CommandResult run = CommandResult.of(command, commands.lookLimit());
+  private CommandStatus runStatusCommand(NodeConfig node) throws IOException, InterruptedException {
+    List<String> command = expand(commands.status(), node);
+    CommandResult result = CommandResult.run(command, commands.statusTimeout());
     try {
-      return CommandStatus.parse(run.output());
+      return CommandStatus.parse(result.output());
     } catch (IOException e) {
-      run.checked(command);
+      result.outputOrThrow(command);
       throw e;
     }
   }
 
-  private String run(CommandTemplate template, NodeConfig server)
+  private String run(CommandTemplate template, NodeConfig node)
       throws IOException, InterruptedException {
-    List<String> command = filled(template, server);
-    return CommandResult.of(command, commands.lookLimit()).checked(command);
+    List<String> command = expand(template, node);
+    return CommandResult.run(command, commands.statusTimeout()).outputOrThrow(command);
   }
 
-  private List<String> filled(CommandTemplate template, NodeConfig server) throws IOException {
+  private List<String> expand(CommandTemplate template, NodeConfig node) throws IOException {
     try {
-      return template.of(server, values.getOrDefault(server.id(), Map.of()));
+      return template.expand(node, variables.getOrDefault(node.id(), Map.of()));
     } catch (IllegalArgumentException e) {
       throw new IOException(e.getMessage(), e);
     }

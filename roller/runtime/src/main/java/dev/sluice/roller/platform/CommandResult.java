@@ -11,33 +11,34 @@ import java.util.concurrent.TimeUnit;
 /**
  * The result of running a command.
  *
- * @param output standard output and standard error, truncated to {@link #OUTPUT_MAX_BYTES}
+ * @param output standard output and standard error, truncated to {@link #MAX_OUTPUT_BYTES}
  */
-record CommandResult(int exitStatus, String output) {
+record CommandResult(int exitCode, String output) {
 
-  static final int OUTPUT_MAX_BYTES = 64 << 10;
+  static final int MAX_OUTPUT_BYTES = 64 << 10;
 
-  private static final Duration REST_OF_OUTPUT = Duration.ofSeconds(1);
-  private static final int SAID_MAX_CHARACTERS = 300;
+  private static final Duration OUTPUT_DRAIN_TIMEOUT = Duration.ofSeconds(1);
+  private static final int MAX_MESSAGE_CHARS = 300;
 
   /**
    * Runs a command to completion.
    *
-   * @param limit the time after which the process and its descendants are killed
+   * @param timeout the time after which the process and its descendants are killed
    * @throws IOException if the command cannot be started or times out
    */
-  static CommandResult of(List<String> command, Duration limit)
+  static CommandResult run(List<String> command, Duration timeout)
       throws IOException, InterruptedException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     try {
       process.getOutputStream().close();
       ByteArrayOutputStream output = new ByteArrayOutputStream();
-      Thread reading = Thread.ofVirtual().start(() -> read(process.getInputStream(), output));
-      if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
-        throw new IOException(said(command) + " did not end within " + limit);
+      Thread readerThread =
+          Thread.ofVirtual().start(() -> readOutput(process.getInputStream(), output));
+      if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+        throw new IOException(quote(command) + " did not end within " + timeout);
       }
       // A background process, such as the restarted node, may keep the pipe open indefinitely.
-      boolean _ = reading.join(REST_OF_OUTPUT);
+      boolean _ = readerThread.join(OUTPUT_DRAIN_TIMEOUT);
       return new CommandResult(process.exitValue(), output.toString(StandardCharsets.UTF_8));
     } finally {
       process.descendants().forEach(ProcessHandle::destroyForcibly);
@@ -46,32 +47,30 @@ record CommandResult(int exitStatus, String output) {
   }
 
   /** Returns the output, or throws if the exit code is nonzero. */
-  String checked(List<String> command) throws IOException {
-    if (exitStatus != 0) {
+  String outputOrThrow(List<String> command) throws IOException {
+    if (exitCode != 0) {
       throw new IOException(
-          said(command)
+          quote(command)
               + " ended with status "
-              + exitStatus
+              + exitCode
               + ": "
-              + output
-                  .strip()
-                  .substring(0, Math.min(SAID_MAX_CHARACTERS, output.strip().length())));
+              + output.strip().substring(0, Math.min(MAX_MESSAGE_CHARS, output.strip().length())));
     }
     return output;
   }
 
-  private static void read(InputStream in, ByteArrayOutputStream output) {
-    byte[] some = new byte[4 << 10];
+  private static void readOutput(InputStream in, ByteArrayOutputStream output) {
+    byte[] buffer = new byte[4 << 10];
     try (in) {
-      for (int read = in.read(some); read >= 0; read = in.read(some)) {
-        output.write(some, 0, Math.min(read, OUTPUT_MAX_BYTES - output.size()));
+      for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
+        output.write(buffer, 0, Math.min(read, MAX_OUTPUT_BYTES - output.size()));
       }
     } catch (IOException _) {
       // Keep the partial output; the exit code determines success.
     }
   }
 
-  private static String said(List<String> command) {
+  private static String quote(List<String> command) {
     return "'" + String.join(" ", command) + "'";
   }
 }

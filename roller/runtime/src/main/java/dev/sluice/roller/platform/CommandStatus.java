@@ -19,16 +19,16 @@ import java.util.TreeMap;
  *
  * @param since when the process entered this state
  */
-record CommandStatus(ProcessState phase, Instant since, boolean ready, String why) {
+record CommandStatus(ProcessState processState, Instant since, boolean ready, String reason) {
 
   static CommandStatus parse(String output) throws IOException {
-    Map<String, String> said = pairs(output);
-    String state = said.getOrDefault("state", said.getOrDefault("ActiveState", ""));
-    ProcessState phase =
+    Map<String, String> fields = parsePairs(output);
+    String state = fields.getOrDefault("state", fields.getOrDefault("ActiveState", ""));
+    ProcessState processState =
         switch (state) {
           case "running", "active", "deactivating", "reloading" -> ProcessState.RUNNING;
           case "starting", "activating" ->
-              said.getOrDefault("SubState", "").equals("auto-restart")
+              fields.getOrDefault("SubState", "").equals("auto-restart")
                   ? ProcessState.CANNOT_START
                   : ProcessState.PENDING;
           case "stopped", "inactive" -> ProcessState.ABSENT;
@@ -39,21 +39,22 @@ record CommandStatus(ProcessState phase, Instant since, boolean ready, String wh
                       + output.strip().lines().findFirst().orElse("")
                       + "'");
         };
-    boolean running = phase == ProcessState.RUNNING;
-    String systemd = running ? "ExecMainStartTimestamp" : "ExecMainExitTimestamp";
-    Optional<Instant> since = instant(said.getOrDefault("since", said.getOrDefault(systemd, "")));
+    boolean running = processState == ProcessState.RUNNING;
+    String timestampKey = running ? "ExecMainStartTimestamp" : "ExecMainExitTimestamp";
+    Optional<Instant> since =
+        parseInstant(fields.getOrDefault("since", fields.getOrDefault(timestampKey, "")));
     if (since.isEmpty() && running) {
       throw new IOException(
           "expected when the process started, as since=... or systemd's ExecMainStartTimestamp: it tells one process from the next");
     }
     return new CommandStatus(
-        phase,
+        processState,
         since.orElse(Instant.EPOCH),
-        running && !said.getOrDefault("ready", "true").equals("false"),
-        said.getOrDefault("why", said.getOrDefault("Result", "")));
+        running && !fields.getOrDefault("ready", "true").equals("false"),
+        fields.getOrDefault("why", fields.getOrDefault("Result", "")));
   }
 
-  static Map<String, String> pairs(String output) {
+  static Map<String, String> parsePairs(String output) {
     Map<String, String> pairs = new TreeMap<>();
     output
         .lines()
@@ -63,16 +64,16 @@ record CommandStatus(ProcessState phase, Instant since, boolean ready, String wh
     return pairs;
   }
 
-  private static Optional<Instant> instant(String text) throws IOException {
+  private static Optional<Instant> parseInstant(String text) throws IOException {
     if (text.isEmpty() || text.equals("n/a")) {
       return Optional.empty();
     }
-    String plain = text.startsWith("@") ? text.substring(1) : text;
+    String value = text.startsWith("@") ? text.substring(1) : text;
     try {
       return Optional.of(
-          plain.chars().allMatch(Character::isDigit)
-              ? Instant.ofEpochSecond(Long.parseLong(plain))
-              : Instant.parse(plain));
+          value.chars().allMatch(Character::isDigit)
+              ? Instant.ofEpochSecond(Long.parseLong(value))
+              : Instant.parse(value));
     } catch (DateTimeParseException | NumberFormatException e) {
       throw new IOException(
           "expected seconds since the epoch or ISO 8601 in UTC, found '"

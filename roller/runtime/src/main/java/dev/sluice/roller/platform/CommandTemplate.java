@@ -14,17 +14,17 @@ import java.util.regex.Pattern;
  * <p>Placeholders are {@code {id}} and the node's variables. No shell is involved, so values are
  * never split into several arguments.
  *
- * @param words the program and its arguments
+ * @param arguments the program and its arguments
  */
-public record CommandTemplate(List<String> words) {
+public record CommandTemplate(List<String> arguments) {
 
-  private static final Pattern PLACE = Pattern.compile("\\{([A-Za-z][A-Za-z0-9_]*)}");
+  private static final Pattern PLACEHOLDER = Pattern.compile("\\{([A-Za-z][A-Za-z0-9_]*)}");
 
   public CommandTemplate {
-    words = List.copyOf(words);
-    if (words.isEmpty() || words.getFirst().isBlank()) {
+    arguments = List.copyOf(arguments);
+    if (arguments.isEmpty() || arguments.getFirst().isBlank()) {
       throw new IllegalArgumentException(
-          "expected a program and its arguments, found " + words + "; write them as a list");
+          "expected a program and its arguments, found " + arguments + "; write them as a list");
     }
   }
 
@@ -33,22 +33,25 @@ public record CommandTemplate(List<String> words) {
    *
    * @throws IllegalArgumentException if a placeholder has no value
    */
-  List<String> of(NodeConfig server, Map<String, String> values) {
-    Map<String, String> all = new TreeMap<>(values);
-    all.put("id", Integer.toString(server.id()));
-    List<String> filled = new ArrayList<>();
-    for (String word : words) {
-      filled.add(PLACE.matcher(word).replaceAll(match -> value(match.group(1), all, server)));
+  List<String> expand(NodeConfig node, Map<String, String> variables) {
+    Map<String, String> allVariables = new TreeMap<>(variables);
+    allVariables.put("id", Integer.toString(node.id()));
+    List<String> expanded = new ArrayList<>();
+    for (String argument : arguments) {
+      expanded.add(
+          PLACEHOLDER
+              .matcher(argument)
+              .replaceAll(match -> resolve(match.group(1), allVariables, node)));
     }
-    return filled;
+    return expanded;
   }
 
-  private static String value(String name, Map<String, String> values, NodeConfig server) {
-    String value = values.get(name);
+  private static String resolve(String name, Map<String, String> variables, NodeConfig node) {
+    String value = variables.get(name);
     if (value == null) {
       throw new IllegalArgumentException(
           "expected a value of {%s} for server %d, found only those of %s"
-              .formatted(name, server.id(), values.keySet()));
+              .formatted(name, node.id(), variables.keySet()));
     }
     return Matcher.quoteReplacement(value);
   }

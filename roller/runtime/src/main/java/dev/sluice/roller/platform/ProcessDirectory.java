@@ -24,21 +24,21 @@ record ProcessDirectory(Path root) {
   private static final int TAIL_BYTES = 64 << 10;
   private static final Pattern ERROR = Pattern.compile(" ERROR |Exception");
 
-  Path properties() {
+  Path propertiesFile() {
     return root.resolve("server.properties");
   }
 
   /** Returns a hash of the JVM arguments and properties for the next start. */
-  String revisionDesired(Predicate<String> ignored) throws IOException {
-    return revision(root.resolve("java.args"), properties(), ignored);
+  String desiredRevision(Predicate<String> ignoredKeys) throws IOException {
+    return revision(root.resolve("java.args"), propertiesFile(), ignoredKeys);
   }
 
   /** Returns a hash of the JVM arguments and properties used for the last start. */
-  String revisionRunning(Predicate<String> ignored) throws IOException {
-    return revision(root.resolve("started.args"), root.resolve("started.properties"), ignored);
+  String runningRevision(Predicate<String> ignoredKeys) throws IOException {
+    return revision(root.resolve("started.args"), root.resolve("started.properties"), ignoredKeys);
   }
 
-  static Map<String, String> read(Path file) throws IOException {
+  static Map<String, String> readProperties(Path file) throws IOException {
     Properties properties = new Properties();
     try (Reader reader = Files.newBufferedReader(file)) {
       properties.load(reader);
@@ -49,34 +49,34 @@ record ProcessDirectory(Path root) {
   }
 
   /** Returns up to the given number of lines from each of the JVM's output and the server log. */
-  List<String> lastWords(int most) {
-    List<String> words = new ArrayList<>();
+  List<String> logTail(int maxLines) {
+    List<String> logLines = new ArrayList<>();
     for (String name : List.of("server.out", "server.log")) {
       List<String> lines = tail(root.resolve(name));
-      words.addAll(lines.subList(Math.max(0, lines.size() - most), lines.size()));
+      logLines.addAll(lines.subList(Math.max(0, lines.size() - maxLines), lines.size()));
     }
-    return words;
+    return logLines;
   }
 
   /** Returns the last line that mentions an error, or the last line if none does. */
   String lastError() {
-    List<String> words = lastWords(Integer.MAX_VALUE);
-    return words.reversed().stream()
+    List<String> logLines = logTail(Integer.MAX_VALUE);
+    return logLines.reversed().stream()
         .filter(line -> ERROR.matcher(line).find())
         .findFirst()
-        .orElse(words.isEmpty() ? "it said nothing" : words.getLast())
+        .orElse(logLines.isEmpty() ? "it said nothing" : logLines.getLast())
         .strip();
   }
 
-  private static String revision(Path arguments, Path properties, Predicate<String> ignored)
+  private static String revision(Path arguments, Path properties, Predicate<String> ignoredKeys)
       throws IOException {
     try {
       MessageDigest digest = MessageDigest.getInstance("SHA-256");
       digest.update(Files.readAllBytes(arguments));
-      read(properties)
+      readProperties(properties)
           .forEach(
               (key, value) -> {
-                if (!ignored.test(key)) {
+                if (!ignoredKeys.test(key)) {
                   digest.update((key + "=" + value + "\n").getBytes(StandardCharsets.UTF_8));
                 }
               });

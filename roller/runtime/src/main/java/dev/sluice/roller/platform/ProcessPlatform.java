@@ -1,8 +1,8 @@
 package dev.sluice.roller.platform;
 
+import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
-import dev.sluice.planner.snapshot.Role;
 import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.Platform;
 import java.io.IOException;
@@ -23,125 +23,125 @@ import java.util.function.Predicate;
 public final class ProcessPlatform implements Platform {
 
   /** The JVM's exit codes after a normal exit, SIGINT and SIGTERM. */
-  private static final Set<Integer> ASKED_TO_END = Set.of(0, 130, 143);
+  private static final Set<Integer> CLEAN_EXIT_CODES = Set.of(0, 130, 143);
 
-  private final Path folder;
-  private final Supervisor supervisor;
-  private final Duration shutdownLimit;
-  private final Predicate<String> changesWhileRunning;
+  private final Path clusterDir;
+  private final ProcessSupervisorClient supervisor;
+  private final Duration shutdownTimeout;
+  private final Predicate<String> dynamicKeys;
 
   /**
    * Creates the platform.
    *
-   * @param folder the cluster's directory
-   * @param shutdownLimit the time allowed for a controlled shutdown before the process is killed
-   * @param changesWhileRunning matches keys that are updated dynamically and need no restart
+   * @param clusterDir the cluster's directory
+   * @param shutdownTimeout the time allowed for a controlled shutdown before the process is killed
+   * @param dynamicKeys matches keys that are updated dynamically and need no restart
    */
-  public ProcessPlatform(
-      Path folder, Duration shutdownLimit, Predicate<String> changesWhileRunning) {
-    this.folder = folder;
-    this.supervisor = new Supervisor(folder);
-    this.shutdownLimit = shutdownLimit;
-    this.changesWhileRunning = changesWhileRunning;
+  public ProcessPlatform(Path clusterDir, Duration shutdownTimeout, Predicate<String> dynamicKeys) {
+    this.clusterDir = clusterDir;
+    this.supervisor = new ProcessSupervisorClient(clusterDir);
+    this.shutdownTimeout = shutdownTimeout;
+    this.dynamicKeys = dynamicKeys;
   }
 
   /** Lists the supervisor's nodes, reading their roles and addresses from their properties. */
-  public List<NodeConfig> servers() throws IOException {
-    List<NodeConfig> servers = new ArrayList<>();
-    for (SupervisorAnswer answer : supervisor.facts()) {
-      servers.add(server(answer.server()));
+  public List<NodeConfig> listNodes() throws IOException {
+    List<NodeConfig> nodes = new ArrayList<>();
+    for (SupervisedProcessStatus status : supervisor.fetchStatuses()) {
+      nodes.add(readNodeConfig(status.nodeId()));
     }
-    return servers;
+    return nodes;
   }
 
   /** Returns the properties file used for a node's next start. */
-  public static Path properties(Path folder, int server) {
-    return folder(folder, server).properties();
+  public static Path propertiesFile(Path clusterDir, int nodeId) {
+    return nodeDir(clusterDir, nodeId).propertiesFile();
   }
 
   @Override
   public String name() {
-    return "local processes in " + folder;
+    return "local processes in " + clusterDir;
   }
 
   @Override
-  public PlatformStatus look(NodeConfig server) throws IOException {
-    SupervisorAnswer answer = answer(server.id());
-    ProcessDirectory files = folder(folder, server.id());
-    boolean started = answer.starts() > 0;
+  public PlatformStatus status(NodeConfig node) throws IOException {
+    SupervisedProcessStatus status = fetchStatus(node.id());
+    ProcessDirectory directory = nodeDir(clusterDir, node.id());
+    boolean started = status.startCount() > 0;
     // Only a running node can be updated dynamically, so all keys count for a stopped one.
-    Predicate<String> ignored = answer.alive() ? changesWhileRunning : _ -> false;
+    Predicate<String> ignoredKeys = status.alive() ? dynamicKeys : _ -> false;
     return new PlatformStatus(
-        phase(answer),
-        answer.since(),
-        answer.alive(), // Readiness is determined by the listener probe.
-        why(answer, files),
-        started ? files.revisionRunning(ignored) : "",
-        files.revisionDesired(ignored),
+        processState(status),
+        status.since(),
+        status.alive(), // Readiness is determined by the listener probe.
+        exitReason(status, directory),
+        started ? directory.runningRevision(ignoredKeys) : "",
+        directory.desiredRevision(ignoredKeys),
         List.of());
   }
 
   @Override
-  public void restart(NodeConfig server, Optional<Instant> process) throws IOException {
-    SupervisorAnswer answer = answer(server.id());
-    if (process.isEmpty() || process.get().equals(answer.since())) {
-      supervisor.restart(server.id(), shutdownLimit, answer.starts());
+  public void restart(NodeConfig node, Optional<Instant> expectedSince) throws IOException {
+    SupervisedProcessStatus status = fetchStatus(node.id());
+    if (expectedSince.isEmpty() || expectedSince.get().equals(status.since())) {
+      supervisor.restart(node.id(), shutdownTimeout, status.startCount());
     }
   }
 
   @Override
-  public List<String> lastWords(NodeConfig server, int most) {
-    return folder(folder, server.id()).lastWords(most);
+  public List<String> logTail(NodeConfig node, int maxLines) {
+    return nodeDir(clusterDir, node.id()).logTail(maxLines);
   }
 
-  private SupervisorAnswer answer(int server) throws IOException {
-    return supervisor.facts().stream()
-        .filter(each -> each.server() == server)
+  private SupervisedProcessStatus fetchStatus(int nodeId) throws IOException {
+    return supervisor.fetchStatuses().stream()
+        .filter(status -> status.nodeId() == nodeId)
         .findFirst()
-        .orElseThrow(() -> new IOException("the supervisor has no server " + server));
+        .orElseThrow(() -> new IOException("the supervisor has no server " + nodeId));
   }
 
   /**
    * Maps a crash to {@code CANNOT_START}, because the supervisor does not restart failed processes.
    */
-  private static ProcessState phase(SupervisorAnswer answer) {
-    if (answer.alive()) {
+  private static ProcessState processState(SupervisedProcessStatus status) {
+    if (status.alive()) {
       return ProcessState.RUNNING;
     }
     boolean failed =
-        answer.exitStatus().isPresent() && !ASKED_TO_END.contains(answer.exitStatus().getAsInt());
+        status.exitCode().isPresent() && !CLEAN_EXIT_CODES.contains(status.exitCode().getAsInt());
     return failed ? ProcessState.CANNOT_START : ProcessState.ABSENT;
   }
 
-  private static String why(SupervisorAnswer answer, ProcessDirectory files) {
-    if (answer.alive() || answer.exitStatus().isEmpty()) {
+  private static String exitReason(SupervisedProcessStatus status, ProcessDirectory directory) {
+    if (status.alive() || status.exitCode().isEmpty()) {
       return "";
     }
-    return "it ended with status " + answer.exitStatus().getAsInt() + ": " + files.lastError();
+    return "it ended with status " + status.exitCode().getAsInt() + ": " + directory.lastError();
   }
 
-  private NodeConfig server(int id) throws IOException {
-    Map<String, String> properties = ProcessDirectory.read(properties(folder, id));
-    Set<Role> roles = EnumSet.noneOf(Role.class);
+  private NodeConfig readNodeConfig(int id) throws IOException {
+    Map<String, String> properties =
+        ProcessDirectory.readProperties(propertiesFile(clusterDir, id));
+    Set<NodeRole> roles = EnumSet.noneOf(NodeRole.class);
     for (String role : properties.getOrDefault("process.roles", "").split(",", -1)) {
-      roles.add(Role.valueOf(role.strip().toUpperCase(Locale.ROOT)));
+      roles.add(NodeRole.valueOf(role.strip().toUpperCase(Locale.ROOT)));
     }
-    Set<String> controllers =
+    Set<String> controllerListeners =
         Set.of(properties.getOrDefault("controller.listener.names", "").split(",", -1));
-    boolean broker = roles.contains(Role.BROKER);
+    boolean broker = roles.contains(NodeRole.BROKER);
     Optional<String> address =
         Arrays.stream(
                 properties
                     .getOrDefault("advertised.listeners", properties.getOrDefault("listeners", ""))
                     .split(",", -1))
-            .filter(each -> each.contains("://"))
-            .filter(each -> controllers.contains(each.split("://", 2)[0]) != broker)
-            .map(each -> each.split("://", 2)[1])
+            .filter(listener -> listener.contains("://"))
+            .filter(listener -> controllerListeners.contains(listener.split("://", 2)[0]) != broker)
+            .map(listener -> listener.split("://", 2)[1])
             .findFirst();
     return new NodeConfig(id, roles, address);
   }
 
-  private static ProcessDirectory folder(Path cluster, int server) {
-    return new ProcessDirectory(cluster.resolve("server-" + server));
+  private static ProcessDirectory nodeDir(Path clusterDir, int nodeId) {
+    return new ProcessDirectory(clusterDir.resolve("server-" + nodeId));
   }
 }

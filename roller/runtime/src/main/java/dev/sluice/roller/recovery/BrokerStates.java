@@ -21,17 +21,19 @@ final class BrokerStates {
   private BrokerStates() {}
 
   /** Returns whether the remaining log counts are needed to detect recovery in this state. */
-  static boolean mayReplay(int state) {
+  static boolean mayBeRecovering(int state) {
     return state == STARTING;
   }
 
-  static RecoveryStatus reading(int state, int logs, int segments) throws IOException {
+  static RecoveryStatus toRecoveryStatus(int state, int remainingLogs, int remainingSegments)
+      throws IOException {
     if (state < NOT_RUNNING || state > SHUTTING_DOWN) {
       throw new IOException("expected a broker state of 0 to 7, found " + state);
     }
-    boolean replays = state == RECOVERY || (state == STARTING && (logs > 0 || segments > 0));
-    return replays
-        ? new RecoveryStatus(true, Math.max(0, logs), Math.max(0, segments))
+    boolean recovering =
+        state == RECOVERY || (state == STARTING && (remainingLogs > 0 || remainingSegments > 0));
+    return recovering
+        ? new RecoveryStatus(true, Math.max(0, remainingLogs), Math.max(0, remainingSegments))
         : RecoveryStatus.NOT_RECOVERING;
   }
 }

@@ -17,68 +17,68 @@ import java.time.Duration;
 /** Reads the log recovery status from a node's agent with {@code GET /v1/broker-state}. */
 public final class HttpAgentProbe implements RecoveryProbe {
 
-  private static final int BODY_MAX_CHARACTERS = 4_096;
+  private static final int MAX_BODY_BYTES = 4_096;
 
   private static final int OK = 200;
   private static final int NOT_FOUND = 404;
-  private static final int NOT_TOLD = -1;
+  private static final int UNKNOWN_STATE = -1;
 
   private final ObjectMapper mapper = new ObjectMapper();
   private final HttpClient http;
-  private final Where where;
-  private final Duration limit;
+  private final AddressResolver addressResolver;
+  private final Duration timeout;
 
   /** Locates a node's agent. */
   @FunctionalInterface
-  public interface Where {
+  public interface AddressResolver {
     /**
      * Returns the agent's URI, such as {@code http://kafka-1:8080}.
      *
      * @throws IOException if the address is unknown
      */
-    URI of(NodeConfig server) throws IOException;
+    URI resolve(NodeConfig node) throws IOException;
   }
 
   /**
    * Creates a probe.
    *
-   * @param limit the connect and request timeout
+   * @param timeout the connect and request timeout
    */
-  public HttpAgentProbe(Where where, Duration limit) {
-    this.where = where;
-    this.limit = limit;
-    this.http = HttpClient.newBuilder().connectTimeout(limit).build();
+  public HttpAgentProbe(AddressResolver addressResolver, Duration timeout) {
+    this.addressResolver = addressResolver;
+    this.timeout = timeout;
+    this.http = HttpClient.newBuilder().connectTimeout(timeout).build();
   }
 
   @Override
-  public RecoveryStatus look(NodeConfig server) throws IOException, InterruptedException {
-    URI uri = where.of(server).resolve("/v1/broker-state");
-    HttpResponse<String> answer =
+  public RecoveryStatus probe(NodeConfig node) throws IOException, InterruptedException {
+    URI uri = addressResolver.resolve(node).resolve("/v1/broker-state");
+    HttpResponse<String> response =
         http.send(
-            HttpRequest.newBuilder(uri).timeout(limit).build(),
-            BodyHandlers.limiting(BodyHandlers.ofString(), BODY_MAX_CHARACTERS));
-    if (answer.statusCode() == NOT_FOUND && !server.broker()) {
+            HttpRequest.newBuilder(uri).timeout(timeout).build(),
+            BodyHandlers.limiting(BodyHandlers.ofString(), MAX_BODY_BYTES));
+    if (response.statusCode() == NOT_FOUND && !node.isBroker()) {
       return RecoveryStatus.NOT_RECOVERING; // A dedicated controller has only the metadata log.
     }
-    if (answer.statusCode() != OK) {
-      throw new IOException("the agent at " + uri + " answered " + answer.statusCode());
+    if (response.statusCode() != OK) {
+      throw new IOException("the agent at " + uri + " answered " + response.statusCode());
     }
-    return read(uri, answer.body());
+    return parse(uri, response.body());
   }
 
-  private RecoveryStatus read(URI uri, String body) throws IOException {
+  private RecoveryStatus parse(URI uri, String body) throws IOException {
     try {
-      JsonNode state = mapper.readTree(body);
-      JsonNode left = state.path("recoveryState");
-      int number = state.path("brokerState").asInt(NOT_TOLD);
-      if (BrokerStates.mayReplay(number) && left.isMissingNode()) {
+      JsonNode json = mapper.readTree(body);
+      JsonNode recoveryState = json.path("recoveryState");
+      int brokerState = json.path("brokerState").asInt(UNKNOWN_STATE);
+      if (BrokerStates.mayBeRecovering(brokerState) && recoveryState.isMissingNode()) {
         throw new IOException(
             "the agent at " + uri + " says that it starts, and not whether it replays its logs");
       }
-      return BrokerStates.reading(
-          number,
-          left.path("remainingLogsToRecover").asInt(),
-          left.path("remainingSegmentsToRecover").asInt());
+      return BrokerStates.toRecoveryStatus(
+          brokerState,
+          recoveryState.path("remainingLogsToRecover").asInt(),
+          recoveryState.path("remainingSegmentsToRecover").asInt());
     } catch (JsonProcessingException e) {
       throw new IOException("the agent at " + uri + " answered no JSON", e);
     }

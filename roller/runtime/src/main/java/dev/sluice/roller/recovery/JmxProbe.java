@@ -28,37 +28,38 @@ import javax.management.remote.JMXServiceURL;
 public final class JmxProbe implements RecoveryProbe {
 
   private static final String BROKER_STATE = "kafka.server:type=KafkaServer,name=BrokerState";
-  private static final String LOGS = "kafka.log:type=LogManager,name=remainingLogsToRecover,*";
-  private static final String SEGMENTS =
+  private static final String REMAINING_LOGS =
+      "kafka.log:type=LogManager,name=remainingLogsToRecover,*";
+  private static final String REMAINING_SEGMENTS =
       "kafka.log:type=LogManager,name=remainingSegmentsToRecover,*";
 
-  private final Map<Integer, FutureTask<RecoveryStatus>> asked = new ConcurrentHashMap<>();
-  private final Where where;
-  private final Duration limit;
+  private final Map<Integer, FutureTask<RecoveryStatus>> inFlight = new ConcurrentHashMap<>();
+  private final AddressResolver addressResolver;
+  private final Duration timeout;
 
   /** Locates a node's JMX endpoint. */
   @FunctionalInterface
-  public interface Where {
+  public interface AddressResolver {
     /** Returns the URL, such as {@code service:jmx:rmi:///jndi/rmi://kafka-1:9999/jmxrmi}. */
-    JMXServiceURL of(NodeConfig server) throws IOException;
+    JMXServiceURL resolve(NodeConfig node) throws IOException;
   }
 
-  public JmxProbe(Where where, Duration limit) {
-    this.where = where;
-    this.limit = limit;
+  public JmxProbe(AddressResolver addressResolver, Duration timeout) {
+    this.addressResolver = addressResolver;
+    this.timeout = timeout;
   }
 
   @Override
-  public RecoveryStatus look(NodeConfig server) throws IOException, InterruptedException {
-    FutureTask<RecoveryStatus> task = new FutureTask<>(() -> askOnce(server));
-    if (asked.putIfAbsent(server.id(), task) != null) {
+  public RecoveryStatus probe(NodeConfig node) throws IOException, InterruptedException {
+    FutureTask<RecoveryStatus> task = new FutureTask<>(() -> queryAndRelease(node));
+    if (inFlight.putIfAbsent(node.id(), task) != null) {
       throw new IOException("JMX has not yet answered what it was asked before");
     }
-    Thread.ofPlatform().daemon().name("jmx-probe-" + server.id()).start(task);
+    Thread.ofPlatform().daemon().name("jmx-probe-" + node.id()).start(task);
     try {
-      return task.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+      return task.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
-      throw new IOException("JMX did not answer within " + limit, e);
+      throw new IOException("JMX did not answer within " + timeout, e);
     } catch (ExecutionException e) {
       throw new IOException("JMX: " + e.getCause(), e);
     }
@@ -68,24 +69,27 @@ public final class JmxProbe implements RecoveryProbe {
    * Clears the in-flight entry before the result is published, so that the caller can probe again
    * immediately.
    */
-  private RecoveryStatus askOnce(NodeConfig server) throws IOException, JMException {
+  private RecoveryStatus queryAndRelease(NodeConfig node) throws IOException, JMException {
     try {
-      return ask(server);
+      return query(node);
     } finally {
-      asked.remove(server.id());
+      inFlight.remove(node.id());
     }
   }
 
   /** Queries the node. JNDI is acceptable here because the operator configures the URL. */
   @SuppressWarnings("BanJNDI")
-  private RecoveryStatus ask(NodeConfig server) throws IOException, JMException {
-    try (JMXConnector connector = JMXConnectorFactory.connect(where.of(server))) {
-      MBeanServerConnection beans = connector.getMBeanServerConnection();
+  private RecoveryStatus query(NodeConfig node) throws IOException, JMException {
+    try (JMXConnector connector = JMXConnectorFactory.connect(addressResolver.resolve(node))) {
+      MBeanServerConnection connection = connector.getMBeanServerConnection();
       try {
-        int state = number(beans, new ObjectName(BROKER_STATE));
-        return BrokerStates.reading(state, sum(beans, LOGS), sum(beans, SEGMENTS));
+        int state = readGauge(connection, new ObjectName(BROKER_STATE));
+        return BrokerStates.toRecoveryStatus(
+            state,
+            sumGauges(connection, REMAINING_LOGS),
+            sumGauges(connection, REMAINING_SEGMENTS));
       } catch (InstanceNotFoundException e) {
-        if (!server.broker()) {
+        if (!node.isBroker()) {
           // A dedicated controller has only the metadata log.
           return RecoveryStatus.NOT_RECOVERING;
         }
@@ -94,17 +98,17 @@ public final class JmxProbe implements RecoveryProbe {
     }
   }
 
-  private static int sum(MBeanServerConnection beans, String pattern)
+  private static int sumGauges(MBeanServerConnection connection, String pattern)
       throws IOException, JMException {
     int sum = 0;
-    for (ObjectName name : beans.queryNames(new ObjectName(pattern), null)) {
-      sum += number(beans, name);
+    for (ObjectName name : connection.queryNames(new ObjectName(pattern), null)) {
+      sum += readGauge(connection, name);
     }
     return sum;
   }
 
-  private static int number(MBeanServerConnection beans, ObjectName name)
+  private static int readGauge(MBeanServerConnection connection, ObjectName name)
       throws IOException, JMException {
-    return ((Number) beans.getAttribute(name, "Value")).intValue();
+    return ((Number) connection.getAttribute(name, "Value")).intValue();
   }
 }

@@ -3,10 +3,10 @@ package dev.sluice.roller.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.RollDecision;
-import dev.sluice.planner.RollHistory;
-import dev.sluice.planner.RollPolicy;
-import dev.sluice.planner.snapshot.Role;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.RecoveryProbe;
 import dev.sluice.roller.RollRequest;
@@ -27,17 +27,19 @@ import org.junit.jupiter.api.Test;
 /** Checks what the planner decides from an observation of a cluster that withholds information. */
 class ClusterObserverTest {
 
-  private static final String TOPIC = GeneratedBroker.topic(1);
+  private static final String TOPIC = SyntheticClusterServer.topicName(1);
 
   /** Hosts no replica, so only incomplete visibility can block its restart. */
-  private static final int BROKER_ID = Math.floorMod(TOPIC.hashCode() + 3, GeneratedBroker.BROKERS);
+  private static final int BROKER_ID =
+      Math.floorMod(TOPIC.hashCode() + 3, SyntheticClusterServer.BROKER_COUNT);
 
-  private final GeneratedBroker broker;
+  private final SyntheticClusterServer broker;
   private final List<NodeConfig> nodes =
-      new ArrayList<>(List.of(new NodeConfig(BROKER_ID, Set.of(Role.BROKER), Optional.empty())));
+      new ArrayList<>(
+          List.of(new NodeConfig(BROKER_ID, Set.of(NodeRole.BROKER), Optional.empty())));
 
   ClusterObserverTest() throws IOException {
-    broker = new GeneratedBroker(2, 1);
+    broker = new SyntheticClusterServer(2, 1);
   }
 
   @AfterEach
@@ -48,17 +50,19 @@ class ClusterObserverTest {
   @Test
   void shouldRestartBrokerOfKafka39() throws Exception {
     broker.kafka39 = true;
-    assertThat(plan()).isInstanceOf(RollDecision.Act.class);
+    assertThat(decide()).isInstanceOf(RollDecision.Execute.class);
   }
 
   @Test
   void shouldRestartDedicatedControllerWithoutControllerAccess() throws Exception {
     nodes.add(
-        new NodeConfig(GeneratedBroker.CONTROLLER_ID, Set.of(Role.CONTROLLER), Optional.empty()));
-    assertThat(plan())
+        new NodeConfig(
+            SyntheticClusterServer.CONTROLLER_ID, Set.of(NodeRole.CONTROLLER), Optional.empty()));
+    assertThat(decide())
         .isInstanceOfSatisfying(
-            RollDecision.Act.class,
-            act -> assertThat(act.targets()).containsOnlyKeys(GeneratedBroker.CONTROLLER_ID));
+            RollDecision.Execute.class,
+            batch ->
+                assertThat(batch.targets()).containsOnlyKeys(SyntheticClusterServer.CONTROLLER_ID));
   }
 
   @Test
@@ -66,9 +70,11 @@ class ClusterObserverTest {
     broker.kafka39 = true;
     nodes.add(
         new NodeConfig(
-            GeneratedBroker.CONTROLLER_ID, Set.of(Role.BROKER, Role.CONTROLLER), Optional.empty()));
-    var combined = plan().servers().getLast();
-    assertThat(combined.broker()).isTrue();
+            SyntheticClusterServer.CONTROLLER_ID,
+            Set.of(NodeRole.BROKER, NodeRole.CONTROLLER),
+            Optional.empty()));
+    var combined = decide().nodes().getLast();
+    assertThat(combined.isBroker()).isTrue();
     assertThat(combined.fenced()).isTrue();
   }
 
@@ -76,64 +82,64 @@ class ClusterObserverTest {
   void shouldHaltWhenOnlyLogDirectoriesRevealTopic() throws Exception {
     broker.errors.put(ApiKeys.LIST_CONFIG_RESOURCES, Errors.CLUSTER_AUTHORIZATION_FAILED);
     broker.hiddenTopics.add(TOPIC);
-    assertThat(plan().sentence()).startsWith("halt").contains("Describe on Topic " + TOPIC);
+    assertThat(decide().message()).startsWith("halt").contains("Describe on Topic " + TOPIC);
   }
 
   @Test
   void shouldHaltWhenTopicConfigIsDenied() throws Exception {
     broker.hiddenConfigs.add(TOPIC);
-    assertThat(plan().sentence()).startsWith("halt").contains("DescribeConfigs on Topic " + TOPIC);
+    assertThat(decide().message()).startsWith("halt").contains("DescribeConfigs on Topic " + TOPIC);
   }
 
   @Test
   void shouldHaltWhenLogDirectoriesAreDenied() throws Exception {
     broker.kafka39 = true;
     broker.errors.put(ApiKeys.DESCRIBE_LOG_DIRS, Errors.CLUSTER_AUTHORIZATION_FAILED);
-    assertThat(plan().sentence()).startsWith("halt").contains("Describe on Cluster");
+    assertThat(decide().message()).startsWith("halt").contains("Describe on Cluster");
   }
 
   @Test
   void shouldHaltWhenQuorumIsDenied() throws Exception {
     broker.errors.put(ApiKeys.DESCRIBE_QUORUM, Errors.CLUSTER_AUTHORIZATION_FAILED);
-    assertThat(plan().sentence()).startsWith("halt").contains("Describe on Cluster");
+    assertThat(decide().message()).startsWith("halt").contains("Describe on Cluster");
   }
 
   @Test
   void shouldWaitWhenBrokerCannotListItsReplicas() throws Exception {
     broker.kafka39 = true;
     broker.errors.put(ApiKeys.DESCRIBE_LOG_DIRS, Errors.UNKNOWN_SERVER_ERROR);
-    assertThat(plan().sentence()).startsWith("hold").contains("DescribeLogDirs failed");
+    assertThat(decide().message()).startsWith("hold").contains("DescribeLogDirs failed");
   }
 
   @Test
   void shouldWaitForTopicThatIsBeingCreated() throws Exception {
     broker.unpropagatedTopics.add(TOPIC);
-    assertThat(plan().sentence()).startsWith("hold").contains(TOPIC);
+    assertThat(decide().message()).startsWith("hold").contains(TOPIC);
   }
 
   @Test
   void shouldIgnoreTopicThatWasDeleted() throws Exception {
     broker.kafka39 = true;
-    broker.vanish(TOPIC);
-    assertThat(plan()).isInstanceOf(RollDecision.Act.class);
+    broker.deleteAfterListing(TOPIC);
+    assertThat(decide()).isInstanceOf(RollDecision.Execute.class);
   }
 
-  private RollDecision plan() throws InterruptedException {
+  private RollDecision decide() throws InterruptedException {
     var request = new RollRequest(Instant.now(), Optional.of("test"), Set.of());
-    try (var kafka = AdminClients.open(broker.address(), Optional.empty(), Map.of())) {
-      var parts =
-          new ClusterObserver.Parts(
+    try (var adminClients = AdminClients.open(broker.address(), Optional.empty(), Map.of())) {
+      var context =
+          new ClusterObserver.Context(
               "generated",
-              kafka,
-              new FirstLookTest.Running(),
+              adminClients,
+              new ClusterObserverDiscoveryTest.AlwaysRunningPlatform(),
               RecoveryProbe.NONE,
               DesiredConfigSource.NONE,
               nodes,
               Optional.of(request),
               Duration.ofSeconds(20));
-      try (var observer = new ClusterObserver(parts, Clock.systemUTC())) {
-        return Planner.next(
-            observer.look(RollHistory.EMPTY, RollPolicy.DEFAULT).view(),
+      try (var observer = new ClusterObserver(context, Clock.systemUTC())) {
+        return Planner.decide(
+            observer.observe(RollHistory.EMPTY, RollPolicy.DEFAULT).snapshot(),
             RollHistory.EMPTY,
             RollPolicy.DEFAULT);
       }

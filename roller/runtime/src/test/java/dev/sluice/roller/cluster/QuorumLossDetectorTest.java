@@ -2,16 +2,16 @@ package dev.sluice.roller.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Observed.Known;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
-import dev.sluice.planner.snapshot.Role;
 import dev.sluice.roller.NodeConfig;
-import dev.sluice.roller.cluster.ApiVersionsProbe.Answer;
-import dev.sluice.roller.cluster.ApiVersionsProbe.Word;
+import dev.sluice.roller.cluster.ApiVersionsProbe.ClusterInfo;
+import dev.sluice.roller.cluster.ApiVersionsProbe.Result;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -25,40 +25,43 @@ import org.junit.jupiter.api.Test;
 @DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
 class QuorumLossDetectorTest {
 
-  private static final Instant ASKED = Instant.parse("2026-01-01T00:00:00Z");
-  private static final Instant LATER = ASKED.plus(QuorumLossDetector.COUNTS_AFTER);
-  private static final Observed<QuorumStatus> SILENCE = Observed.missing("no answer within 10s");
+  private static final Instant PROBED_AT = Instant.parse("2026-01-01T00:00:00Z");
+  private static final Instant AFTER_GRACE_PERIOD =
+      PROBED_AT.plus(QuorumLossDetector.ELECTION_GRACE_PERIOD);
+  private static final Observed<QuorumStatus> TIMED_OUT = Observed.missing("no answer within 10s");
 
-  private final QuorumLossDetector leaderless = new QuorumLossDetector();
+  private final QuorumLossDetector detector = new QuorumLossDetector();
 
   private static NodeProbeResults controller(
-      int id, ProcessState phase, Observed<PortProbe.Seen> port) {
+      int id, ProcessState state, Observed<NodeListenerProbe.Result> listener) {
     return new NodeProbeResults(
-        new NodeConfig(id, Set.of(Role.CONTROLLER), Optional.empty()),
+        new NodeConfig(id, Set.of(NodeRole.CONTROLLER), Optional.empty()),
         Observed.known(
-            new PlatformStatus(phase, Instant.EPOCH, true, "", "", "", List.of()), ASKED),
+            new PlatformStatus(state, Instant.EPOCH, true, "", "", "", List.of()), PROBED_AT),
         Observed.missing("nobody asks"),
-        port);
+        listener);
   }
 
-  private static NodeProbeResults knowing(int id, int active) {
+  private static NodeProbeResults withLeader(int id, int leaderId) {
     return controller(
         id,
         ProcessState.RUNNING,
         Observed.known(
-            new PortProbe.Seen(
-                new Answer.Given(Optional.of(new Word("ours", OptionalInt.of(active)))),
+            new NodeListenerProbe.Result(
+                new Result.Responded(
+                    Optional.of(new ClusterInfo("ours", OptionalInt.of(leaderId)))),
                 Observed.missing("nobody compares it")),
-            ASKED));
+            PROBED_AT));
   }
 
-  private static NodeProbeResults silent(int id) {
+  private static NodeProbeResults unresponsive(int id) {
     return controller(
         id,
         ProcessState.RUNNING,
         Observed.known(
-            new PortProbe.Seen(new Answer.Silence(), Observed.missing("it does not answer")),
-            ASKED));
+            new NodeListenerProbe.Result(
+                new Result.TimedOut(), Observed.missing("it does not answer")),
+            PROBED_AT));
   }
 
   private static NodeProbeResults stopped(int id) {
@@ -66,10 +69,10 @@ class QuorumLossDetectorTest {
   }
 
   @Test
-  void a_quorum_is_leaderless_when_every_controller_that_runs_says_so() {
-    var servers = List.of(knowing(1, -1), knowing(2, -1), stopped(3));
+  void shouldReportLeaderlessWhenAllRunningControllersAgree() {
+    var nodes = List.of(withLeader(1, -1), withLeader(2, -1), stopped(3));
 
-    assertThat(leaderless.judge(SILENCE, servers, LATER))
+    assertThat(detector.evaluate(TIMED_OUT, nodes, AFTER_GRACE_PERIOD))
         .isInstanceOfSatisfying(
             Known.class,
             known ->
@@ -81,69 +84,69 @@ class QuorumLossDetectorTest {
                     List.of(voter(1), voter(2), voter(3)),
                     List.of(),
                     Duration.ofSeconds(2)),
-                ASKED));
+                PROBED_AT));
   }
 
   private static Replica voter(int id) {
-    return new Replica(id, QuorumStatus.ANY_DIRECTORY, QuorumStatus.NEVER);
+    return new Replica(id, QuorumStatus.NO_DIRECTORY_ID, QuorumStatus.UNKNOWN_TIMESTAMP);
   }
 
   @Test
-  void an_election_is_not_the_end_of_a_quorum() {
-    var servers = List.of(knowing(1, -1), knowing(2, -1), knowing(3, -1));
+  void shouldReportUnknownDuringElectionGracePeriod() {
+    var nodes = List.of(withLeader(1, -1), withLeader(2, -1), withLeader(3, -1));
 
-    assertThat(leaderless.judge(SILENCE, servers, LATER.minusMillis(1)))
+    assertThat(detector.evaluate(TIMED_OUT, nodes, AFTER_GRACE_PERIOD.minusMillis(1)))
         .isEqualTo(
             Observed.missing("no controller knows of an active one, which may be an election"));
   }
 
   @Test
-  void one_silent_controller_may_know_of_a_leader() {
-    var servers = List.of(knowing(1, -1), knowing(2, -1), silent(3));
+  void shouldReportUnknownWhenControllerIsUnresponsive() {
+    var nodes = List.of(withLeader(1, -1), withLeader(2, -1), unresponsive(3));
 
-    assertThat(leaderless.judge(SILENCE, servers, LATER)).isEqualTo(SILENCE);
+    assertThat(detector.evaluate(TIMED_OUT, nodes, AFTER_GRACE_PERIOD)).isEqualTo(TIMED_OUT);
   }
 
   @Test
-  void one_controller_that_knows_of_a_leader_is_enough_to_doubt() {
-    var servers = List.of(knowing(1, -1), knowing(2, 3), stopped(3));
+  void shouldReportUnknownWhenOneControllerKnowsLeader() {
+    var nodes = List.of(withLeader(1, -1), withLeader(2, 3), stopped(3));
 
-    assertThat(leaderless.judge(SILENCE, servers, LATER)).isEqualTo(SILENCE);
+    assertThat(detector.evaluate(TIMED_OUT, nodes, AFTER_GRACE_PERIOD)).isEqualTo(TIMED_OUT);
   }
 
   @Test
-  void a_combined_server_that_was_asked_as_a_broker_has_not_been_asked() {
+  void shouldReportUnknownWhenCombinedNodeWasProbedAsBroker() {
     var broker =
         controller(
             2,
             ProcessState.RUNNING,
             Observed.known(
-                new PortProbe.Seen(
-                    new Answer.Given(Optional.of(new Word("ours", OptionalInt.empty()))),
+                new NodeListenerProbe.Result(
+                    new Result.Responded(Optional.of(new ClusterInfo("ours", OptionalInt.empty()))),
                     Observed.missing("nobody compares it")),
-                ASKED));
+                PROBED_AT));
 
-    assertThat(leaderless.judge(SILENCE, List.of(knowing(1, -1), broker), LATER))
-        .isEqualTo(SILENCE);
+    assertThat(detector.evaluate(TIMED_OUT, List.of(withLeader(1, -1), broker), AFTER_GRACE_PERIOD))
+        .isEqualTo(TIMED_OUT);
   }
 
   @Test
-  void controllers_of_which_none_runs_say_nothing() {
-    assertThat(leaderless.judge(SILENCE, List.of(stopped(1), stopped(2)), LATER))
-        .isEqualTo(SILENCE);
+  void shouldReportUnknownWhenAllControllersAreDown() {
+    assertThat(detector.evaluate(TIMED_OUT, List.of(stopped(1), stopped(2)), AFTER_GRACE_PERIOD))
+        .isEqualTo(TIMED_OUT);
   }
 
   @Test
-  void the_voters_are_those_that_were_described_last() {
-    var described =
+  void shouldUseLastKnownVoters() {
+    var quorum =
         Observed.known(
             new QuorumStatus(
                 OptionalInt.of(1), List.of(voter(1)), List.of(), Duration.ofSeconds(2)),
-            ASKED);
-    var servers = List.of(knowing(1, -1), knowing(2, -1));
+            PROBED_AT);
+    var nodes = List.of(withLeader(1, -1), withLeader(2, -1));
 
-    assertThat(leaderless.judge(described, servers, ASKED)).isEqualTo(described);
-    assertThat(leaderless.judge(SILENCE, servers, LATER))
+    assertThat(detector.evaluate(quorum, nodes, PROBED_AT)).isEqualTo(quorum);
+    assertThat(detector.evaluate(TIMED_OUT, nodes, AFTER_GRACE_PERIOD))
         .isInstanceOfSatisfying(
             Known.class,
             known -> assertThat(((QuorumStatus) known.value()).voters()).containsExactly(voter(1)));

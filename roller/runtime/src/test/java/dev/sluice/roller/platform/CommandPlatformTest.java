@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.ProcessState;
-import dev.sluice.planner.snapshot.Role;
 import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.platform.CommandPlatform.Commands;
 import java.io.IOException;
@@ -26,28 +26,29 @@ import org.junit.jupiter.api.io.TempDir;
 @DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
 class CommandPlatformTest {
 
-  private static final NodeConfig SERVER = new NodeConfig(3, Set.of(Role.BROKER), Optional.empty());
+  private static final NodeConfig NODE =
+      new NodeConfig(3, Set.of(NodeRole.BROKER), Optional.empty());
 
-  @TempDir private Path folder;
+  @TempDir private Path dir;
 
   /** Generous, because starting a shell can be slow on a busy machine. */
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private static CommandPlatform platform(
       String restart, String status, Optional<String> revision) {
-    return platform(restart, status, revision, PATIENCE);
+    return platform(restart, status, revision, TIMEOUT);
   }
 
   private static CommandPlatform platform(
-      String restart, String status, Optional<String> revision, Duration lookLimit) {
+      String restart, String status, Optional<String> revision, Duration statusTimeout) {
     return new CommandPlatform(
         new Commands(
             shell(restart),
             shell(status),
             revision.map(CommandPlatformTest::shell),
             Optional.of(shell("echo one; echo two; echo three")),
-            lookLimit,
-            PATIENCE),
+            statusTimeout,
+            TIMEOUT),
         new TreeMap<>(Map.of(3, Map.of("host", "kafka 3"))));
   }
 
@@ -56,22 +57,22 @@ class CommandPlatformTest {
   }
 
   @Test
-  void a_running_server_is_told_with_its_start_and_its_revisions() throws Exception {
-    var reading =
+  void shouldReportStartTimeAndRevisionsOfRunningNode() throws Exception {
+    var status =
         platform(
                 "true",
                 "echo state=running; echo since=1700000000; echo anything else",
                 Optional.of("echo running=a; echo desired=b"))
-            .look(SERVER);
+            .status(NODE);
 
-    assertThat(reading.phase()).isEqualTo(ProcessState.RUNNING);
-    assertThat(reading.since()).isEqualTo(Instant.ofEpochSecond(1_700_000_000));
-    assertThat(reading.revisionRunning()).isEqualTo("a");
-    assertThat(reading.revisionDesired()).isEqualTo("b");
+    assertThat(status.processState()).isEqualTo(ProcessState.RUNNING);
+    assertThat(status.since()).isEqualTo(Instant.ofEpochSecond(1_700_000_000));
+    assertThat(status.runningRevision()).isEqualTo("a");
+    assertThat(status.desiredRevision()).isEqualTo("b");
   }
 
   @Test
-  void what_systemctl_prints_is_understood() throws IOException {
+  void shouldParseSystemctlOutput() throws IOException {
     var active =
         CommandStatus.parse(
             "ActiveState=active\nExecMainStartTimestamp=@1700000000\nResult=success");
@@ -79,48 +80,50 @@ class CommandPlatformTest {
         CommandStatus.parse(
             "ActiveState=activating\nSubState=auto-restart\nExecMainExitTimestamp=@1700000009\nResult=exit-code");
 
-    assertThat(active.phase()).isEqualTo(ProcessState.RUNNING);
-    assertThat(crashing.phase()).isEqualTo(ProcessState.CANNOT_START);
-    assertThat(crashing.why()).isEqualTo("exit-code");
+    assertThat(active.processState()).isEqualTo(ProcessState.RUNNING);
+    assertThat(crashing.processState()).isEqualTo(ProcessState.CANNOT_START);
+    assertThat(crashing.reason()).isEqualTo("exit-code");
     assertThat(crashing.since()).isEqualTo(Instant.ofEpochSecond(1_700_000_009));
   }
 
   @Test
-  void what_cannot_be_told_is_not_guessed() {
-    assertThatThrownBy(() -> platform("true", "echo state=running", Optional.empty()).look(SERVER))
+  void shouldFailOnIncompleteOutput() {
+    assertThatThrownBy(() -> platform("true", "echo state=running", Optional.empty()).status(NODE))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("when the process started");
-    assertThatThrownBy(() -> platform("true", "echo what; exit 4", Optional.empty()).look(SERVER))
+    assertThatThrownBy(() -> platform("true", "echo what; exit 4", Optional.empty()).status(NODE))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("ended with status 4");
     assertThatThrownBy(
             () ->
-                platform("true", "echo state=stopped", Optional.of("echo running=a")).look(SERVER))
+                platform("true", "echo state=stopped", Optional.of("echo running=a")).status(NODE))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("desired=...");
   }
 
   @Test
-  void a_command_that_hangs_is_killed_with_all_that_it_started() throws Exception {
-    var started = folder.resolve("started");
-    var script = "sleep 600 & echo $! > %s; sleep 600".formatted(started);
-    for (var limit = Duration.ofSeconds(1); !isWhole(started); limit = limit.multipliedBy(2)) {
+  void shouldKillCommandAndDescendantsOnTimeout() throws Exception {
+    var pidFile = dir.resolve("started");
+    var script = "sleep 600 & echo $! > %s; sleep 600".formatted(pidFile);
+    for (var timeout = Duration.ofSeconds(1);
+        !hasCompleteLine(pidFile);
+        timeout = timeout.multipliedBy(2)) {
       // Retry with a longer timeout if the script was killed before it wrote the PID.
-      var hangs = platform("true", script, Optional.empty(), limit);
-      assertThatThrownBy(() -> hangs.look(SERVER))
+      var platform = platform("true", script, Optional.empty(), timeout);
+      assertThatThrownBy(() -> platform.status(NODE))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("did not end within");
     }
-    long pid = Long.parseLong(Files.readString(started).strip());
-    await().atMost(PATIENCE).until(() -> !runs(pid));
+    long pid = Long.parseLong(Files.readString(pidFile).strip());
+    await().atMost(TIMEOUT).until(() -> !isRunning(pid));
   }
 
-  private static boolean isWhole(Path line) throws IOException {
-    return Files.exists(line) && Files.readString(line).endsWith("\n");
+  private static boolean hasCompleteLine(Path file) throws IOException {
+    return Files.exists(file) && Files.readString(file).endsWith("\n");
   }
 
   /** Treats a zombie process as not running. */
-  private static boolean runs(long pid) {
+  private static boolean isRunning(long pid) {
     try {
       return !Files.readString(Path.of("/proc", Long.toString(pid), "stat")).contains(") Z ");
     } catch (IOException _) {
@@ -129,77 +132,81 @@ class CommandPlatformTest {
   }
 
   @Test
-  void a_restart_is_given_its_places_and_no_shell_reads_them() throws Exception {
-    var out = folder.resolve("out");
+  void shouldExpandPlaceholdersWithoutWordSplitting() throws Exception {
+    var out = dir.resolve("out");
     var platform =
         platform(
             "echo \"$1 $2\" >> " + out,
             "echo state=running; echo since=2026-01-01T00:00:00Z",
             Optional.empty());
 
-    platform.restart(SERVER, Optional.of(Instant.parse("2026-01-01T00:00:00Z")));
+    platform.restart(NODE, Optional.of(Instant.parse("2026-01-01T00:00:00Z")));
     assertThat(Files.readAllLines(out)).containsExactly("3 kafka 3");
   }
 
   @Test
-  void a_server_that_was_restarted_since_is_not_restarted_again() throws Exception {
-    var out = folder.resolve("out");
+  void shouldSkipRestartWhenAlreadyRestarted() throws Exception {
+    var out = dir.resolve("out");
     var platform =
         platform("touch " + out, "echo state=running; echo since=1700000001", Optional.empty());
 
-    platform.restart(SERVER, Optional.of(Instant.ofEpochSecond(1_700_000_000)));
+    platform.restart(NODE, Optional.of(Instant.ofEpochSecond(1_700_000_000)));
     assertThat(out).doesNotExist();
   }
 
   @Test
-  void a_restart_that_is_under_way_is_not_asked_for_again_and_not_taken_for_nothing()
-      throws Exception {
-    var begun = folder.resolve("begun");
-    var may = folder.resolve("may");
+  void shouldFailRestartAndStatusWhileRestartIsInProgress() throws Exception {
+    var startedFile = dir.resolve("begun");
+    var releaseFile = dir.resolve("may");
     var platform =
         platform(
-            "echo x >> " + begun + "; while [ ! -e " + may + " ]; do sleep 0.05; done",
+            "echo x >> "
+                + startedFile
+                + "; while [ ! -e "
+                + releaseFile
+                + " ]; do sleep 0.05; done",
             "echo state=running; echo since=1700000000",
             Optional.empty());
-    var process = Optional.of(Instant.ofEpochSecond(1_700_000_000));
-    var first = Thread.ofVirtual().start(() -> restart(platform, process));
-    await().atMost(PATIENCE).until(() -> Files.exists(begun));
+    var startedAt = Optional.of(Instant.ofEpochSecond(1_700_000_000));
+    var first = Thread.ofVirtual().start(() -> restart(platform, startedAt));
+    await().atMost(TIMEOUT).until(() -> Files.exists(startedFile));
 
-    assertThatThrownBy(() -> platform.restart(SERVER, process))
+    assertThatThrownBy(() -> platform.restart(NODE, startedAt))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("the command that restarts it runs since");
-    assertThatThrownBy(() -> platform.look(SERVER))
+    assertThatThrownBy(() -> platform.status(NODE))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("the command that restarts it runs since");
 
-    Files.createFile(may);
+    Files.createFile(releaseFile);
     first.join();
-    assertThat(platform.look(SERVER).running()).isTrue();
-    assertThat(Files.readAllLines(begun)).hasSize(1);
+    assertThat(platform.status(NODE).isRunning()).isTrue();
+    assertThat(Files.readAllLines(startedFile)).hasSize(1);
   }
 
-  private static void restart(CommandPlatform platform, Optional<Instant> process) {
+  private static void restart(CommandPlatform platform, Optional<Instant> startedAt) {
     try {
-      platform.restart(SERVER, process);
+      platform.restart(NODE, startedAt);
     } catch (IOException | InterruptedException e) {
       throw new IllegalStateException(e);
     }
   }
 
   @Test
-  void two_servers_that_share_a_command_are_named_with_it() {
-    var own = new CommandTemplate(List.of("ssh", "{host}", "systemctl", "restart", "kafka"));
+  void shouldReportNodesThatShareCommand() {
+    var perNode = new CommandTemplate(List.of("ssh", "{host}", "systemctl", "restart", "kafka"));
     var shared = new CommandTemplate(List.of("systemctl", "restart", "kafka"));
-    var servers = List.of(SERVER, new NodeConfig(4, Set.of(Role.CONTROLLER), Optional.empty()));
-    var values = Map.of(3, Map.of("host", "a"), 4, Map.of("host", "b"));
+    var nodes = List.of(NODE, new NodeConfig(4, Set.of(NodeRole.CONTROLLER), Optional.empty()));
+    var variables = Map.of(3, Map.of("host", "a"), 4, Map.of("host", "b"));
 
-    assertThat(CommandPlatform.shared(commands(own, own), servers, values)).isEmpty();
-    assertThat(CommandPlatform.shared(commands(shared, own), servers, values))
+    assertThat(CommandPlatform.findSharedCommand(commands(perNode, perNode), nodes, variables))
+        .isEmpty();
+    assertThat(CommandPlatform.findSharedCommand(commands(shared, perNode), nodes, variables))
         .contains("servers 3 and 4 share the command 'systemctl restart kafka'");
     assertThat(
-            CommandPlatform.shared(
-                commands(own, own),
-                servers,
+            CommandPlatform.findSharedCommand(
+                commands(perNode, perNode),
+                nodes,
                 Map.of(3, Map.of("host", "a"), 4, Map.of("host", "a"))))
         .contains("servers 3 and 4 share the command 'ssh a systemctl restart kafka'");
   }
@@ -215,27 +222,28 @@ class CommandPlatformTest {
   }
 
   @Test
-  void a_restart_may_leave_a_server_behind_that_keeps_its_output_open() throws Exception {
-    var mark = folder.resolve("mark");
-    var platform = platform("(sleep 2; touch " + mark + ") & exit 0", "true", Optional.empty());
+  void shouldAllowBackgroundProcessToOutliveRestartCommand() throws Exception {
+    var markerFile = dir.resolve("mark");
+    var platform =
+        platform("(sleep 2; touch " + markerFile + ") & exit 0", "true", Optional.empty());
 
-    platform.restart(SERVER, Optional.empty());
-    await().atMost(PATIENCE).untilAsserted(() -> assertThat(mark).exists());
+    platform.restart(NODE, Optional.empty());
+    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(markerFile).exists());
   }
 
   @Test
-  void a_restart_that_fails_says_so() {
+  void shouldReportExitCodeAndOutputWhenRestartFails() {
     assertThatThrownBy(
             () ->
                 platform("echo no such unit >&2; exit 5", "true", Optional.empty())
-                    .restart(SERVER, Optional.empty()))
+                    .restart(NODE, Optional.empty()))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("status 5")
         .hasMessageContaining("no such unit");
   }
 
   @Test
-  void a_place_without_a_value_is_named() {
+  void shouldReportUndefinedPlaceholder() {
     var platform =
         new CommandPlatform(
             new Commands(
@@ -247,14 +255,14 @@ class CommandPlatformTest {
                 Duration.ofSeconds(1)),
             new TreeMap<>());
 
-    assertThatThrownBy(() -> platform.look(SERVER))
+    assertThatThrownBy(() -> platform.status(NODE))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("{rack} for server 3");
   }
 
   @Test
-  void the_last_words_are_the_last() {
-    assertThat(platform("true", "true", Optional.empty()).lastWords(SERVER, 2))
+  void shouldReturnLastLogLines() {
+    assertThat(platform("true", "true", Optional.empty()).logTail(NODE, 2))
         .containsExactly("two", "three");
   }
 }

@@ -1,4 +1,7 @@
-/** Breaks every rule of a pure module, so that {@code FencesTest} can see the fences hold. */
+/**
+ * Breaks every rule of a pure module, so that {@code ArchitectureRulesTest} can see the fences
+ * hold.
+ */
 @NullMarked
 package dev.sluice.lifecycle.offender;
 

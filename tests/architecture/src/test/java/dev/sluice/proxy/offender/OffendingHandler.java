@@ -1,6 +1,6 @@
 package dev.sluice.proxy.offender;
 
-import dev.sluice.localcluster.EmbeddedCluster;
+import dev.sluice.localcluster.LocalCluster;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -14,6 +14,6 @@ final class OffendingHandler {
 
   static Class<?> block(CompletableFuture<Integer> future) {
     last = COUNT.addAndGet(future.join() + last);
-    return EmbeddedCluster.class;
+    return LocalCluster.class;
   }
 }

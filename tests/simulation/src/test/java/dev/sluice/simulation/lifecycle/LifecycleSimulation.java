@@ -5,19 +5,19 @@ import dev.sluice.lifecycle.FailurePolicy.Retry;
 import dev.sluice.lifecycle.FailurePolicy.Serve;
 import dev.sluice.lifecycle.LifecycleEvent.BarrierOpened;
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
-import dev.sluice.lifecycle.LifecycleEvent.DrainAsked;
-import dev.sluice.lifecycle.LifecycleEvent.RetryAsked;
-import dev.sluice.lifecycle.LifecycleEvent.ShutdownAsked;
+import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
+import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
+import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
 import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.StartupBarrier;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
-import dev.sluice.lifecycle.VirtualClusterState.Change;
-import dev.sluice.lifecycle.VirtualClusterState.Ending;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.Trace;
@@ -35,28 +35,28 @@ import java.util.Optional;
 public final class LifecycleSimulation {
 
   private static final List<String> NAMES = List.of("audit", "billing", "orders", "payments");
-  private static final int DISTURBANCES = 24;
-  private static final Duration SETTLING = Duration.ofMinutes(10);
-  private static final Duration SHUTDOWN_LIMIT = Duration.ofSeconds(4);
+  private static final int OPERATION_COUNT = 24;
+  private static final Duration SETTLE_TIME = Duration.ofMinutes(10);
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(4);
 
   private final VirtualTime time = new VirtualTime();
   private final Trace trace = new Trace();
-  private final List<SimVirtualCluster> hosts = new ArrayList<>();
+  private final List<SimVirtualCluster> clusters = new ArrayList<>();
   private final SimReloader reloader = new SimReloader(this);
-  private final Decisions decisions;
-  private final SeededRandom chance;
+  private final LifecycleUnderTest logic;
+  private final SeededRandom random;
   private final FailurePolicy policy;
-  private final int oneFailureIn;
-  private boolean faulty = true;
+  private final int failureOdds;
+  private boolean faultsEnabled = true;
   private boolean shuttingDown;
   private boolean barrierOpen;
   private boolean wereAllPrepared;
 
-  public LifecycleSimulation(long seed, Decisions decisions) {
-    this.decisions = decisions;
-    chance = new SeededRandom(seed);
-    policy = new FailurePolicy(chance.oneOf(List.of(Serve.values())), retry());
-    oneFailureIn = chance.between(4, 40);
+  public LifecycleSimulation(long seed, LifecycleUnderTest logic) {
+    this.logic = logic;
+    random = new SeededRandom(seed);
+    policy = new FailurePolicy(random.oneOf(List.of(Serve.values())), randomRetry());
+    failureOdds = random.between(4, 40);
   }
 
   /**
@@ -64,20 +64,21 @@ public final class LifecycleSimulation {
    */
   public Trace run() {
     start();
-    for (int disturbance = 0; disturbance < DISTURBANCES; disturbance++) {
-      time.runUntil(time.now().plus(chance.millis(0, 2_500)));
-      disturb();
+    for (int i = 0; i < OPERATION_COUNT; i++) {
+      time.runUntil(time.now().plus(random.durationMs(0, 2_500)));
+      runRandomOperation();
     }
-    faulty = false;
-    time.runUntil(time.now().plus(SETTLING));
+    faultsEnabled = false;
+    time.runUntil(time.now().plus(SETTLE_TIME));
     checkSettled();
     if (!shuttingDown) {
       shutDown();
     }
-    time.runUntil(time.now().plus(SETTLING));
-    for (var host : hosts) {
-      Invariant.EVERYTHING_SETTLES.require(
-          host.state() instanceof Stopped, () -> host.life().name() + " ends as " + host.state());
+    time.runUntil(time.now().plus(SETTLE_TIME));
+    for (var cluster : clusters) {
+      LifecycleInvariant.EVENTUALLY_CONVERGES.require(
+          cluster.state() instanceof Stopped,
+          () -> cluster.snapshot().name() + " ends as " + cluster.state());
     }
     return trace;
   }
@@ -90,157 +91,167 @@ public final class LifecycleSimulation {
     return time;
   }
 
-  SeededRandom chance() {
-    return chance;
+  SeededRandom random() {
+    return random;
   }
 
-  Decisions decisions() {
-    return decisions;
+  LifecycleUnderTest logic() {
+    return logic;
   }
 
-  List<SimVirtualCluster> hosts() {
-    return hosts;
+  List<SimVirtualCluster> clusters() {
+    return clusters;
   }
 
   int maxRetries() {
     return policy
         .retry()
-        .map(some -> some.maxRetries() == Retry.UNLIMITED ? Integer.MAX_VALUE : some.maxRetries())
+        .map(
+            retry -> retry.maxRetries() == Retry.UNLIMITED ? Integer.MAX_VALUE : retry.maxRetries())
         .orElse(0);
   }
 
-  boolean fails() {
-    return faulty && chance.onceIn(oneFailureIn);
+  boolean shouldInjectFault() {
+    return faultsEnabled && random.oneIn(failureOdds);
   }
 
-  RetryDecision recoveryAfter(int attempt) {
-    return decisions.recoveryAfter(policy, attempt, time.now(), chance.next());
+  RetryDecision decideRetry(int attempt) {
+    return logic.decideRetry(policy, attempt, time.now(), random.nextDouble());
   }
 
   Instant drainDeadline() {
-    return time.now().plus(chance.onceIn(5) ? Duration.ZERO : chance.millis(1, 6_000));
+    return time.now().plus(random.oneIn(5) ? Duration.ZERO : random.durationMs(1, 6_000));
   }
 
   /** Checks all clusters and applies the failure policy and the startup barrier. */
-  void told(SimVirtualCluster host, TransitionResult step) {
-    hosts.forEach(SimVirtualCluster::check);
-    wereAllPrepared |= hosts.stream().allMatch(LifecycleSimulation::isPreparedOrGone);
-    if (decisions.after(policy, step).shutsProxyDown() && !shuttingDown) {
-      Invariant.DOWN_ONLY_BY_POLICY.require(
+  void onTransition(SimVirtualCluster cluster, TransitionResult result) {
+    clusters.forEach(SimVirtualCluster::check);
+    wereAllPrepared |= clusters.stream().allMatch(LifecycleSimulation::isPreparedOrStopped);
+    if (logic.evaluate(policy, result).shutdownRequired() && !shuttingDown) {
+      LifecycleInvariant.SHUTDOWN_ONLY_BY_POLICY.require(
           policy.serve() == Serve.NONE
-              && host.state() instanceof Failed
-              && host.witness().isExhausted(),
+              && cluster.state() instanceof Failed
+              && cluster.checker().isExhausted(),
           () ->
-              "down because of " + host.life().name() + ", " + host.state() + ", under " + policy);
-      time.after(Duration.ZERO, this::shutDown);
+              "down because of "
+                  + cluster.snapshot().name()
+                  + ", "
+                  + cluster.state()
+                  + ", under "
+                  + policy);
+      time.schedule(Duration.ZERO, this::shutDown);
     }
     if (!barrierOpen
-        && decisions.opensBarrier(hosts.stream().map(SimVirtualCluster::state).toList())) {
+        && logic.canOpenBarrier(clusters.stream().map(SimVirtualCluster::state).toList())) {
       barrierOpen = true;
-      for (var each : List.copyOf(hosts)) {
-        time.after(Duration.ZERO, () -> each.tell(new BarrierOpened()));
+      for (var target : List.copyOf(clusters)) {
+        time.schedule(Duration.ZERO, () -> target.handle(new BarrierOpened()));
       }
     }
   }
 
-  void admitted() {
-    Invariant.NOBODY_BEFORE_THE_BARRIER.require(
+  void onClientAdmitted() {
+    LifecycleInvariant.NO_CLIENTS_BEFORE_BARRIER.require(
         policy.serve() == Serve.REMAINING || wereAllPrepared, () -> "a client is admitted");
   }
 
-  void beginAgain(SimVirtualCluster stopped) {
+  void restart(SimVirtualCluster stopped) {
     if (!shuttingDown) {
-      var barrier = barrierOpen ? Barrier.OPEN : StartupBarrier.barrier(policy.serve());
-      var next = new SimVirtualCluster(this, stopped.life().beginAgain(barrier, time.now()));
-      hosts.set(hosts.indexOf(stopped), next);
+      var barrier = barrierOpen ? Barrier.OPEN : StartupBarrier.initialState(policy.serve());
+      var next = new SimVirtualCluster(this, stopped.snapshot().restart(barrier, time.now()));
+      clusters.set(clusters.indexOf(stopped), next);
     }
   }
 
-  private Optional<Retry> retry() {
-    return chance.onceIn(3)
+  private Optional<Retry> randomRetry() {
+    return random.oneIn(3)
         ? Optional.empty()
         : Optional.of(
             new Retry(
-                chance.oneOf(List.of(Retry.UNLIMITED, 1, 2, 3)),
+                random.oneOf(List.of(Retry.UNLIMITED, 1, 2, 3)),
                 Duration.ofMillis(500),
                 Duration.ofSeconds(4)));
   }
 
   private void start() {
-    int clusters = chance.between(2, NAMES.size());
-    trace.note(policy + ", " + clusters + " clusters, one failure in " + oneFailureIn);
-    for (var name : NAMES.subList(0, clusters)) {
-      hosts.add(
+    int clusterCount = random.between(2, NAMES.size());
+    trace.append(policy + ", " + clusterCount + " clusters, one failure in " + failureOdds);
+    for (var name : NAMES.subList(0, clusterCount)) {
+      clusters.add(
           new SimVirtualCluster(
               this,
-              LifecycleSnapshot.begin(name, StartupBarrier.barrier(policy.serve()), time.now())));
+              LifecycleSnapshot.start(
+                  name, StartupBarrier.initialState(policy.serve()), time.now())));
     }
   }
 
-  private void disturb() {
-    var host = chance.oneOf(hosts);
-    switch (chance.between(1, 18)) {
-      case 1, 2, 3, 4, 5, 6 -> reloadUnlessDown();
-      case 7, 8, 9 -> host.tell(new RetryAsked());
-      case 10, 11 -> host.tell(new DrainAsked(drainDeadline()));
-      case 12, 13 -> startAgain(host);
+  private void runRandomOperation() {
+    var cluster = random.oneOf(clusters);
+    switch (random.between(1, 18)) {
+      case 1, 2, 3, 4, 5, 6 -> maybeReload();
+      case 7, 8, 9 -> cluster.handle(new RetryRequested());
+      case 10, 11 -> cluster.handle(new DrainRequested(drainDeadline()));
+      case 12, 13 -> maybeRestart(cluster);
       case 14 -> {
-        if (chance.onceIn(6)) {
+        if (random.oneIn(6)) {
           shutDown();
         }
       }
-      case 15, 16 -> replaceSetUp(host);
+      case 15, 16 -> maybeReplaceConfig(cluster);
       default -> {}
     }
   }
 
   /** Submits a newer configuration while the cluster is still initializing. */
-  private static void replaceSetUp(SimVirtualCluster host) {
-    if (host.state() instanceof Initializing) {
-      host.tell(new ConfigurationAccepted(host.life().nextGeneration()));
+  private static void maybeReplaceConfig(SimVirtualCluster cluster) {
+    if (cluster.state() instanceof Initializing) {
+      cluster.handle(new ConfigurationAccepted(cluster.snapshot().nextGeneration()));
     }
   }
 
-  private void reloadUnlessDown() {
+  private void maybeReload() {
     if (!shuttingDown) {
       reloader.reload();
     }
   }
 
-  private void startAgain(SimVirtualCluster host) {
-    if (host.state() instanceof Stopped(_, Ending ending, _) && ending == Ending.DRAINED) {
-      beginAgain(host);
+  private void maybeRestart(SimVirtualCluster cluster) {
+    if (cluster.state() instanceof Stopped(_, StopReason stopReason, _)
+        && stopReason == StopReason.DRAINED) {
+      restart(cluster);
     }
   }
 
   private void shutDown() {
     shuttingDown = true;
-    trace.note(time.now() + " shutdown");
-    var limit = time.now().plus(SHUTDOWN_LIMIT);
-    for (var host : List.copyOf(hosts)) {
-      var own = drainDeadline();
-      host.tell(new ShutdownAsked(own.isBefore(limit) ? own : limit));
+    trace.append(time.now() + " shutdown");
+    var limit = time.now().plus(SHUTDOWN_TIMEOUT);
+    for (var cluster : List.copyOf(clusters)) {
+      var deadline = drainDeadline();
+      cluster.handle(new ShutdownRequested(deadline.isBefore(limit) ? deadline : limit));
     }
   }
 
   private void checkSettled() {
-    Invariant.EVERYTHING_SETTLES.require(
+    LifecycleInvariant.EVENTUALLY_CONVERGES.require(
         !reloader.isRunning(),
-        () -> "a reload does not end: " + hosts.stream().map(SimVirtualCluster::state).toList());
-    for (var host : hosts) {
+        () -> "a reload does not end: " + clusters.stream().map(SimVirtualCluster::state).toList());
+    for (var cluster : clusters) {
       boolean settled =
-          switch (host.state()) {
-            case Serving serving -> serving.change() instanceof Change.None;
-            case Failed _ -> host.witness().isExhausted() && policy.serve() == Serve.REMAINING;
+          switch (cluster.state()) {
+            case Serving serving -> serving.change() instanceof GenerationChange.None;
+            case Failed _ -> cluster.checker().isExhausted() && policy.serve() == Serve.REMAINING;
             case Stopped _ -> true;
             default -> false;
           };
-      Invariant.EVERYTHING_SETTLES.require(
-          settled, () -> host.life().name() + " rests as " + host.state() + " under " + policy);
+      LifecycleInvariant.EVENTUALLY_CONVERGES.require(
+          settled,
+          () -> cluster.snapshot().name() + " rests as " + cluster.state() + " under " + policy);
     }
   }
 
-  private static boolean isPreparedOrGone(SimVirtualCluster host) {
-    return host.state() instanceof Stopped || host.holdings().isComplete(host.life().generation());
+  private static boolean isPreparedOrStopped(SimVirtualCluster cluster) {
+    return cluster.state() instanceof Stopped
+        || cluster.resources().isComplete(cluster.snapshot().generation());
   }
 }

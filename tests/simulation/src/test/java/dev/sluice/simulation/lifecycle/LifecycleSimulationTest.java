@@ -11,34 +11,36 @@ import org.junit.jupiter.api.Test;
 class LifecycleSimulationTest {
 
   /** The number of seeds in a regular build. Every mutant must be detected within them. */
-  static final int ORDINARY_SEEDS = 3_000;
+  static final int DEFAULT_SEED_COUNT = 3_000;
 
-  private static final int MANY_SEEDS = 300_000;
+  private static final int ACCEPTANCE_SEED_COUNT = 300_000;
 
   @Test
-  void a_sample_of_seeds_breaks_nothing() {
-    Seeds.run(LongStream.range(0, ORDINARY_SEEDS), Decisions.REAL);
+  void shouldHoldInvariantsForDefaultSeeds() {
+    LifecycleSeedRunner.run(LongStream.range(0, DEFAULT_SEED_COUNT), LifecycleUnderTest.REAL);
   }
 
   @Test
-  void seeds_that_once_failed_break_nothing() throws IOException {
-    Seeds.run(Seeds.corpus(), Decisions.REAL);
+  void shouldHoldInvariantsForRegressionSeeds() throws IOException {
+    LifecycleSeedRunner.run(LifecycleSeedRunner.regressionSeeds(), LifecycleUnderTest.REAL);
   }
 
   @Test
   @Tag("acceptance")
-  void many_seeds_break_nothing() {
-    Seeds.run(LongStream.range(ORDINARY_SEEDS, ORDINARY_SEEDS + MANY_SEEDS), Decisions.REAL);
+  void shouldHoldInvariantsForAcceptanceSeeds() {
+    LifecycleSeedRunner.run(
+        LongStream.range(DEFAULT_SEED_COUNT, DEFAULT_SEED_COUNT + ACCEPTANCE_SEED_COUNT),
+        LifecycleUnderTest.REAL);
   }
 
   @Test
-  void a_seed_gives_the_same_run_on_every_machine() throws IOException {
-    var traces = Seeds.tracesOf(1, 2, 3, 4, 5);
+  void shouldMatchRecordedTraces() throws IOException {
+    var traces = LifecycleSeedRunner.tracesOf(1, 2, 3, 4, 5);
     assertThat(traces)
         .as(
             "the runs changed; if that was meant:%n  mvn -Pquick -pl tests/simulation -am test"
                 + " -Dtest='LifecycleWorld*' -Dgenerate=true"
                 + " -Dsurefire.failIfNoSpecifiedTests=false%n")
-        .isEqualTo(Seeds.recorded(traces));
+        .isEqualTo(LifecycleSeedRunner.recordedTraces(traces));
   }
 }

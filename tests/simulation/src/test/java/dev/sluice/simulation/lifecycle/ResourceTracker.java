@@ -6,15 +6,15 @@ import java.util.TreeMap;
 /** Tracks the resources held by each generation of a simulated cluster. */
 final class ResourceTracker {
 
-  static final int RESOURCES = 3;
+  static final int RESOURCES_PER_GENERATION = 3;
 
   /** The resources of one generation, acquired one at a time. */
-  static final class Held {
+  static final class Allocation {
     private final int attempt;
     private int acquired;
     private boolean released;
 
-    private Held(int attempt) {
+    private Allocation(int attempt) {
       this.attempt = attempt;
     }
 
@@ -27,7 +27,7 @@ final class ResourceTracker {
     }
 
     boolean isComplete() {
-      return acquired == RESOURCES;
+      return acquired == RESOURCES_PER_GENERATION;
     }
 
     boolean isReleased() {
@@ -35,45 +35,46 @@ final class ResourceTracker {
     }
   }
 
-  private final SortedMap<Integer, Held> held = new TreeMap<>();
+  private final SortedMap<Integer, Allocation> allocations = new TreeMap<>();
 
-  Held begin(int generation, int attempt) {
-    Invariant.RELEASED_ONCE.require(
-        !held.containsKey(generation), () -> "generation " + generation + " is set up over itself");
-    var fresh = new Held(attempt);
-    held.put(generation, fresh);
-    return fresh;
+  Allocation allocate(int generation, int attempt) {
+    LifecycleInvariant.RELEASED_ONCE.require(
+        !allocations.containsKey(generation),
+        () -> "generation " + generation + " is set up over itself");
+    var allocation = new Allocation(attempt);
+    allocations.put(generation, allocation);
+    return allocation;
   }
 
   void release(int generation) {
-    var gone = held.remove(generation);
-    if (gone == null) {
-      throw Invariant.RELEASED_ONCE.broken(
+    var allocation = allocations.remove(generation);
+    if (allocation == null) {
+      throw LifecycleInvariant.RELEASED_ONCE.violation(
           "generation " + generation + " is released, but not held");
     }
-    gone.released = true;
+    allocation.released = true;
   }
 
   void releaseAll() {
-    held.values().forEach(gone -> gone.released = true);
-    held.clear();
+    allocations.values().forEach(allocation -> allocation.released = true);
+    allocations.clear();
   }
 
   boolean isComplete(int generation) {
-    var some = held.get(generation);
-    return some != null && some.isComplete();
+    var allocation = allocations.get(generation);
+    return allocation != null && allocation.isComplete();
   }
 
   boolean isEmpty() {
-    return held.isEmpty();
+    return allocations.isEmpty();
   }
 
   int count() {
-    return held.size();
+    return allocations.size();
   }
 
   @Override
   public String toString() {
-    return held.keySet().toString();
+    return allocations.keySet().toString();
   }
 }

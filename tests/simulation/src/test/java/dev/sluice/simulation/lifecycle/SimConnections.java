@@ -10,19 +10,19 @@ import java.util.TreeMap;
  */
 final class SimConnections {
 
-  private static final int MOST_AT_ONCE = 4;
-  private static final int ONE_STUCK_IN = 12;
+  private static final int MAX_ADMITTED = 4;
+  private static final int STUCK_ODDS = 12;
 
   private final VirtualTime time;
-  private final SeededRandom chance;
+  private final SeededRandom random;
   private final SortedMap<Integer, Integer> byGeneration = new TreeMap<>();
 
-  SimConnections(VirtualTime time, SeededRandom chance) {
+  SimConnections(VirtualTime time, SeededRandom random) {
     this.time = time;
-    this.chance = chance;
+    this.random = random;
   }
 
-  int of(int generation) {
+  int count(int generation) {
     return byGeneration.getOrDefault(generation, 0);
   }
 
@@ -32,51 +32,51 @@ final class SimConnections {
 
   /** Admits a random number of queued clients. */
   void admit(int generation) {
-    int clients = chance.between(0, MOST_AT_ONCE);
+    int clients = random.between(0, MAX_ADMITTED);
     if (clients > 0) {
       byGeneration.merge(generation, clients, Integer::sum);
     }
   }
 
   /** Moves connections to another generation one at a time. */
-  void move(int from, int to, Runnable whenNoneIsLeft) {
-    leave(
-        () -> of(from),
+  void move(int from, int to, Runnable onDrained) {
+    scheduleNext(
+        () -> count(from),
         () -> {
           close(from);
           byGeneration.merge(to, 1, Integer::sum);
         },
-        whenNoneIsLeft);
+        onDrained);
   }
 
   /** Closes the connections of all generations one at a time. */
-  void quiesce(Runnable whenNoneIsLeft) {
-    leave(this::total, () -> close(byGeneration.firstKey()), whenNoneIsLeft);
+  void quiesce(Runnable onDrained) {
+    scheduleNext(this::total, () -> close(byGeneration.firstKey()), onDrained);
   }
 
   /** Closes the connections of this and all earlier generations. */
-  void cut(int generation) {
+  void forceClose(int generation) {
     byGeneration.headMap(generation + 1).clear();
   }
 
-  private interface Count {
-    int left();
+  private interface Counter {
+    int remaining();
   }
 
-  private void leave(Count count, Runnable leaveOne, Runnable whenNoneIsLeft) {
-    boolean stuck = count.left() > 0 && chance.onceIn(ONE_STUCK_IN);
+  private void scheduleNext(Counter counter, Runnable drainOne, Runnable onDrained) {
+    boolean stuck = counter.remaining() > 0 && random.oneIn(STUCK_ODDS);
     if (!stuck) {
-      time.after(chance.millis(0, 300), () -> next(count, leaveOne, whenNoneIsLeft));
+      time.schedule(random.durationMs(0, 300), () -> drainNext(counter, drainOne, onDrained));
     }
   }
 
-  private void next(Count count, Runnable leaveOne, Runnable whenNoneIsLeft) {
-    if (count.left() == 0) {
-      whenNoneIsLeft.run();
+  private void drainNext(Counter counter, Runnable drainOne, Runnable onDrained) {
+    if (counter.remaining() == 0) {
+      onDrained.run();
       return;
     }
-    leaveOne.run();
-    leave(count, leaveOne, whenNoneIsLeft);
+    drainOne.run();
+    scheduleNext(counter, drainOne, onDrained);
   }
 
   private void close(int generation) {

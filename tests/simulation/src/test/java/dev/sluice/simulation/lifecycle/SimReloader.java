@@ -2,15 +2,15 @@ package dev.sluice.simulation.lifecycle;
 
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
 import dev.sluice.lifecycle.LifecycleEvent.ReloadCancelled;
-import dev.sluice.lifecycle.LifecycleEvent.RemovalAsked;
-import dev.sluice.lifecycle.LifecycleEvent.RetryAsked;
-import dev.sluice.lifecycle.LifecycleEvent.SwitchAsked;
-import dev.sluice.lifecycle.VirtualClusterState.Change;
+import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
+import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
+import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
+import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
-import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,18 +18,18 @@ import java.util.List;
 /** Simulates reloads by preparing all affected clusters, switching them and awaiting completion. */
 final class SimReloader {
 
-  private static final Duration LOOK_AGAIN = Duration.ofMillis(120);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(120);
   private static final List<Fallback> FALLBACKS = List.of(Fallback.values());
-  private static final List<Way> WAYS = List.of(Way.values());
+  private static final List<SwitchMode> MODES = List.of(SwitchMode.values());
 
-  private record Affected(SimVirtualCluster host, int generation) {}
+  private record Target(SimVirtualCluster cluster, int generation) {}
 
-  private final LifecycleSimulation world;
-  private final List<Affected> affected = new ArrayList<>();
+  private final LifecycleSimulation simulation;
+  private final List<Target> targets = new ArrayList<>();
   private boolean running;
 
-  SimReloader(LifecycleSimulation world) {
-    this.world = world;
+  SimReloader(LifecycleSimulation simulation) {
+    this.simulation = simulation;
   }
 
   boolean isRunning() {
@@ -42,76 +42,77 @@ final class SimReloader {
       return;
     }
     running = true;
-    affected.clear();
-    for (var host : List.copyOf(world.hosts())) {
-      if (world.chance().onceIn(2)) {
-        affect(host);
+    targets.clear();
+    for (var cluster : List.copyOf(simulation.clusters())) {
+      if (simulation.random().oneIn(2)) {
+        applyRandomChange(cluster);
       }
     }
-    boolean atomic = world.chance().onceIn(3);
-    world.time().after(LOOK_AGAIN, () -> awaitPrepared(atomic));
+    boolean atomic = simulation.random().oneIn(3);
+    simulation.time().schedule(POLL_INTERVAL, () -> awaitPrepared(atomic));
   }
 
-  private void affect(SimVirtualCluster host) {
-    if (host.state() instanceof Stopped) {
-      world.beginAgain(host);
+  private void applyRandomChange(SimVirtualCluster cluster) {
+    if (cluster.state() instanceof Stopped) {
+      simulation.restart(cluster);
       return;
     }
-    if (world.chance().onceIn(6)) {
-      host.tell(new RemovalAsked(world.drainDeadline()));
+    if (simulation.random().oneIn(6)) {
+      cluster.handle(new RemovalRequested(simulation.drainDeadline()));
       return;
     }
-    if (host.state() instanceof Failed && world.chance().onceIn(2)) {
-      host.tell(new RetryAsked());
+    if (cluster.state() instanceof Failed && simulation.random().oneIn(2)) {
+      cluster.handle(new RetryRequested());
       return;
     }
-    int generation = host.life().nextGeneration();
-    host.tell(new ConfigurationAccepted(generation));
-    affected.add(new Affected(host, generation));
+    int generation = cluster.snapshot().nextGeneration();
+    cluster.handle(new ConfigurationAccepted(generation));
+    targets.add(new Target(cluster, generation));
   }
 
   private void awaitPrepared(boolean atomic) {
-    if (affected.stream().anyMatch(SimReloader::isPreparing)) {
-      world.time().after(LOOK_AGAIN, () -> awaitPrepared(atomic));
+    if (targets.stream().anyMatch(SimReloader::isPreparing)) {
+      simulation.time().schedule(POLL_INTERVAL, () -> awaitPrepared(atomic));
       return;
     }
-    boolean off =
+    boolean cancelled =
         atomic
-            && affected.stream()
-                .anyMatch(one -> one.host.state() instanceof Serving && !isReady(one));
-    for (var one : affected) {
-      if (isReady(one)) {
-        one.host.tell(off ? new ReloadCancelled(one.generation) : switchAsked(one));
-      } else if (world.chance().onceIn(3)) {
-        one.host.tell(switchAsked(one)); // Simulates a stale request.
+            && targets.stream()
+                .anyMatch(target -> target.cluster.state() instanceof Serving && !isReady(target));
+    for (var target : targets) {
+      if (isReady(target)) {
+        target.cluster.handle(
+            cancelled ? new ReloadCancelled(target.generation) : switchRequested(target));
+      } else if (simulation.random().oneIn(3)) {
+        target.cluster.handle(switchRequested(target)); // Simulates a stale request.
       }
     }
-    awaitEnd();
+    awaitCompletion();
   }
 
-  private void awaitEnd() {
-    if (affected.stream().anyMatch(one -> one.host.state().isUnderReload())) {
-      world.time().after(LOOK_AGAIN, this::awaitEnd);
+  private void awaitCompletion() {
+    if (targets.stream().anyMatch(target -> target.cluster.state().isReloading())) {
+      simulation.time().schedule(POLL_INTERVAL, this::awaitCompletion);
       return;
     }
     running = false;
   }
 
-  private SwitchAsked switchAsked(Affected one) {
-    return new SwitchAsked(
-        one.generation,
-        world.chance().oneOf(WAYS),
-        world.chance().oneOf(FALLBACKS),
-        world.drainDeadline());
+  private SwitchRequested switchRequested(Target target) {
+    return new SwitchRequested(
+        target.generation,
+        simulation.random().oneOf(MODES),
+        simulation.random().oneOf(FALLBACKS),
+        simulation.drainDeadline());
   }
 
-  private static boolean isPreparing(Affected one) {
-    return one.host.state() instanceof Serving serving
-        && serving.change().equals(new Change.Preparing(one.generation));
+  private static boolean isPreparing(Target target) {
+    return target.cluster.state() instanceof Serving serving
+        && serving.change().equals(new GenerationChange.Preparing(target.generation));
   }
 
-  private static boolean isReady(Affected one) {
-    return one.host.state() instanceof Serving serving
-        && serving.change().equals(new Change.Ready(one.generation));
+  private static boolean isReady(Target target) {
+    return target.cluster.state() instanceof Serving serving
+        && serving.change().equals(new GenerationChange.Ready(target.generation));
   }
 }

@@ -21,158 +21,167 @@ import java.util.List;
  */
 final class SimVirtualCluster {
 
-  private final LifecycleSimulation world;
+  private final LifecycleSimulation simulation;
   private final VirtualTime time;
-  private final SeededRandom chance;
-  private final ResourceTracker holdings = new ResourceTracker();
+  private final SeededRandom random;
+  private final ResourceTracker resources = new ResourceTracker();
   private final SimConnections connections;
-  private final Witness witness;
-  private LifecycleSnapshot life;
+  private final LifecycleInvariantChecker checker;
+  private LifecycleSnapshot snapshot;
 
-  SimVirtualCluster(LifecycleSimulation world, LifecycleSnapshot.Lived begun) {
-    this.world = world;
-    time = world.time();
-    chance = world.chance();
-    connections = new SimConnections(time, chance);
-    witness = new Witness(world.maxRetries());
-    life = begun.life();
-    obey(begun.step().actions());
+  SimVirtualCluster(LifecycleSimulation simulation, LifecycleSnapshot.Update initial) {
+    this.simulation = simulation;
+    time = simulation.time();
+    random = simulation.random();
+    connections = new SimConnections(time, random);
+    checker = new LifecycleInvariantChecker(simulation.maxRetries());
+    snapshot = initial.snapshot();
+    execute(initial.result().actions());
   }
 
-  LifecycleSnapshot life() {
-    return life;
+  LifecycleSnapshot snapshot() {
+    return snapshot;
   }
 
   VirtualClusterState state() {
-    return life.state();
+    return snapshot.state();
   }
 
-  Witness witness() {
-    return witness;
+  LifecycleInvariantChecker checker() {
+    return checker;
   }
 
-  ResourceTracker holdings() {
-    return holdings;
+  ResourceTracker resources() {
+    return resources;
   }
 
   /** Applies an event, executes its actions and checks the invariants. */
-  void tell(LifecycleEvent event) {
-    var before = life.state();
-    var step = world.decisions().on(life.name(), before, event);
-    world.trace().note(time.now() + " " + life.name() + " " + event + " -> " + step);
-    life = life.after(step, event, time.now());
-    witness.saw(before, event, step);
-    obey(step.actions());
+  void handle(LifecycleEvent event) {
+    var before = snapshot.state();
+    var result = simulation.logic().handle(snapshot.name(), before, event);
+    simulation.trace().append(time.now() + " " + snapshot.name() + " " + event + " -> " + result);
+    snapshot = snapshot.apply(result, event, time.now());
+    checker.onTransition(before, event, result);
+    execute(result.actions());
     check();
-    world.told(this, step);
+    simulation.onTransition(this, result);
   }
 
   void check() {
-    witness.looked(life.state(), time.now());
-    switch (life.state()) {
+    checker.checkDeadline(snapshot.state(), time.now());
+    switch (snapshot.state()) {
       case VirtualClusterState.Failed _, VirtualClusterState.Stopped _ ->
-          Invariant.FAILED_HOLDS_NOTHING.require(
-              holdings.isEmpty() && connections.total() == 0,
-              () -> life.state() + " holds generations " + holdings + ", " + connections);
+          LifecycleInvariant.NO_RESOURCES_WHEN_INACTIVE.require(
+              resources.isEmpty() && connections.total() == 0,
+              () -> snapshot.state() + " holds generations " + resources + ", " + connections);
       case VirtualClusterState.Serving serving -> checkServing(serving);
       case VirtualClusterState.Initializing _, VirtualClusterState.Draining _ ->
-          Invariant.RELEASED_ONCE.require(
-              holdings.count() <= 2, () -> life.state() + " holds generations " + holdings);
+          LifecycleInvariant.RELEASED_ONCE.require(
+              resources.count() <= 2, () -> snapshot.state() + " holds generations " + resources);
     }
   }
 
   private void checkServing(VirtualClusterState.Serving serving) {
-    Invariant.ONLY_PREPARED_ONES_SERVE.require(
-        holdings.isComplete(serving.generation()),
-        () -> serving + " holds generations " + holdings);
-    boolean alone = serving.change() instanceof VirtualClusterState.Change.None;
-    Invariant.RELEASED_ONCE.require(
-        holdings.count() == (alone ? 1 : 2), () -> serving + " holds generations " + holdings);
+    LifecycleInvariant.ONLY_PREPARED_GENERATIONS_SERVE.require(
+        resources.isComplete(serving.generation()),
+        () -> serving + " holds generations " + resources);
+    boolean singleGeneration =
+        serving.change() instanceof VirtualClusterState.GenerationChange.None;
+    LifecycleInvariant.RELEASED_ONCE.require(
+        resources.count() == (singleGeneration ? 1 : 2),
+        () -> serving + " holds generations " + resources);
   }
 
-  private void obey(List<LifecycleAction> actions) {
+  private void execute(List<LifecycleAction> actions) {
     for (var action : actions) {
-      obey(action);
+      execute(action);
     }
   }
 
-  private void obey(LifecycleAction action) {
+  private void execute(LifecycleAction action) {
     switch (action) {
       case LifecycleAction.PrepareGeneration(int generation, int attempt) -> {
-        var held = holdings.begin(generation, attempt);
-        time.after(chance.millis(1, 400), () -> acquire(generation, held));
+        var allocation = resources.allocate(generation, attempt);
+        time.schedule(random.durationMs(1, 400), () -> acquire(generation, allocation));
       }
       case LifecycleAction.InstallGeneration(int generation) -> install(generation);
       case LifecycleAction.RestoreGeneration(int generation) -> install(generation);
       case LifecycleAction.AdmitClients(int generation) -> admit(generation);
-      case LifecycleAction.TakeOver over -> {
-        admit(over.to());
-        connections.move(over.from(), over.to(), () -> tell(new Quiesced(over.from())));
-        startTimer(over.deadline());
+      case LifecycleAction.TakeOver takeOver -> {
+        admit(takeOver.to());
+        connections.move(
+            takeOver.from(), takeOver.to(), () -> handle(new Quiesced(takeOver.from())));
+        startTimer(takeOver.deadline());
       }
       case LifecycleAction.Quiesce(int generation, _, Instant deadline) -> {
-        connections.quiesce(() -> tell(new Quiesced(generation)));
+        connections.quiesce(() -> handle(new Quiesced(generation)));
         startTimer(deadline);
       }
       case LifecycleAction.ChangePurpose _ -> {}
       case LifecycleAction.TightenDeadline(Instant deadline) -> startTimer(deadline);
-      case LifecycleAction.CutConnections(int generation) -> connections.cut(generation);
-      case LifecycleAction.AbandonSetUp(int generation) -> holdings.release(generation);
+      case LifecycleAction.ForceCloseConnections(int generation) ->
+          connections.forceClose(generation);
+      case LifecycleAction.AbortSetup(int generation) -> resources.release(generation);
       case LifecycleAction.ReleaseGeneration(int generation) -> {
-        Invariant.FAILED_HOLDS_NOTHING.require(
-            connections.of(generation) == 0,
+        LifecycleInvariant.NO_RESOURCES_WHEN_INACTIVE.require(
+            connections.count(generation) == 0,
             () -> "generation " + generation + " is released under its connections");
-        holdings.release(generation);
+        resources.release(generation);
       }
-      case LifecycleAction.ReleaseEverything _ -> holdings.releaseAll();
-      case LifecycleAction.ScheduleRetry(Instant at) -> time.at(at, () -> tell(new RetryDue(at)));
+      case LifecycleAction.ReleaseAll _ -> resources.releaseAll();
+      case LifecycleAction.ScheduleRetry(Instant at) ->
+          time.scheduleAt(at, () -> handle(new RetryDue(at)));
       case LifecycleAction.CancelRetry _ -> {} // Stale timers must be harmless.
     }
   }
 
   /** Acquires the next resource. An aborted setup may still report completion. */
-  private void acquire(int generation, ResourceTracker.Held held) {
-    if (held.isReleased()) {
-      if (chance.onceIn(2)) {
-        tell(new Prepared(generation, held.attempt()));
+  private void acquire(int generation, ResourceTracker.Allocation allocation) {
+    if (allocation.isReleased()) {
+      if (random.oneIn(2)) {
+        handle(new Prepared(generation, allocation.attempt()));
       }
       return;
     }
-    if (world.fails()) {
-      tell(failed(generation, held.attempt(), "port-busy"));
+    if (simulation.shouldInjectFault()) {
+      handle(prepareFailed(generation, allocation.attempt(), "port-busy"));
       return;
     }
-    held.acquire();
-    if (held.isComplete()) {
-      tell(new Prepared(generation, held.attempt()));
+    allocation.acquire();
+    if (allocation.isComplete()) {
+      handle(new Prepared(generation, allocation.attempt()));
       return;
     }
-    time.after(chance.millis(1, 400), () -> acquire(generation, held));
+    time.schedule(random.durationMs(1, 400), () -> acquire(generation, allocation));
   }
 
   private void install(int generation) {
-    Invariant.ONLY_PREPARED_ONES_SERVE.require(
-        holdings.isComplete(generation),
+    LifecycleInvariant.ONLY_PREPARED_GENERATIONS_SERVE.require(
+        resources.isComplete(generation),
         () -> "generation " + generation + " is not there to install");
-    boolean fails = world.fails();
-    time.after(
-        chance.millis(1, 300),
-        () -> tell(fails ? failed(generation, 1, "filter-start") : new Prepared(generation, 1)));
+    boolean shouldFail = simulation.shouldInjectFault();
+    time.schedule(
+        random.durationMs(1, 300),
+        () ->
+            handle(
+                shouldFail
+                    ? prepareFailed(generation, 1, "filter-start")
+                    : new Prepared(generation, 1)));
   }
 
   private void admit(int generation) {
-    world.admitted();
-    Invariant.ONLY_PREPARED_ONES_SERVE.require(
-        holdings.isComplete(generation), () -> "generation " + generation + " admits clients");
+    simulation.onClientAdmitted();
+    LifecycleInvariant.ONLY_PREPARED_GENERATIONS_SERVE.require(
+        resources.isComplete(generation), () -> "generation " + generation + " admits clients");
     connections.admit(generation);
   }
 
   private void startTimer(Instant deadline) {
-    time.at(deadline, () -> tell(new DeadlinePassed(deadline)));
+    time.scheduleAt(deadline, () -> handle(new DeadlinePassed(deadline)));
   }
 
-  private PrepareFailed failed(int generation, int attempt, String code) {
+  private PrepareFailed prepareFailed(int generation, int attempt, String code) {
     var failure = new InitializationFailure(time.now(), generation, attempt, code, "Simulated.");
-    return new PrepareFailed(failure, world.recoveryAfter(attempt));
+    return new PrepareFailed(failure, simulation.decideRetry(attempt));
   }
 }

@@ -6,51 +6,51 @@ import java.util.function.Supplier;
 /** The invariants checked by the quiesce simulation. */
 public enum QuiesceInvariant {
   /** Rejected requests never reach the broker, and no request is forwarded twice. */
-  NOTHING_IS_FORWARDED_TWICE,
+  NO_DUPLICATE_FORWARDING,
   /** The client gets one response per request, in request order. */
-  ANSWERS_KEEP_ORDER,
+  RESPONSES_IN_ORDER,
   /** Only {@code acks=0} requests are forwarded after output is shut down. */
-  NOTHING_IS_FORWARDED_AFTER_THE_END,
+  NO_FORWARDING_AFTER_HALF_CLOSE,
   /** The connection is closed or switched by the deadline. */
-  CLOSED_BY_THE_DEADLINE,
+  CLOSED_BY_DEADLINE,
   /** The report counts exactly the requests that got no response. */
-  THE_REPORT_IS_THE_CLIENTS_VIEW,
+  REPORT_MATCHES_CLIENT,
   /** Every {@code acks=0} request that is read is forwarded while the broker is connected. */
-  ONE_WAYS_ARE_NEVER_LOST,
+  NO_ACKS_ZERO_LOSS,
   /**
    * A client that honors the throttle has nothing in flight when it is closed during the throttle
    * period.
    */
-  HONOURED_PAUSE_CANCELS_NOTHING,
+  NO_LOSS_WHEN_THROTTLE_HONORED,
   /** The throttle is not renewed while half of it remains. */
-  STAMPS_ARE_FEW,
+  NO_REDUNDANT_THROTTLE,
   /**
    * No request is rejected during the grace period unless it is blocked by a fetch that was
    * answered early.
    */
-  NOTHING_IS_REFUSED_EARLY,
+  NO_EARLY_REJECTION,
   /** No rejectable request is forwarded after the first rejection. */
-  REFUSED_IS_A_SUFFIX,
+  NO_FORWARDING_AFTER_REJECTION,
   /** Held requests are answered after a delay, because some clients would otherwise spin. */
-  ANSWERS_ARE_PACED,
+  LOCAL_RESPONSES_ARE_DELAYED,
   /** A request is not answered during the event that reports it. */
-  NOTHING_IS_ANSWERED_WHILE_IT_IS_READ,
+  NO_RESPONSE_DURING_READ,
   /** The switch happens with no requests in flight. */
-  SWITCHED_IN_STILLNESS,
+  NOTHING_IN_FLIGHT_AT_SWITCH,
   /** A switch never replaces a share consumer's upstream connection. */
-  SHARE_CONSUMERS_STAY,
+  SHARE_CONSUMERS_KEEP_UPSTREAM,
   /** Reads continue for a client known to honor the throttle, as long as it can be served. */
-  WHO_PAUSES_IS_READ,
+  COMPLIANT_CLIENTS_ARE_READ,
   /** Without faults, a drain completes within the grace period and cancels no requests. */
-  CALM_DRAINS_ARE_NOT_NOTICED;
+  FAULT_FREE_DRAIN_IS_LOSSLESS;
 
-  InvariantViolation broken(String found) {
-    return new InvariantViolation(name(), found);
+  InvariantViolation violation(String details) {
+    return new InvariantViolation(name(), details);
   }
 
-  void require(boolean holds, Supplier<String> found) {
-    if (!holds) {
-      throw broken(found.get());
+  void require(boolean condition, Supplier<String> details) {
+    if (!condition) {
+      throw violation(details.get());
     }
   }
 }

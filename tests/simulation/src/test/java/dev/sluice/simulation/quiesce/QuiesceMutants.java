@@ -1,13 +1,13 @@
 package dev.sluice.simulation.quiesce;
 
 import dev.sluice.lifecycle.quiesce.ClientTraits;
-import dev.sluice.lifecycle.quiesce.ClientTraits.Courtesy;
+import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
 import dev.sluice.lifecycle.quiesce.QuiesceAction;
 import dev.sluice.lifecycle.quiesce.QuiesceEvent;
-import dev.sluice.lifecycle.quiesce.QuiesceEvent.Marked;
-import dev.sluice.lifecycle.quiesce.QuiesceEvent.OneWayRead;
+import dev.sluice.lifecycle.quiesce.QuiesceEvent.AcksZeroRead;
+import dev.sluice.lifecycle.quiesce.QuiesceEvent.QuiesceRequested;
 import dev.sluice.lifecycle.quiesce.QuiesceEvent.RequestRead;
-import dev.sluice.lifecycle.quiesce.QuiesceEvent.ResponseCame;
+import dev.sluice.lifecycle.quiesce.QuiesceEvent.ResponseReceived;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions;
 import dev.sluice.lifecycle.quiesce.QuiescePhase;
 import dev.sluice.lifecycle.quiesce.QuiesceReason;
@@ -15,7 +15,7 @@ import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import dev.sluice.lifecycle.quiesce.QuiesceResult;
 import dev.sluice.lifecycle.quiesce.QuiesceState;
 import dev.sluice.lifecycle.quiesce.QuiesceState.Closed;
-import dev.sluice.lifecycle.quiesce.QuiesceState.Quieting;
+import dev.sluice.lifecycle.quiesce.QuiesceState.Quiescing;
 import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
 import dev.sluice.lifecycle.quiesce.ThrottleState;
 import java.util.ArrayList;
@@ -33,330 +33,367 @@ final class QuiesceMutants {
    * @param name a description of the bug
    * @param caughtBy the invariant expected to detect it
    */
-  record Mutant(String name, QuiesceInvariant caughtBy, QuiesceDecisions decisions) {
+  record Mutant(String name, QuiesceInvariant caughtBy, QuiesceUnderTest logic) {
     @Override
     public String toString() {
       return name;
     }
   }
 
-  private static final long HOUR = 3_600_000_000_000L;
-  private static final long MILLIS = 1_000_000L;
+  private static final long NANOS_PER_HOUR = 3_600_000_000_000L;
+  private static final long NANOS_PER_MS = 1_000_000L;
 
   private QuiesceMutants() {}
 
   static List<Mutant> all() {
     return List.of(
-        actions(
+        mutateActions(
             "what is refused is forwarded too",
-            QuiesceInvariant.NOTHING_IS_FORWARDED_TWICE,
-            each -> each instanceof QuiesceAction.Hold ? new QuiesceAction.Forward() : each),
+            QuiesceInvariant.NO_DUPLICATE_FORWARDING,
+            action -> action instanceof QuiesceAction.Hold ? new QuiesceAction.Forward() : action),
         new Mutant(
             "a poll is answered while it is read",
-            QuiesceInvariant.NOTHING_IS_ANSWERED_WHILE_IT_IS_READ,
-            (Wrong) (state, event) -> answeringWhileReading(real(state, event), event)),
-        actions(
+            QuiesceInvariant.NO_RESPONSE_DURING_READ,
+            (Mutation) (state, event) -> respondDuringRead(original(state, event), event)),
+        mutateActions(
             "a late answer is passed on",
-            QuiesceInvariant.ANSWERS_KEEP_ORDER,
-            each -> each instanceof QuiesceAction.Drop(long n) ? new QuiesceAction.Pass(n) : each),
+            QuiesceInvariant.RESPONSES_IN_ORDER,
+            action ->
+                action instanceof QuiesceAction.DropResponse(long sequence)
+                    ? new QuiesceAction.ForwardResponse(sequence)
+                    : action),
         new Mutant(
             "a request is forwarded after the end",
-            QuiesceInvariant.NOTHING_IS_FORWARDED_AFTER_THE_END,
-            (AfterEnd) (step, event) -> event instanceof RequestRead ? forwarding(step) : step),
+            QuiesceInvariant.NO_FORWARDING_AFTER_HALF_CLOSE,
+            (HalfClosedMutation)
+                (result, event) -> event instanceof RequestRead ? forceForward(result) : result),
         new Mutant(
             "a one-way request is discarded after the end",
-            QuiesceInvariant.ONE_WAYS_ARE_NEVER_LOST,
-            (AfterEnd) (step, event) -> event instanceof OneWayRead ? discarding(step) : step),
-        actions(
+            QuiesceInvariant.NO_ACKS_ZERO_LOSS,
+            (HalfClosedMutation)
+                (result, event) -> event instanceof AcksZeroRead ? forceDiscard(result) : result),
+        mutateActions(
             "the deadline passes unheard",
-            QuiesceInvariant.CLOSED_BY_THE_DEADLINE,
-            each ->
-                each instanceof QuiesceAction.Close
-                    ? new QuiesceAction.RingAt(Long.MAX_VALUE)
-                    : each),
+            QuiesceInvariant.CLOSED_BY_DEADLINE,
+            action ->
+                action instanceof QuiesceAction.Close
+                    ? new QuiesceAction.ScheduleTimer(Long.MAX_VALUE)
+                    : action),
         new Mutant(
             "what is unanswered is not counted",
-            QuiesceInvariant.THE_REPORT_IS_THE_CLIENTS_VIEW,
-            (Wrong) (state, event) -> uncounted(real(state, event))),
-        before(
+            QuiesceInvariant.REPORT_MATCHES_CLIENT,
+            (Mutation) (state, event) -> clearLossCounts(original(state, event))),
+        mutateState(
             "the end is sent without a silence",
-            QuiesceInvariant.HONOURED_PAUSE_CANCELS_NOTHING,
-            QuiesceMutants::silentAlready),
-        before(
+            QuiesceInvariant.NO_LOSS_WHEN_THROTTLE_HONORED,
+            QuiesceMutants::skipQuietPeriod),
+        mutateState(
             "the end is sent when the pause runs out",
-            QuiesceInvariant.HONOURED_PAUSE_CANCELS_NOTHING,
-            QuiesceMutants::pausingLonger),
+            QuiesceInvariant.NO_LOSS_WHEN_THROTTLE_HONORED,
+            QuiesceMutants::extendThrottle),
         new Mutant(
             "every response is stamped",
-            QuiesceInvariant.STAMPS_ARE_FEW,
-            (Wrong) (state, event) -> stampingAll(state, event)),
-        marks(
+            QuiesceInvariant.NO_REDUNDANT_THROTTLE,
+            (Mutation) (state, event) -> throttleEveryResponse(state, event)),
+        mutateQuiesceRequest(
             "it is refused from the mark on",
-            QuiesceInvariant.NOTHING_IS_REFUSED_EARLY,
-            mark ->
-                with(
-                    mark,
+            QuiesceInvariant.NO_EARLY_REJECTION,
+            requested ->
+                copyWith(
+                    requested,
                     new QuiesceOptions(
-                        mark.terms().way(),
-                        mark.terms().pause(),
-                        mark.at(),
-                        mark.terms().deadline()),
-                    mark.client())),
+                        requested.options().mode(),
+                        requested.options().throttleNanos(),
+                        requested.at(),
+                        requested.options().deadline()),
+                    requested.client())),
         new Mutant(
             "every other request is forwarded after the grace",
-            QuiesceInvariant.REFUSED_IS_A_SUFFIX,
-            (Wrong)
+            QuiesceInvariant.NO_FORWARDING_AFTER_REJECTION,
+            (Mutation)
                 (state, event) ->
-                    state.phase() == QuiescePhase.REFUSING
+                    state.phase() == QuiescePhase.REJECTING
                             && event instanceof RequestRead(_, var request)
-                            && request.number() % 2 == 0
-                        ? forwarding(real(state, event))
-                        : real(state, event)),
+                            && request.sequence() % 2 == 0
+                        ? forceForward(original(state, event))
+                        : original(state, event)),
         new Mutant(
             "what is held is answered at once",
-            QuiesceInvariant.ANSWERS_ARE_PACED,
-            (Wrong) (state, event) -> answeringAtOnce(real(state, event))),
+            QuiesceInvariant.LOCAL_RESPONSES_ARE_DELAYED,
+            (Mutation) (state, event) -> respondImmediately(original(state, event))),
         new Mutant(
             "it is switched while something is in flight",
-            QuiesceInvariant.SWITCHED_IN_STILLNESS,
-            (Wrong)
+            QuiesceInvariant.NOTHING_IN_FLIGHT_AT_SWITCH,
+            (Mutation)
                 (state, event) ->
-                    event instanceof Marked
-                        ? switchingAtOnce(real(state, event))
-                        : real(state, event)),
-        marks(
+                    event instanceof QuiesceRequested
+                        ? switchImmediately(original(state, event))
+                        : original(state, event)),
+        mutateQuiesceRequest(
             "a share consumer is taken for any other",
-            QuiesceInvariant.SHARE_CONSUMERS_STAY,
-            mark ->
-                with(
-                    mark,
-                    mark.terms(),
-                    new ClientTraits(mark.client().courtesy(), mark.client().roundTrip(), false))),
-        marks(
+            QuiesceInvariant.SHARE_CONSUMERS_KEEP_UPSTREAM,
+            requested ->
+                copyWith(
+                    requested,
+                    requested.options(),
+                    new ClientTraits(
+                        requested.client().throttleBehavior(),
+                        requested.client().roundTripNanos(),
+                        false))),
+        mutateQuiesceRequest(
             "every client is suspected",
-            QuiesceInvariant.WHO_PAUSES_IS_READ,
-            mark -> with(mark, mark.terms(), ClientTraits.UNKNOWN)),
-        actions(
+            QuiesceInvariant.COMPLIANT_CLIENTS_ARE_READ,
+            requested -> copyWith(requested, requested.options(), ClientTraits.UNKNOWN)),
+        mutateActions(
             "no response is stamped",
-            QuiesceInvariant.CALM_DRAINS_ARE_NOT_NOTICED,
-            each ->
-                each instanceof QuiesceAction.Stamp(long n, _) ? new QuiesceAction.Pass(n) : each),
-        before(
+            QuiesceInvariant.FAULT_FREE_DRAIN_IS_LOSSLESS,
+            action ->
+                action instanceof QuiesceAction.ThrottleResponse(long sequence, _)
+                    ? new QuiesceAction.ForwardResponse(sequence)
+                    : action),
+        mutateState(
             "it is never silent",
-            QuiesceInvariant.CALM_DRAINS_ARE_NOT_NOTICED,
-            now -> withTimes(now, now.pause(), now.readAt() + HOUR, now.movedAt() + HOUR)),
-        before(
+            QuiesceInvariant.FAULT_FREE_DRAIN_IS_LOSSLESS,
+            quiescing ->
+                withTimes(
+                    quiescing,
+                    quiescing.throttle(),
+                    quiescing.lastReadAt() + NANOS_PER_HOUR,
+                    quiescing.lastActivityAt() + NANOS_PER_HOUR)),
+        mutateState(
             "who cannot be asked is waited for",
-            QuiesceInvariant.CALM_DRAINS_ARE_NOT_NOTICED,
-            now ->
-                now.phase() == QuiescePhase.MARKED && now.oneWays() > 0
-                    ? since(now, now.phaseSince() + HOUR)
-                    : now),
-        marks(
+            QuiesceInvariant.FAULT_FREE_DRAIN_IS_LOSSLESS,
+            quiescing ->
+                quiescing.phase() == QuiescePhase.AWAITING_THROTTLE && quiescing.acksZeroCount() > 0
+                    ? withPhaseSince(quiescing, quiescing.phaseSince() + NANOS_PER_HOUR)
+                    : quiescing),
+        mutateQuiesceRequest(
             "everybody is taken for one who does not pause",
-            QuiesceInvariant.CALM_DRAINS_ARE_NOT_NOTICED,
-            mark ->
-                with(
-                    mark,
-                    mark.terms(),
-                    new ClientTraits(Courtesy.IGNORES, mark.client().roundTrip(), false))));
+            QuiesceInvariant.FAULT_FREE_DRAIN_IS_LOSSLESS,
+            requested ->
+                copyWith(
+                    requested,
+                    requested.options(),
+                    new ClientTraits(
+                        ThrottleBehavior.IGNORES, requested.client().roundTripNanos(), false))));
   }
 
-  private interface Wrong extends QuiesceDecisions {
-    QuiesceResult wrong(QuiesceState state, QuiesceEvent event);
+  private interface Mutation extends QuiesceUnderTest {
+    QuiesceResult mutate(QuiesceState state, QuiesceEvent event);
 
     @Override
-    default QuiesceResult on(QuiesceState state, QuiesceEvent event) {
-      return wrong(state, event);
+    default QuiesceResult handle(QuiesceState state, QuiesceEvent event) {
+      return mutate(state, event);
     }
   }
 
-  private interface AfterEnd extends QuiesceDecisions {
-    QuiesceResult wrong(QuiesceResult step, QuiesceEvent event);
+  private interface HalfClosedMutation extends QuiesceUnderTest {
+    QuiesceResult mutate(QuiesceResult result, QuiesceEvent event);
 
     @Override
-    default QuiesceResult on(QuiesceState state, QuiesceEvent event) {
-      var step = real(state, event);
-      return state.phase() == QuiescePhase.HALF_CLOSED ? wrong(step, event) : step;
+    default QuiesceResult handle(QuiesceState state, QuiesceEvent event) {
+      var result = original(state, event);
+      return state.phase() == QuiescePhase.HALF_CLOSED ? mutate(result, event) : result;
     }
   }
 
-  private static QuiesceResult real(QuiesceState state, QuiesceEvent event) {
-    return QuiesceDecisions.REAL.get().on(state, event);
+  private static QuiesceResult original(QuiesceState state, QuiesceEvent event) {
+    return QuiesceUnderTest.REAL.get().handle(state, event);
   }
 
-  private static Mutant actions(
-      String name, QuiesceInvariant caughtBy, UnaryOperator<QuiesceAction> edit) {
-    return new Mutant(name, caughtBy, (Wrong) (state, event) -> edited(real(state, event), edit));
+  private static Mutant mutateActions(
+      String name, QuiesceInvariant caughtBy, UnaryOperator<QuiesceAction> mutation) {
+    return new Mutant(
+        name, caughtBy, (Mutation) (state, event) -> mapActions(original(state, event), mutation));
   }
 
-  private static Mutant marks(String name, QuiesceInvariant caughtBy, UnaryOperator<Marked> edit) {
+  private static Mutant mutateQuiesceRequest(
+      String name, QuiesceInvariant caughtBy, UnaryOperator<QuiesceRequested> mutation) {
     return new Mutant(
         name,
         caughtBy,
-        (Wrong)
+        (Mutation)
             (state, event) ->
-                real(state, event instanceof Marked marked ? edit.apply(marked) : event));
+                original(
+                    state,
+                    event instanceof QuiesceRequested requested
+                        ? mutation.apply(requested)
+                        : event));
   }
 
-  private static Mutant before(
-      String name, QuiesceInvariant caughtBy, Function<Quieting, QuiesceState> edit) {
+  private static Mutant mutateState(
+      String name, QuiesceInvariant caughtBy, Function<Quiescing, QuiesceState> mutation) {
     return new Mutant(
         name,
         caughtBy,
-        (Wrong)
-            (state, event) -> real(state instanceof Quieting now ? edit.apply(now) : state, event));
+        (Mutation)
+            (state, event) ->
+                original(
+                    state instanceof Quiescing quiescing ? mutation.apply(quiescing) : state,
+                    event));
   }
 
-  private static QuiesceResult edited(QuiesceResult step, UnaryOperator<QuiesceAction> edit) {
+  private static QuiesceResult mapActions(
+      QuiesceResult result, UnaryOperator<QuiesceAction> mutation) {
     return new QuiesceResult(
-        step.state(), step.actions().stream().map(edit).toList(), step.because());
+        result.state(), result.actions().stream().map(mutation).toList(), result.reason());
   }
 
-  private static QuiesceResult forwarding(QuiesceResult step) {
-    return edited(
-        step,
-        each ->
-            each instanceof QuiesceAction.Hold || each instanceof QuiesceAction.Discard
+  private static QuiesceResult forceForward(QuiesceResult result) {
+    return mapActions(
+        result,
+        action ->
+            action instanceof QuiesceAction.Hold || action instanceof QuiesceAction.Discard
                 ? new QuiesceAction.Forward()
-                : each);
+                : action);
   }
 
-  private static QuiesceResult discarding(QuiesceResult step) {
-    return edited(
-        step, each -> each instanceof QuiesceAction.Forward ? new QuiesceAction.Discard() : each);
+  private static QuiesceResult forceDiscard(QuiesceResult result) {
+    return mapActions(
+        result,
+        action -> action instanceof QuiesceAction.Forward ? new QuiesceAction.Discard() : action);
   }
 
-  private static QuiesceResult uncounted(QuiesceResult step) {
-    return step.state() instanceof Closed(var report)
+  private static QuiesceResult clearLossCounts(QuiesceResult result) {
+    return result.state() instanceof Closed(var report)
         ? new QuiesceResult(
             new Closed(
                 new QuiesceReport(
                     report.outcomes(),
-                    report.stamps(),
-                    report.earlyAnswers(),
-                    report.lateAnswersDropped(),
-                    report.refused(),
+                    report.throttledResponses(),
+                    report.earlyResponses(),
+                    report.lateResponsesDropped(),
+                    report.rejected(),
                     new TreeMap<>(),
                     0,
                     0,
                     0,
-                    report.longest())),
-            step.actions(),
-            step.because())
-        : step;
+                    report.maxDuration())),
+            result.actions(),
+            result.reason())
+        : result;
   }
 
-  private static QuiesceState silentAlready(Quieting now) {
-    return now.pause() instanceof ThrottleState.Running(long since, long until)
+  private static QuiesceState skipQuietPeriod(Quiescing quiescing) {
+    return quiescing.throttle() instanceof ThrottleState.Active(long since, long until)
         ? withTimes(
-            now,
-            new ThrottleState.Running(since - 300 * MILLIS, until),
-            now.readAt() - 300 * MILLIS,
-            now.movedAt())
-        : now;
+            quiescing,
+            new ThrottleState.Active(since - 300 * NANOS_PER_MS, until),
+            quiescing.lastReadAt() - 300 * NANOS_PER_MS,
+            quiescing.lastActivityAt())
+        : quiescing;
   }
 
-  private static QuiesceState pausingLonger(Quieting now) {
-    return now.pause() instanceof ThrottleState.Running(long since, long until)
-            && until - since < 300 * MILLIS
+  private static QuiesceState extendThrottle(Quiescing quiescing) {
+    return quiescing.throttle() instanceof ThrottleState.Active(long since, long until)
+            && until - since < 300 * NANOS_PER_MS
         ? withTimes(
-            now,
-            new ThrottleState.Running(since, until + 200 * MILLIS),
-            now.readAt() + 60 * MILLIS,
-            now.movedAt())
-        : now;
+            quiescing,
+            new ThrottleState.Active(since, until + 200 * NANOS_PER_MS),
+            quiescing.lastReadAt() + 60 * NANOS_PER_MS,
+            quiescing.lastActivityAt())
+        : quiescing;
   }
 
   private static QuiesceState withTimes(
-      Quieting now, ThrottleState pause, long readAt, long movedAt) {
-    return with(now, now.phaseSince(), pause, readAt, movedAt);
+      Quiescing quiescing, ThrottleState throttle, long lastReadAt, long lastActivityAt) {
+    return copyWith(quiescing, quiescing.phaseSince(), throttle, lastReadAt, lastActivityAt);
   }
 
-  private static QuiesceState since(Quieting now, long phaseSince) {
-    return with(now, phaseSince, now.pause(), now.readAt(), now.movedAt());
-  }
-
-  private static QuiesceState with(
-      Quieting now, long phaseSince, ThrottleState pause, long readAt, long movedAt) {
-    return new Quieting(
-        now.phase(),
+  private static QuiesceState withPhaseSince(Quiescing quiescing, long phaseSince) {
+    return copyWith(
+        quiescing,
         phaseSince,
-        now.markedAt(),
-        now.terms(),
-        now.client(),
-        now.inFlight(),
-        now.late(),
-        now.oneWays(),
-        now.whole(),
-        now.greeted(),
-        now.clientEnded(),
-        now.upstreamEnded(),
-        pause,
-        now.parked(),
-        readAt,
-        movedAt,
-        now.ringAt(),
-        now.outcome(),
-        now.report());
+        quiescing.throttle(),
+        quiescing.lastReadAt(),
+        quiescing.lastActivityAt());
   }
 
-  private static QuiesceResult stampingAll(QuiesceState state, QuiesceEvent event) {
-    var step = real(state, event);
-    return state.phase() == QuiescePhase.PAUSING
-            && event instanceof ResponseCame came
-            && came.carriesThrottle()
-        ? edited(
-            step,
-            each ->
-                each instanceof QuiesceAction.Pass(long number)
-                    ? new QuiesceAction.Stamp(number, 100 * MILLIS)
-                    : each)
-        : step;
+  private static QuiesceState copyWith(
+      Quiescing quiescing,
+      long phaseSince,
+      ThrottleState throttle,
+      long lastReadAt,
+      long lastActivityAt) {
+    return new Quiescing(
+        quiescing.phase(),
+        phaseSince,
+        quiescing.startedAt(),
+        quiescing.options(),
+        quiescing.client(),
+        quiescing.inFlight(),
+        quiescing.answeredEarly(),
+        quiescing.acksZeroCount(),
+        quiescing.atFrameBoundary(),
+        quiescing.established(),
+        quiescing.clientInputClosed(),
+        quiescing.upstreamClosed(),
+        throttle,
+        quiescing.deferred(),
+        lastReadAt,
+        lastActivityAt,
+        quiescing.timerAt(),
+        quiescing.outcome(),
+        quiescing.report());
   }
 
-  private static QuiesceResult answeringWhileReading(QuiesceResult step, QuiesceEvent event) {
-    var actions = new ArrayList<>(step.actions());
+  private static QuiesceResult throttleEveryResponse(QuiesceState state, QuiesceEvent event) {
+    var result = original(state, event);
+    return state.phase() == QuiescePhase.THROTTLED
+            && event instanceof ResponseReceived response
+            && response.supportsThrottle()
+        ? mapActions(
+            result,
+            action ->
+                action instanceof QuiesceAction.ForwardResponse(long sequence)
+                    ? new QuiesceAction.ThrottleResponse(sequence, 100 * NANOS_PER_MS)
+                    : action)
+        : result;
+  }
+
+  private static QuiesceResult respondDuringRead(QuiesceResult result, QuiesceEvent event) {
+    var actions = new ArrayList<>(result.actions());
     if (event instanceof RequestRead read
-        && read.request().kind() == Kind.POLL
-        && step.actions().contains(new QuiesceAction.Forward())
-        && step.state() instanceof Quieting now
-        && now.inFlight().size() == 1) {
-      actions.add(new QuiesceAction.Answer(read.request().number(), 0));
+        && read.request().kind() == Kind.FETCH
+        && result.actions().contains(new QuiesceAction.Forward())
+        && result.state() instanceof Quiescing quiescing
+        && quiescing.inFlight().size() == 1) {
+      actions.add(new QuiesceAction.RespondLocally(read.request().sequence(), 0));
     }
-    return new QuiesceResult(step.state(), actions, step.because());
+    return new QuiesceResult(result.state(), actions, result.reason());
   }
 
-  private static QuiesceResult answeringAtOnce(QuiesceResult step) {
-    var actions = new ArrayList<>(step.actions());
-    for (var action : step.actions()) {
-      if (action instanceof QuiesceAction.Hold(long number)
-          && step.state() instanceof Quieting now
-          && now.inFlight().getFirst().request().number() == number
-          && now.inFlight().getFirst().request().kind() != Kind.GROUP_WAIT) {
-        actions.add(new QuiesceAction.Answer(number, 0));
+  private static QuiesceResult respondImmediately(QuiesceResult result) {
+    var actions = new ArrayList<>(result.actions());
+    for (var action : result.actions()) {
+      if (action instanceof QuiesceAction.Hold(long sequence)
+          && result.state() instanceof Quiescing quiescing
+          && quiescing.inFlight().getFirst().request().sequence() == sequence
+          && quiescing.inFlight().getFirst().request().kind() != Kind.GROUP_WAIT) {
+        actions.add(new QuiesceAction.RespondLocally(sequence, 0));
       }
     }
-    return new QuiesceResult(step.state(), actions, step.because());
+    return new QuiesceResult(result.state(), actions, result.reason());
   }
 
-  private static QuiesceResult switchingAtOnce(QuiesceResult step) {
-    var actions = new ArrayList<>(step.actions());
-    if (step.because() == QuiesceReason.STILLS) {
+  private static QuiesceResult switchImmediately(QuiesceResult result) {
+    var actions = new ArrayList<>(result.actions());
+    if (result.reason() == QuiesceReason.AWAITING_IN_FLIGHT) {
       actions.add(new QuiesceAction.Switch());
     }
-    return new QuiesceResult(step.state(), actions, step.because());
+    return new QuiesceResult(result.state(), actions, result.reason());
   }
 
-  private static Marked with(Marked mark, QuiesceOptions terms, ClientTraits client) {
-    return new Marked(
-        mark.at(),
-        terms,
+  private static QuiesceRequested copyWith(
+      QuiesceRequested requested, QuiesceOptions options, ClientTraits client) {
+    return new QuiesceRequested(
+        requested.at(),
+        options,
         client,
-        mark.inFlight(),
-        mark.oneWays(),
-        mark.movedAt(),
-        mark.whole(),
-        mark.greeted());
+        requested.inFlight(),
+        requested.acksZeroCount(),
+        requested.lastActivityAt(),
+        requested.atFrameBoundary(),
+        requested.established());
   }
 }

@@ -22,10 +22,10 @@ class QuiesceMutantsTest {
 
   @ParameterizedTest
   @MethodSource("dev.sluice.simulation.quiesce.QuiesceMutants#all")
-  void a_wrong_decision_is_caught_by_the_invariant_that_forbids_it(Mutant mutant) {
+  void shouldDetectMutantWithExpectedInvariant(Mutant mutant) {
     var caught =
-        LongStream.range(0, QuiesceSimulationTest.ORDINARY_SEEDS)
-            .mapToObj(seed -> brokenBy(mutant, seed))
+        LongStream.range(0, QuiesceSimulationTest.DEFAULT_SEED_COUNT)
+            .mapToObj(seed -> violatedInvariant(mutant, seed))
             .flatMap(Optional::stream)
             .filter(mutant.caughtBy().name()::equals)
             .findFirst();
@@ -33,7 +33,7 @@ class QuiesceMutantsTest {
   }
 
   @Test
-  void there_is_a_mutant_for_every_invariant() {
+  void shouldHaveMutantForEveryInvariant() {
     var caught = EnumSet.noneOf(QuiesceInvariant.class);
     for (var mutant : QuiesceMutants.all()) {
       caught.add(mutant.caughtBy());
@@ -42,37 +42,37 @@ class QuiesceMutantsTest {
   }
 
   @Test
-  void the_sample_comes_by_every_reason_and_every_outcome() {
+  void shouldCoverEveryReasonAndOutcome() {
     var reasons = EnumSet.noneOf(QuiesceReason.class);
     var outcomes = EnumSet.noneOf(QuiesceOutcome.class);
-    QuiesceSeeds.run(
-        LongStream.range(0, QuiesceSimulationTest.ORDINARY_SEEDS),
-        () -> new Notes(reasons, outcomes));
+    QuiesceSeedRunner.run(
+        LongStream.range(0, QuiesceSimulationTest.DEFAULT_SEED_COUNT),
+        () -> new RecordingLogic(reasons, outcomes));
     assertThat(reasons).containsExactlyInAnyOrder(QuiesceReason.values());
     assertThat(outcomes).containsExactlyInAnyOrder(QuiesceOutcome.values());
   }
 
-  private record Notes(Set<QuiesceReason> reasons, Set<QuiesceOutcome> outcomes)
-      implements QuiesceDecisions {
+  private record RecordingLogic(Set<QuiesceReason> reasons, Set<QuiesceOutcome> outcomes)
+      implements QuiesceUnderTest {
     @Override
-    public QuiesceResult on(QuiesceState state, QuiesceEvent event) {
-      var step = QuiesceDecisions.super.on(state, event);
-      reasons.add(step.because());
-      switch (step.state()) {
+    public QuiesceResult handle(QuiesceState state, QuiesceEvent event) {
+      var result = QuiesceUnderTest.super.handle(state, event);
+      reasons.add(result.reason());
+      switch (result.state()) {
         case QuiesceState.Closed(var report) -> outcomes.addAll(report.outcomes().keySet());
         case QuiesceState.Switched(_, var report) -> outcomes.addAll(report.outcomes().keySet());
-        case QuiesceState.Open _, QuiesceState.Quieting _ -> {}
+        case QuiesceState.Open _, QuiesceState.Quiescing _ -> {}
       }
-      return step;
+      return result;
     }
   }
 
-  private static Optional<String> brokenBy(Mutant mutant, long seed) {
+  private static Optional<String> violatedInvariant(Mutant mutant, long seed) {
     try {
-      new QuiesceSimulation(seed, mutant.decisions(), false).run();
+      new QuiesceSimulation(seed, mutant.logic(), false).run();
       return Optional.empty();
-    } catch (InvariantViolation broken) {
-      return Optional.of(broken.invariant());
+    } catch (InvariantViolation violation) {
+      return Optional.of(violation.invariant());
     }
   }
 }

@@ -1,13 +1,13 @@
 package dev.sluice.simulation.quiesce;
 
 import dev.sluice.lifecycle.quiesce.QuiesceOptions;
-import dev.sluice.lifecycle.quiesce.QuiesceOptions.Way;
+import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
 import dev.sluice.lifecycle.quiesce.QuiescePhase;
 import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.Trace;
 import dev.sluice.simulation.VirtualTime;
-import dev.sluice.simulation.quiesce.ScenarioParameters.Ask;
+import dev.sluice.simulation.quiesce.QuiesceScenario.RequestType;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.function.Supplier;
@@ -18,15 +18,15 @@ import java.util.function.Supplier;
  */
 public final class QuiesceSimulation {
 
-  private static final Duration AFTERWARDS = Duration.ofSeconds(6);
+  private static final Duration SETTLE_TIME = Duration.ofSeconds(6);
 
   private final VirtualTime time = new VirtualTime();
   private final Trace trace = new Trace();
-  private final QuiesceDecisions decisions;
-  private final SeededRandom chance;
+  private final QuiesceUnderTest logic;
+  private final SeededRandom random;
   private final boolean traced;
-  private final ScenarioParameters habits;
-  private final Watch watch;
+  private final QuiesceScenario scenario;
+  private final QuiesceInvariantChecker checker;
   private final SimClient client;
   private final SimBroker broker;
   private final SimConnection connection;
@@ -36,84 +36,85 @@ public final class QuiesceSimulation {
    *
    * @param traced whether to record a trace, which takes longer than the simulation itself
    */
-  public QuiesceSimulation(long seed, QuiesceDecisions decisions, boolean traced) {
-    this.decisions = decisions;
+  public QuiesceSimulation(long seed, QuiesceUnderTest logic, boolean traced) {
+    this.logic = logic;
     this.traced = traced;
-    chance = new SeededRandom(seed);
-    habits = ScenarioParameters.of(chance);
-    watch = new Watch(this);
+    random = new SeededRandom(seed);
+    scenario = QuiesceScenario.of(random);
+    checker = new QuiesceInvariantChecker(this);
     client = new SimClient(this);
     broker = new SimBroker(this);
     connection = new SimConnection(this);
-    note(habits::toString);
+    log(scenario::toString);
   }
 
   /** Runs until some time after the connection has closed or switched. */
   public Trace run() {
     client.start();
-    time.runUntil(time.now().plus(habits.markAfter()));
-    if (habits.idleFromMark()) {
+    time.runUntil(time.now().plus(scenario.quiesceAfter()));
+    if (scenario.idleWhileQuiescing()) {
       client.becomeIdle();
     }
-    disturb();
-    var terms = mark(habits.way());
-    time.runUntil(time.now().plus(habits.drainTimeout()).plus(AFTERWARDS));
-    if (connection.state().phase() == QuiescePhase.SWITCHED && !habits.calm()) {
-      terms = mark(Way.PAUSE_AND_CLOSE);
-      time.runUntil(time.now().plus(habits.drainTimeout()).plus(AFTERWARDS));
+    scheduleFaults();
+    var options = quiesce(scenario.mode());
+    time.runUntil(time.now().plus(scenario.drainTimeout()).plus(SETTLE_TIME));
+    if (connection.state().phase() == QuiescePhase.SWITCHED && !scenario.faultFree()) {
+      options = quiesce(QuiesceMode.THROTTLE_AND_CLOSE);
+      time.runUntil(time.now().plus(scenario.drainTimeout()).plus(SETTLE_TIME));
     }
-    watch.checkEnd(terms);
+    checker.checkFinalState(options);
     return trace;
   }
 
-  private void disturb() {
-    int within = (int) habits.drainTimeout().toMillis();
-    if (habits.leaves()) {
-      time.after(chance.millis(0, within), client::leave);
+  private void scheduleFaults() {
+    int timeoutMs = (int) scenario.drainTimeout().toMillis();
+    if (scenario.clientCloses()) {
+      time.schedule(random.durationMs(0, timeoutMs), client::shutdownOutput);
     }
-    if (habits.upstreamFails()) {
-      time.after(chance.millis(0, within), connection::upstreamEnds);
+    if (scenario.upstreamFails()) {
+      time.schedule(random.durationMs(0, timeoutMs), connection::closeUpstream);
     }
-    if (!habits.calm() && habits.way().stays() && chance.onceIn(3)) {
-      time.after(chance.millis(0, within), () -> tighten(Way.PAUSE_AND_CLOSE));
+    if (!scenario.faultFree() && scenario.mode().keepsClientConnection() && random.oneIn(3)) {
+      time.schedule(random.durationMs(0, timeoutMs), () -> tighten(QuiesceMode.THROTTLE_AND_CLOSE));
     }
   }
 
-  private QuiesceOptions mark(Way way) {
-    var terms = terms(way);
-    connection.mark(terms);
-    return terms;
+  private QuiesceOptions quiesce(QuiesceMode mode) {
+    var options = options(mode);
+    connection.quiesce(options);
+    return options;
   }
 
-  private void tighten(Way way) {
+  private void tighten(QuiesceMode mode) {
     if (connection.state().phase() != QuiescePhase.SWITCHED && !connection.isClosed()) {
-      connection.tighten(terms(way));
+      connection.tighten(options(mode));
     }
   }
 
-  private QuiesceOptions terms(Way way) {
-    var terms = QuiesceOptions.of(way, habits.pause(), connection.now(), habits.drainTimeout());
+  private QuiesceOptions options(QuiesceMode mode) {
+    var options =
+        QuiesceOptions.of(mode, scenario.throttleTime(), connection.now(), scenario.drainTimeout());
     if (!connection.isClosed()) {
-      watch.marked(after(terms.grace()), after(terms.deadline()));
+      checker.onQuiesceRequested(toInstant(options.graceDeadline()), toInstant(options.deadline()));
     }
-    return terms;
+    return options;
   }
 
-  private Instant after(long nanos) {
+  private Instant toInstant(long nanos) {
     return time.now().plusNanos(nanos - connection.now());
   }
 
-  boolean isSharing(Ask ask) {
-    return ask.kind() == Kind.SHARING || ask.kind() == Kind.SHARE_POLL;
+  boolean isShareGroupRequest(RequestType requestType) {
+    return requestType.kind() == Kind.SHARE_GROUP || requestType.kind() == Kind.SHARE_FETCH;
   }
 
   public Trace trace() {
     return trace;
   }
 
-  void note(Supplier<String> line) {
+  void log(Supplier<String> line) {
     if (traced) {
-      trace.note(line.get());
+      trace.append(line.get());
     }
   }
 
@@ -121,20 +122,20 @@ public final class QuiesceSimulation {
     return time;
   }
 
-  SeededRandom chance() {
-    return chance;
+  SeededRandom random() {
+    return random;
   }
 
-  ScenarioParameters habits() {
-    return habits;
+  QuiesceScenario scenario() {
+    return scenario;
   }
 
-  QuiesceDecisions decisions() {
-    return decisions;
+  QuiesceUnderTest logic() {
+    return logic;
   }
 
-  Watch watch() {
-    return watch;
+  QuiesceInvariantChecker checker() {
+    return checker;
   }
 
   SimClient client() {

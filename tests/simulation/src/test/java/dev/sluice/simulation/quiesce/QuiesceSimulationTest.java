@@ -10,13 +10,13 @@ import org.junit.jupiter.api.Test;
 class QuiesceSimulationTest {
 
   /** The number of seeds in a regular build. Every mutant must be detected within them. */
-  static final int ORDINARY_SEEDS = 3_000;
+  static final int DEFAULT_SEED_COUNT = 3_000;
 
-  private static final int MANY_SEEDS = 200_000;
+  private static final int ACCEPTANCE_SEED_COUNT = 200_000;
 
   @Test
-  void a_sample_of_seeds_breaks_nothing() {
-    QuiesceSeeds.run(LongStream.range(0, ORDINARY_SEEDS), QuiesceDecisions.REAL);
+  void shouldHoldInvariantsForDefaultSeeds() {
+    QuiesceSeedRunner.run(LongStream.range(0, DEFAULT_SEED_COUNT), QuiesceUnderTest.REAL);
   }
 
   /**
@@ -24,21 +24,22 @@ class QuiesceSimulationTest {
    * and in 37553 output was shut down before a deferred request was read.
    */
   @Test
-  void seeds_that_once_failed_break_nothing() {
-    QuiesceSeeds.run(LongStream.of(74, 533, 37553), QuiesceDecisions.REAL);
+  void shouldHoldInvariantsForRegressionSeeds() {
+    QuiesceSeedRunner.run(LongStream.of(74, 533, 37553), QuiesceUnderTest.REAL);
   }
 
   @Test
   @Tag("acceptance")
-  void many_seeds_break_nothing() {
-    QuiesceSeeds.run(
-        LongStream.range(ORDINARY_SEEDS, ORDINARY_SEEDS + MANY_SEEDS), QuiesceDecisions.REAL);
+  void shouldHoldInvariantsForAcceptanceSeeds() {
+    QuiesceSeedRunner.run(
+        LongStream.range(DEFAULT_SEED_COUNT, DEFAULT_SEED_COUNT + ACCEPTANCE_SEED_COUNT),
+        QuiesceUnderTest.REAL);
   }
 
   @Test
-  void a_seed_gives_the_same_run_again() {
+  void shouldBeDeterministicForSameSeed() {
     for (long seed = 0; seed < 20; seed++) {
-      assertThat(QuiesceSeeds.hash(seed)).isEqualTo(QuiesceSeeds.hash(seed));
+      assertThat(QuiesceSeedRunner.traceHash(seed)).isEqualTo(QuiesceSeedRunner.traceHash(seed));
     }
   }
 }

@@ -3,80 +3,85 @@ package dev.sluice.simulation.quiesce;
 import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
-import dev.sluice.simulation.quiesce.SimConnection.Entry;
+import dev.sluice.simulation.quiesce.SimConnection.TrackedRequest;
 import java.time.Duration;
 import java.time.Instant;
 
 /** A simulated broker that processes a connection's requests sequentially. */
 final class SimBroker {
 
-  private final QuiesceSimulation world;
-  private final SeededRandom chance;
+  private final QuiesceSimulation simulation;
+  private final SeededRandom random;
   private final VirtualTime time;
   private Instant freeAt = Instant.MIN;
-  private boolean ended;
-  private int connection;
+  private boolean closed;
+  private int connectionEpoch;
 
-  SimBroker(QuiesceSimulation world) {
-    this.world = world;
-    chance = world.chance();
-    time = world.time();
+  SimBroker(QuiesceSimulation simulation) {
+    this.simulation = simulation;
+    random = simulation.random();
+    time = simulation.time();
   }
 
-  boolean hasEnded() {
-    return ended;
+  boolean isClosed() {
+    return closed;
   }
 
-  void end() {
-    ended = true;
+  void close() {
+    closed = true;
   }
 
   /** Replaces the connection and drops its outstanding responses. */
-  void beAnother() {
-    connection++;
+  void reconnect() {
+    connectionEpoch++;
     freeAt = time.now();
   }
 
   /** Handles a completely received request. */
-  void serve(Entry entry) {
-    if (ended) {
+  void onRequest(TrackedRequest request) {
+    if (closed) {
       return;
     }
-    int on = connection;
-    freeAt = SimClient.later(freeAt, time.now()).plus(duration(entry));
-    time.at(
+    int epoch = connectionEpoch;
+    freeAt = SimClient.later(freeAt, time.now()).plus(processingTime(request));
+    time.scheduleAt(
         freeAt,
         () -> {
-          if (!ended && on == connection) {
-            world.connection().respond(entry);
+          if (!closed && epoch == connectionEpoch) {
+            simulation.connection().onResponseHeader(request);
           }
         });
-    freeAt = freeAt.plusNanos(chance.between(0, 500_000));
-    var end = freeAt;
-    time.at(
-        end,
+    freeAt = freeAt.plusNanos(random.between(0, 500_000));
+    var completeAt = freeAt;
+    time.scheduleAt(
+        completeAt,
         () -> {
-          if (!ended && on == connection) {
-            world.connection().responded(entry);
+          if (!closed && epoch == connectionEpoch) {
+            simulation.connection().onResponseComplete(request);
           }
         });
   }
 
-  private Duration duration(Entry entry) {
-    var work = Duration.ofNanos(1_000L * chance.between(50, world.habits().brokerMillis() * 1_000));
-    return switch (entry.ask().kind()) {
-      case POLL, SHARE_POLL -> chance.onceIn(3) ? work : entry.ask().maxWait().plus(work);
-      case GROUP_WAIT -> chance.millis(1, 120_000);
-      case ORDINARY, SHARING, HANDSHAKE -> work;
+  private Duration processingTime(TrackedRequest request) {
+    var work =
+        Duration.ofNanos(
+            1_000L * random.between(50, simulation.scenario().maxBrokerTimeMs() * 1_000));
+    return switch (request.requestType().kind()) {
+      case FETCH, SHARE_FETCH ->
+          random.oneIn(3) ? work : request.requestType().maxWait().plus(work);
+      case GROUP_WAIT -> random.durationMs(1, 120_000);
+      case ORDINARY, SHARE_GROUP, HANDSHAKE -> work;
     };
   }
 
   /** Returns the broker's own throttle time, which is usually zero. */
-  Duration ownThrottle() {
-    return !world.habits().calm() && chance.onceIn(20) ? chance.millis(1, 400) : Duration.ZERO;
+  Duration quotaThrottleTime() {
+    return !simulation.scenario().faultFree() && random.oneIn(20)
+        ? random.durationMs(1, 400)
+        : Duration.ZERO;
   }
 
-  static boolean carries(Kind kind, ScenarioParameters habits) {
-    return habits.carries() && kind != Kind.SHARING && kind != Kind.SHARE_POLL;
+  static boolean supportsThrottle(Kind kind, QuiesceScenario scenario) {
+    return scenario.supportsThrottle() && kind != Kind.SHARE_GROUP && kind != Kind.SHARE_FETCH;
   }
 }

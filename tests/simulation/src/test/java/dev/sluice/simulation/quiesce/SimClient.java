@@ -1,10 +1,10 @@
 package dev.sluice.simulation.quiesce;
 
 import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
-import dev.sluice.lifecycle.quiesce.RequestSummary.WhenLate;
+import dev.sluice.lifecycle.quiesce.RequestSummary.LateRequestPolicy;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
-import dev.sluice.simulation.quiesce.ScenarioParameters.Ask;
+import dev.sluice.simulation.quiesce.QuiesceScenario.RequestType;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -14,50 +14,50 @@ import java.util.Queue;
 /** A simulated client that sends requests, may honor throttling and counts cancelled requests. */
 final class SimClient {
 
-  private static final Ask HANDSHAKE =
-      Ask.of("api versions", Kind.HANDSHAKE, 0, WhenLate.FORWARDED);
+  private static final RequestType HANDSHAKE =
+      RequestType.of("api versions", Kind.HANDSHAKE, 0, LateRequestPolicy.FORWARD);
 
   private static final int NONE = -1;
-  private static final int MAX_WANTED = 20;
+  private static final int MAX_QUEUED = 20;
 
-  private final QuiesceSimulation world;
-  private final ScenarioParameters habits;
-  private final SeededRandom chance;
+  private final QuiesceSimulation simulation;
+  private final QuiesceScenario scenario;
+  private final SeededRandom random;
   private final VirtualTime time;
-  private final Deque<Integer> outstanding = new ArrayDeque<>();
-  private final Queue<Ask> wanted = new ArrayDeque<>();
-  private Instant arrivesNext = Instant.MIN;
-  private Instant pausesUntil = Instant.MIN;
-  private int poll = NONE;
-  private boolean ended;
+  private final Deque<Integer> inFlight = new ArrayDeque<>();
+  private final Queue<RequestType> sendQueue = new ArrayDeque<>();
+  private Instant nextArrivalAt = Instant.MIN;
+  private Instant throttledUntil = Instant.MIN;
+  private int inFlightFetchId = NONE;
+  private boolean eofReceived;
   private boolean idle;
-  private boolean endedInPause;
+  private boolean closedWhileThrottled;
   private int cancelled;
-  private int asked;
+  private int nextCorrelationId;
 
-  SimClient(QuiesceSimulation world) {
-    this.world = world;
-    habits = world.habits();
-    chance = world.chance();
-    time = world.time();
+  SimClient(QuiesceSimulation simulation) {
+    this.simulation = simulation;
+    scenario = simulation.scenario();
+    random = simulation.random();
+    time = simulation.time();
   }
 
   void start() {
     send(HANDSHAKE);
-    want();
+    generateRequest();
   }
 
   void becomeIdle() {
     idle = true;
-    wanted.clear();
+    sendQueue.clear();
   }
 
   /** Stops sending but keeps reading responses. */
-  void leave() {
-    if (!ended) {
+  void shutdownOutput() {
+    if (!eofReceived) {
       idle = true;
-      wanted.clear();
-      arrive(new Arriving.End());
+      sendQueue.clear();
+      transmit(new Chunk.Eof());
     }
   }
 
@@ -65,103 +65,107 @@ final class SimClient {
     return cancelled;
   }
 
-  boolean endedInPause() {
-    return endedInPause;
+  boolean closedWhileThrottled() {
+    return closedWhileThrottled;
   }
 
-  boolean isWaiting() {
-    return !outstanding.isEmpty();
+  boolean hasInFlight() {
+    return !inFlight.isEmpty();
   }
 
-  private void want() {
-    if (ended || idle) {
+  private void generateRequest() {
+    if (eofReceived || idle) {
       return;
     }
-    var next = chance.oneOf(habits.asks());
-    boolean polls = poll != NONE || wanted.contains(next);
-    if (wanted.size() < MAX_WANTED && (next.kind() != Kind.POLL || !polls)) {
-      wanted.add(next);
+    var next = random.oneOf(scenario.requestTypes());
+    boolean fetchPending = inFlightFetchId != NONE || sendQueue.contains(next);
+    if (sendQueue.size() < MAX_QUEUED && (next.kind() != Kind.FETCH || !fetchPending)) {
+      sendQueue.add(next);
     }
-    sendWanted();
-    time.after(habits.interval(), this::want);
+    sendQueued();
+    time.schedule(scenario.requestInterval(), this::generateRequest);
   }
 
-  private void sendWanted() {
-    if (ended) {
+  private void sendQueued() {
+    if (eofReceived) {
       return;
     }
-    if (habits.pauses() && time.now().isBefore(pausesUntil)) {
+    if (scenario.honorsThrottle() && time.now().isBefore(throttledUntil)) {
       return;
     }
-    while (!wanted.isEmpty() && outstanding.size() < habits.pipeline() && isGreeted()) {
-      send(wanted.remove());
+    while (!sendQueue.isEmpty()
+        && inFlight.size() < scenario.maxInFlight()
+        && isHandshakeComplete()) {
+      send(sendQueue.remove());
     }
   }
 
-  private boolean isGreeted() {
-    return !outstanding.contains(0);
+  private boolean isHandshakeComplete() {
+    return !inFlight.contains(0);
   }
 
-  private void send(Ask ask) {
-    int id = asked++;
-    if (!ask.oneWay()) {
-      outstanding.add(id);
-      poll = ask.kind() == Kind.POLL ? id : poll;
+  private void send(RequestType requestType) {
+    int id = nextCorrelationId++;
+    if (!requestType.acksZero()) {
+      inFlight.add(id);
+      inFlightFetchId = requestType.kind() == Kind.FETCH ? id : inFlightFetchId;
     }
-    arrive(new Arriving.Head(id, ask));
-    if (chance.onceIn(3)) {
-      arrivesNext = later(arrivesNext, time.now()).plusNanos(chance.between(1, 3_000_000));
+    transmit(new Chunk.Header(id, requestType));
+    if (random.oneIn(3)) {
+      nextArrivalAt = later(nextArrivalAt, time.now()).plusNanos(random.between(1, 3_000_000));
     }
-    arrive(new Arriving.Rest(id));
+    transmit(new Chunk.Body(id));
   }
 
-  private void arrive(Arriving bytes) {
-    arrivesNext =
-        later(arrivesNext, time.now().plus(habits.latency()).plusNanos(chance.between(0, 900_000)));
-    time.at(arrivesNext, () -> world.connection().arrive(bytes));
+  private void transmit(Chunk chunk) {
+    nextArrivalAt =
+        later(
+            nextArrivalAt,
+            time.now().plus(scenario.latency()).plusNanos(random.between(0, 900_000)));
+    time.scheduleAt(nextArrivalAt, () -> simulation.connection().onClientData(chunk));
   }
 
-  void receive(int id, Duration throttle) {
-    var expected = outstanding.peek();
-    QuiesceInvariant.ANSWERS_KEEP_ORDER.require(
+  void onResponse(int id, Duration throttle) {
+    var expected = inFlight.peek();
+    QuiesceInvariant.RESPONSES_IN_ORDER.require(
         expected != null && expected == id,
         () -> "answer to " + id + " while " + expected + " is next");
-    outstanding.remove();
-    if (id == poll) {
-      poll = NONE;
+    inFlight.remove();
+    if (id == inFlightFetchId) {
+      inFlightFetchId = NONE;
     }
     var until = time.now().plus(throttle);
-    if (habits.pauses() && until.isAfter(pausesUntil)) {
-      pausesUntil = until;
-      time.at(until, this::sendWanted);
+    if (scenario.honorsThrottle() && until.isAfter(throttledUntil)) {
+      throttledUntil = until;
+      time.scheduleAt(until, this::sendQueued);
     }
-    time.after(Duration.ZERO, this::sendWanted);
+    time.schedule(Duration.ZERO, this::sendQueued);
   }
 
-  void receiveEnd() {
-    if (ended) {
+  void onEof() {
+    if (eofReceived) {
       return;
     }
-    ended = true;
-    cancelled = outstanding.size();
-    endedInPause = time.now().isBefore(pausesUntil);
-    if (!habits.halfOpen()) {
-      time.after(chance.millis(0, 3), () -> arrive(new Arriving.End()));
+    eofReceived = true;
+    cancelled = inFlight.size();
+    closedWhileThrottled = time.now().isBefore(throttledUntil);
+    if (!scenario.ignoresEof()) {
+      time.schedule(random.durationMs(0, 3), () -> transmit(new Chunk.Eof()));
     }
   }
 
-  static Instant later(Instant one, Instant other) {
-    return one.isAfter(other) ? one : other;
+  static Instant later(Instant first, Instant second) {
+    return first.isAfter(second) ? first : second;
   }
 
   /** A unit of input received by the proxy. */
-  sealed interface Arriving {
+  sealed interface Chunk {
     /** Enough of a request to classify it. */
-    record Head(int id, Ask ask) implements Arriving {}
+    record Header(int id, RequestType requestType) implements Chunk {}
 
     /** The remainder of a request. */
-    record Rest(int id) implements Arriving {}
+    record Body(int id) implements Chunk {}
 
-    record End() implements Arriving {}
+    record Eof() implements Chunk {}
   }
 }

@@ -12,8 +12,8 @@ import dev.sluice.lifecycle.quiesce.QuiesceStateMachine;
 import dev.sluice.lifecycle.quiesce.RequestSummary;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
-import dev.sluice.simulation.quiesce.ScenarioParameters.Ask;
-import dev.sluice.simulation.quiesce.SimClient.Arriving;
+import dev.sluice.simulation.quiesce.QuiesceScenario.RequestType;
+import dev.sluice.simulation.quiesce.SimClient.Chunk;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -29,23 +29,23 @@ import java.util.Queue;
 final class SimConnection {
 
   /** A request that was read, and its progress. */
-  static final class Entry {
+  static final class TrackedRequest {
     private final int id;
-    private final Ask ask;
-    private final long number;
+    private final RequestType requestType;
+    private final long sequence;
     private final Instant readAt;
     boolean forwarded;
     boolean held;
-    boolean ownAnswer;
-    boolean answering;
-    boolean answered;
+    boolean answeredLocally;
+    boolean responding;
+    boolean responseQueued;
     boolean written;
     Duration throttle = Duration.ZERO;
 
-    Entry(int id, Ask ask, long number, Instant readAt) {
+    TrackedRequest(int id, RequestType requestType, long sequence, Instant readAt) {
       this.id = id;
-      this.ask = ask;
-      this.number = number;
+      this.requestType = requestType;
+      this.sequence = sequence;
       this.readAt = readAt;
     }
 
@@ -53,8 +53,8 @@ final class SimConnection {
       return id;
     }
 
-    Ask ask() {
-      return ask;
+    RequestType requestType() {
+      return requestType;
     }
 
     Instant readAt() {
@@ -66,64 +66,64 @@ final class SimConnection {
     }
   }
 
-  private final QuiesceSimulation world;
+  private final QuiesceSimulation simulation;
   private final VirtualTime time;
-  private final SeededRandom chance;
-  private final Watch watch;
-  private final List<Entry> entries = new ArrayList<>();
-  private final Deque<Arriving> socket = new ArrayDeque<>();
-  private final Queue<QuiesceEvent> told = new ArrayDeque<>();
+  private final SeededRandom random;
+  private final QuiesceInvariantChecker checker;
+  private final List<TrackedRequest> requests = new ArrayList<>();
+  private final Deque<Chunk> receiveBuffer = new ArrayDeque<>();
+  private final Queue<QuiesceEvent> eventQueue = new ArrayDeque<>();
   private QuiesceState state = QuiesceStateMachine.OPEN;
-  private Optional<Entry> current = Optional.empty();
+  private Optional<TrackedRequest> current = Optional.empty();
   private boolean beingRead;
-  private Instant writesNext = Instant.MIN;
-  private Instant readsNext = Instant.MIN;
-  private Instant movedAt = Instant.MIN;
-  private boolean telling;
+  private Instant nextWriteAt = Instant.MIN;
+  private Instant nextClientReadAt = Instant.MIN;
+  private Instant lastActivityAt = Instant.MIN;
+  private boolean dispatching;
   private boolean reading = true;
   private boolean withinFrame;
-  private boolean forwardsOneWay;
-  private boolean endSent;
-  private boolean parkedAsking;
+  private boolean forwardingAcksZero;
+  private boolean outputShutdown;
+  private boolean requestDeferred;
   private boolean closed;
-  private boolean greeted;
-  private boolean sharing;
-  private int oneWays;
-  private int timer;
+  private boolean established;
+  private boolean shareConsumer;
+  private int acksZeroCount;
+  private int timerEpoch;
 
-  SimConnection(QuiesceSimulation world) {
-    this.world = world;
-    time = world.time();
-    chance = world.chance();
-    watch = world.watch();
+  SimConnection(QuiesceSimulation simulation) {
+    this.simulation = simulation;
+    time = simulation.time();
+    random = simulation.random();
+    checker = simulation.checker();
   }
 
   QuiesceState state() {
     return state;
   }
 
-  List<Entry> entries() {
-    return entries;
+  List<TrackedRequest> requests() {
+    return requests;
   }
 
   boolean isClosed() {
     return closed;
   }
 
-  boolean endSent() {
-    return endSent;
+  boolean outputShutdown() {
+    return outputShutdown;
   }
 
-  int oneWaysInFlight() {
-    return oneWays;
+  int acksZeroInFlight() {
+    return acksZeroCount;
   }
 
-  boolean hasParked() {
-    return parkedAsking;
+  boolean hasDeferredRequest() {
+    return requestDeferred;
   }
 
-  boolean isSharing() {
-    return sharing;
+  boolean isShareConsumer() {
+    return shareConsumer;
   }
 
   long now() {
@@ -134,296 +134,312 @@ final class SimConnection {
     return at.getEpochSecond() * 1_000_000_000L + at.getNano();
   }
 
-  void mark(QuiesceOptions terms) {
+  void quiesce(QuiesceOptions options) {
     if (closed) {
       return;
     }
     var inFlight = new ArrayList<PendingRequest>();
-    for (var entry : entries) {
-      if (entry.isInFlight()) {
+    for (var request : requests) {
+      if (request.isInFlight()) {
         var stage =
-            entry.answered ? Stage.ANSWERED : entry.answering ? Stage.ANSWERING : Stage.FORWARDED;
-        inFlight.add(PendingRequest.of(request(entry), stage, nanos(entry.readAt)));
+            request.responseQueued
+                ? Stage.RESPONSE_QUEUED
+                : request.responding ? Stage.RESPONDING : Stage.FORWARDED;
+        inFlight.add(PendingRequest.of(summarize(request), stage, nanos(request.readAt)));
       }
     }
-    tell(
-        new QuiesceEvent.Marked(
+    handle(
+        new QuiesceEvent.QuiesceRequested(
             now(),
-            terms,
-            world.habits().client(sharing),
+            options,
+            simulation.scenario().clientTraits(shareConsumer),
             inFlight,
-            oneWays,
-            nanos(movedAt),
+            acksZeroCount,
+            nanos(lastActivityAt),
             !withinFrame,
-            greeted));
+            established));
   }
 
-  void tighten(QuiesceOptions terms) {
-    tell(new QuiesceEvent.TermsTightened(now(), terms));
+  void tighten(QuiesceOptions options) {
+    handle(new QuiesceEvent.OptionsTightened(now(), options));
   }
 
-  void upstreamEnds() {
-    if (!closed && state.phase() != QuiescePhase.STILL) {
-      world.broker().end();
-      tell(new QuiesceEvent.UpstreamEnded(now()));
+  void closeUpstream() {
+    if (!closed && state.phase() != QuiescePhase.SWITCHING) {
+      simulation.broker().close();
+      handle(new QuiesceEvent.UpstreamClosed(now()));
       if (state.phase() == QuiescePhase.OPEN || state.phase() == QuiescePhase.SWITCHED) {
         close();
       }
     }
   }
 
-  private RequestSummary request(Entry entry) {
+  private RequestSummary summarize(TrackedRequest request) {
     return new RequestSummary(
-        entry.number,
-        entry.ask.api(),
-        entry.ask.kind(),
-        entry.ask.maxWait().toNanos(),
-        entry.ask.whenLate(),
-        SimBroker.carries(entry.ask.kind(), world.habits()));
+        request.sequence,
+        request.requestType.api(),
+        request.requestType.kind(),
+        request.requestType.maxWait().toNanos(),
+        request.requestType.latePolicy(),
+        SimBroker.supportsThrottle(request.requestType.kind(), simulation.scenario()));
   }
 
-  private Optional<QuiesceAction> tell(QuiesceEvent happened) {
-    told.add(happened);
-    if (telling) {
+  private Optional<QuiesceAction> handle(QuiesceEvent newEvent) {
+    eventQueue.add(newEvent);
+    if (dispatching) {
       return Optional.empty();
     }
-    telling = true;
-    Optional<QuiesceAction> routed = Optional.empty();
+    dispatching = true;
+    Optional<QuiesceAction> firstAction = Optional.empty();
     boolean isFirst = true;
-    for (var next = told.poll(); next != null; next = told.poll()) {
+    for (var next = eventQueue.poll(); next != null; next = eventQueue.poll()) {
       var before = state;
-      var step = world.decisions().on(before, next);
+      var result = simulation.logic().handle(before, next);
       var event = next;
-      world.note(() -> event + " -> " + step.state().phase() + step.actions());
-      state = step.state();
-      watch.saw(before, step);
+      simulation.log(() -> event + " -> " + result.state().phase() + result.actions());
+      state = result.state();
+      checker.onTransition(before, result);
       if (isFirst) {
-        routed = step.actions().stream().findFirst();
+        firstAction = result.actions().stream().findFirst();
         isFirst = false;
       }
-      obey(step);
-      watch.check();
+      execute(result);
+      checker.checkDeadline();
     }
-    telling = false;
-    return routed;
+    dispatching = false;
+    return firstAction;
   }
 
-  private void obey(QuiesceResult step) {
-    for (var action : step.actions()) {
+  private void execute(QuiesceResult result) {
+    for (var action : result.actions()) {
       if (closed) {
         return;
       }
-      obey(action);
+      execute(action);
     }
   }
 
-  private void obey(QuiesceAction action) {
+  private void execute(QuiesceAction action) {
     switch (action) {
       case QuiesceAction.Forward _ -> {
-        forwardsOneWay = true;
+        forwardingAcksZero = true;
         current.ifPresent(
-            entry -> {
-              watch.forwards(entry);
-              entry.forwarded = true;
+            request -> {
+              checker.onForward(request);
+              request.forwarded = true;
             });
       }
-      case QuiesceAction.Hold _ -> current.ifPresent(entry -> entry.held = true);
-      case QuiesceAction.Park _, QuiesceAction.Discard _ -> forwardsOneWay = false;
-      case QuiesceAction.Answer(long number, long throttle) -> answer(entry(number), throttle);
-      case QuiesceAction.Pass(long number) -> pass(entry(number), entry(number).throttle);
-      case QuiesceAction.Stamp(long number, long throttle) -> {
-        watch.stamps(entry(number), throttle);
-        pass(entry(number), Duration.ofNanos(throttle));
+      case QuiesceAction.Hold _ -> current.ifPresent(request -> request.held = true);
+      case QuiesceAction.Defer _, QuiesceAction.Discard _ -> forwardingAcksZero = false;
+      case QuiesceAction.RespondLocally(long sequence, long throttle) ->
+          respondLocally(findRequest(sequence), throttle);
+      case QuiesceAction.ForwardResponse(long sequence) ->
+          forwardResponse(findRequest(sequence), findRequest(sequence).throttle);
+      case QuiesceAction.ThrottleResponse(long sequence, long throttle) -> {
+        checker.onThrottle(findRequest(sequence), throttle);
+        forwardResponse(findRequest(sequence), Duration.ofNanos(throttle));
       }
-      case QuiesceAction.Drop _ -> {}
+      case QuiesceAction.DropResponse _ -> {}
       case QuiesceAction.StopReading _ -> reading = false;
       case QuiesceAction.ResumeReading _ -> {
         reading = true;
-        time.after(Duration.ZERO, this::drain);
+        time.schedule(Duration.ZERO, this::readAvailable);
       }
       case QuiesceAction.Switch _ -> {
-        watch.switches();
-        time.after(chance.millis(0, 10), this::switchedOrNot);
+        checker.onSwitch();
+        time.schedule(random.durationMs(0, 10), this::completeSwitch);
       }
-      case QuiesceAction.SendEnd _ -> sendEnd();
+      case QuiesceAction.ShutdownOutput _ -> shutdownOutput();
       case QuiesceAction.Close _ -> close();
-      case QuiesceAction.RingAt(long at) -> ringAt(at);
+      case QuiesceAction.ScheduleTimer(long at) -> scheduleTimer(at);
     }
   }
 
-  private Entry entry(long number) {
-    return entries.stream().filter(each -> each.number == number).findFirst().orElseThrow();
+  private TrackedRequest findRequest(long sequence) {
+    return requests.stream()
+        .filter(request -> request.sequence == sequence)
+        .findFirst()
+        .orElseThrow();
   }
 
-  private void switchedOrNot() {
-    if (world.habits().switchFails()) {
-      tell(new QuiesceEvent.SwitchFailed(now()));
+  private void completeSwitch() {
+    if (simulation.scenario().switchFails()) {
+      handle(new QuiesceEvent.SwitchFailed(now()));
     } else {
-      boolean renewed = world.habits().way() == QuiesceOptions.Way.IN_PLACE;
-      if (renewed) {
-        world.broker().beAnother();
+      boolean reconnected =
+          simulation.scenario().mode() == QuiesceOptions.QuiesceMode.SWITCH_AND_RECONNECT;
+      if (reconnected) {
+        simulation.broker().reconnect();
       }
-      tell(new QuiesceEvent.SwitchMade(now(), renewed));
+      handle(new QuiesceEvent.SwitchCompleted(now(), reconnected));
     }
   }
 
-  private void ringAt(long at) {
-    int mine = ++timer;
-    time.after(
+  private void scheduleTimer(long at) {
+    int epoch = ++timerEpoch;
+    time.schedule(
         Duration.ofNanos(Math.max(0, at - now())),
         () -> {
-          if (mine == timer && !closed) {
-            tell(new QuiesceEvent.TimerRang(now()));
+          if (epoch == timerEpoch && !closed) {
+            handle(new QuiesceEvent.TimerExpired(now()));
           }
         });
   }
 
-  private void answer(Entry entry, long throttle) {
-    watch.answersItself(entry, throttle);
-    watch.answers(entry, beingRead && current.filter(entry::equals).isPresent());
-    entry.ownAnswer = true;
-    entry.throttle = Duration.ofNanos(throttle);
-    end(entry);
+  private void respondLocally(TrackedRequest request, long throttle) {
+    checker.onLocalResponse(request, throttle);
+    checker.checkNotBeingRead(request, beingRead && current.filter(request::equals).isPresent());
+    request.answeredLocally = true;
+    request.throttle = Duration.ofNanos(throttle);
+    queueResponse(request);
   }
 
-  private void pass(Entry entry, Duration throttle) {
-    entry.answering = true;
-    entry.throttle = throttle;
+  private void forwardResponse(TrackedRequest request, Duration throttle) {
+    request.responding = true;
+    request.throttle = throttle;
   }
 
-  private void sendEnd() {
-    endSent = true;
+  private void shutdownOutput() {
+    outputShutdown = true;
     reading = true;
-    time.after(Duration.ZERO, this::drain);
-    writesNext = SimClient.later(writesNext, time.now());
-    readsNext = SimClient.later(readsNext, writesNext.plus(world.habits().latency()));
-    time.at(readsNext, () -> world.client().receiveEnd());
+    time.schedule(Duration.ZERO, this::readAvailable);
+    nextWriteAt = SimClient.later(nextWriteAt, time.now());
+    nextClientReadAt =
+        SimClient.later(nextClientReadAt, nextWriteAt.plus(simulation.scenario().latency()));
+    time.scheduleAt(nextClientReadAt, () -> simulation.client().onEof());
   }
 
   private void close() {
     if (!closed) {
       closed = true;
-      readsNext = SimClient.later(readsNext, time.now().plus(world.habits().latency()));
-      time.at(readsNext, () -> world.client().receiveEnd());
+      nextClientReadAt =
+          SimClient.later(nextClientReadAt, time.now().plus(simulation.scenario().latency()));
+      time.scheduleAt(nextClientReadAt, () -> simulation.client().onEof());
     }
   }
 
-  void arrive(Arriving bytes) {
-    socket.add(bytes);
-    drain();
+  void onClientData(Chunk chunk) {
+    receiveBuffer.add(chunk);
+    readAvailable();
   }
 
-  private void drain() {
-    while (!closed && !socket.isEmpty() && (reading || withinFrame)) {
-      switch (socket.removeFirst()) {
-        case Arriving.Head head -> readHead(head);
-        case Arriving.Rest _ -> readRest();
-        case Arriving.End _ -> tell(new QuiesceEvent.ClientEnded(now()));
+  private void readAvailable() {
+    while (!closed && !receiveBuffer.isEmpty() && (reading || withinFrame)) {
+      switch (receiveBuffer.removeFirst()) {
+        case Chunk.Header header -> readHeader(header);
+        case Chunk.Body _ -> readBody();
+        case Chunk.Eof _ -> handle(new QuiesceEvent.ClientInputClosed(now()));
       }
     }
     if (closed) {
-      socket.clear();
+      receiveBuffer.clear();
     }
   }
 
-  private void readHead(Arriving.Head head) {
-    parkedAsking = false;
-    movedAt = time.now();
-    var ask = head.ask();
-    if (ask.oneWay()) {
-      forwardsOneWay = false;
+  private void readHeader(Chunk.Header header) {
+    requestDeferred = false;
+    lastActivityAt = time.now();
+    var requestType = header.requestType();
+    if (requestType.acksZero()) {
+      forwardingAcksZero = false;
       current = Optional.empty();
-      var routed = tell(new QuiesceEvent.OneWayRead(now()));
-      if (parked(routed, head)) {
+      var firstAction = handle(new QuiesceEvent.AcksZeroRead(now()));
+      if (maybeDefer(firstAction, header)) {
         return;
       }
-      watch.oneWayRead(forwardsOneWay);
-      oneWays += forwardsOneWay ? 1 : 0;
+      checker.onAcksZeroRead(forwardingAcksZero);
+      acksZeroCount += forwardingAcksZero ? 1 : 0;
     } else {
-      var entry = new Entry(head.id(), ask, entries.size(), time.now());
-      entries.add(entry);
-      current = Optional.of(entry);
-      sharing |= world.isSharing(ask);
+      var request = new TrackedRequest(header.id(), requestType, requests.size(), time.now());
+      requests.add(request);
+      current = Optional.of(request);
+      shareConsumer |= simulation.isShareGroupRequest(requestType);
       beingRead = true;
-      var routed = tell(new QuiesceEvent.RequestRead(now(), request(entry)));
+      var firstAction = handle(new QuiesceEvent.RequestRead(now(), summarize(request)));
       beingRead = false;
-      if (parked(routed, head)) {
-        entries.removeLast();
+      if (maybeDefer(firstAction, header)) {
+        requests.removeLast();
         return;
       }
     }
     withinFrame = true;
-    tell(new QuiesceEvent.BytesRead(now(), false));
+    handle(new QuiesceEvent.BytesRead(now(), false));
   }
 
-  private boolean parked(Optional<QuiesceAction> routed, Arriving.Head head) {
-    if (routed.filter(QuiesceAction.Park.class::isInstance).isEmpty()) {
+  private boolean maybeDefer(Optional<QuiesceAction> firstAction, Chunk.Header header) {
+    if (firstAction.filter(QuiesceAction.Defer.class::isInstance).isEmpty()) {
       return false;
     }
-    socket.addFirst(head);
-    parkedAsking = !head.ask().oneWay();
+    receiveBuffer.addFirst(header);
+    requestDeferred = !header.requestType().acksZero();
     return true;
   }
 
-  private void readRest() {
-    movedAt = time.now();
+  private void readBody() {
+    lastActivityAt = time.now();
     withinFrame = false;
-    current.filter(entry -> entry.forwarded).ifPresent(world.broker()::serve);
-    if (current.isEmpty() && forwardsOneWay) {
-      time.after(
-          Duration.ofNanos(chance.between(0, 2_000_000)),
+    current.filter(request -> request.forwarded).ifPresent(simulation.broker()::onRequest);
+    if (current.isEmpty() && forwardingAcksZero) {
+      time.schedule(
+          Duration.ofNanos(random.between(0, 2_000_000)),
           () -> {
-            oneWays--;
-            greeted = true;
-            tell(new QuiesceEvent.OneWaysWritten(now(), 1));
+            acksZeroCount--;
+            established = true;
+            handle(new QuiesceEvent.AcksZeroWritten(now(), 1));
           });
     }
-    tell(new QuiesceEvent.BytesRead(now(), true));
+    handle(new QuiesceEvent.BytesRead(now(), true));
   }
 
-  void respond(Entry entry) {
+  void onResponseHeader(TrackedRequest request) {
     if (!closed) {
-      boolean carries = SimBroker.carries(entry.ask.kind(), world.habits());
-      var own = carries ? world.broker().ownThrottle() : Duration.ZERO;
-      if (!entry.answered) {
-        entry.throttle = own;
+      boolean supportsThrottle =
+          SimBroker.supportsThrottle(request.requestType.kind(), simulation.scenario());
+      var brokerThrottle =
+          supportsThrottle ? simulation.broker().quotaThrottleTime() : Duration.ZERO;
+      if (!request.responseQueued) {
+        request.throttle = brokerThrottle;
       }
-      tell(new QuiesceEvent.ResponseCame(now(), entry.number, carries, own.toNanos()));
+      handle(
+          new QuiesceEvent.ResponseReceived(
+              now(), request.sequence, supportsThrottle, brokerThrottle.toNanos()));
     }
   }
 
-  void responded(Entry entry) {
-    if (!closed && entry.answering) {
-      end(entry);
+  void onResponseComplete(TrackedRequest request) {
+    if (!closed && request.responding) {
+      queueResponse(request);
     }
   }
 
   /** Passes the last byte of a response to the client channel. */
-  private void end(Entry entry) {
-    if (entry.answered) {
-      throw QuiesceInvariant.ANSWERS_KEEP_ORDER.broken("a second answer to " + entry.id);
+  private void queueResponse(TrackedRequest request) {
+    if (request.responseQueued) {
+      throw QuiesceInvariant.RESPONSES_IN_ORDER.violation("a second answer to " + request.id);
     }
-    entry.answered = true;
-    greeted |= entry.number > 0;
-    writesNext = SimClient.later(writesNext, time.now()).plus(slowness());
-    time.at(writesNext, () -> written(entry));
-    tell(new QuiesceEvent.Answered(now(), entry.number));
+    request.responseQueued = true;
+    established |= request.sequence > 0;
+    nextWriteAt = SimClient.later(nextWriteAt, time.now()).plus(clientDelay());
+    time.scheduleAt(nextWriteAt, () -> onResponseWritten(request));
+    handle(new QuiesceEvent.ResponseQueued(now(), request.sequence));
   }
 
-  private void written(Entry entry) {
+  private void onResponseWritten(TrackedRequest request) {
     if (closed) {
       return;
     }
-    entry.written = true;
-    movedAt = time.now();
-    watch.written(entry);
-    readsNext =
-        SimClient.later(readsNext, time.now().plus(world.habits().latency())).plus(slowness());
-    time.at(readsNext, () -> world.client().receive(entry.id, entry.throttle));
-    tell(new QuiesceEvent.Written(now(), entry.number + 1));
+    request.written = true;
+    lastActivityAt = time.now();
+    checker.onResponseWritten(request);
+    nextClientReadAt =
+        SimClient.later(nextClientReadAt, time.now().plus(simulation.scenario().latency()))
+            .plus(clientDelay());
+    time.scheduleAt(
+        nextClientReadAt, () -> simulation.client().onResponse(request.id, request.throttle));
+    handle(new QuiesceEvent.ResponsesWritten(now(), request.sequence + 1));
   }
 
-  private Duration slowness() {
-    return chance.millis(0, world.habits().slowness());
+  private Duration clientDelay() {
+    return random.durationMs(0, simulation.scenario().maxClientDelayMs());
   }
 }

@@ -17,96 +17,97 @@ final class ConfigGenerator {
   /** Entries have the form {@code clusterId/address}. */
   private static final List<String> UPSTREAMS = List.of("east/1", "east/2", "west/1");
 
-  private static final List<ConfigSection> SIMPLE =
+  private static final List<ConfigSection> SIMPLE_SECTIONS =
       List.of(
           ConfigSection.DRAIN_TIMEOUT,
           ConfigSection.LIMITS,
           ConfigSection.FILTERS,
           ConfigSection.API_VERSIONS);
 
-  private static final int PORTS_OF_EACH = 10;
+  private static final int PORTS_PER_CLUSTER = 10;
 
-  private final SeededRandom chance;
-  private final SimPorts ports;
+  private final SeededRandom random;
+  private final SimPortAllocator ports;
 
-  ConfigGenerator(SeededRandom chance) {
-    this.chance = chance;
-    this.ports = new SimPorts(chance);
+  ConfigGenerator(SeededRandom random) {
+    this.random = random;
+    this.ports = new SimPortAllocator(random);
   }
 
   /** Returns a configuration with a random subset of the clusters. */
-  SortedMap<String, ConfigFingerprint> first() {
-    var made = new TreeMap<String, ConfigFingerprint>();
+  SortedMap<String, ConfigFingerprint> initial() {
+    var configs = new TreeMap<String, ConfigFingerprint>();
     for (var name : NAMES) {
-      if (!chance.onceIn(4)) {
-        made.put(name, made(name));
+      if (!random.oneIn(4)) {
+        configs.put(name, create(name));
       }
     }
-    return made;
+    return configs;
   }
 
   /** Randomly changes, removes, adds or renames each cluster. */
-  SortedMap<String, ConfigFingerprint> after(SortedMap<String, ConfigFingerprint> former) {
+  SortedMap<String, ConfigFingerprint> next(SortedMap<String, ConfigFingerprint> previous) {
     var next = new TreeMap<String, ConfigFingerprint>();
     for (var name : NAMES) {
-      var other = other(name);
-      if (former.containsKey(name)) {
-        keep(next, name, other, Objects.requireNonNull(former.get(name)));
-      } else if (former.containsKey(other)) {
-        keep(next, other, name, Objects.requireNonNull(former.get(other)));
-      } else if (chance.onceIn(3)) {
-        next.put(name, made(name));
+      var alternateName = alternateName(name);
+      if (previous.containsKey(name)) {
+        evolve(next, name, alternateName, Objects.requireNonNull(previous.get(name)));
+      } else if (previous.containsKey(alternateName)) {
+        evolve(next, alternateName, name, Objects.requireNonNull(previous.get(alternateName)));
+      } else if (random.oneIn(3)) {
+        next.put(name, create(name));
       }
     }
-    return ports.moved(next, former);
+    return ports.reassign(next, previous);
   }
 
-  static String kafkaCluster(ConfigFingerprint blueprint) {
-    var upstream = Objects.requireNonNull(blueprint.values().get(ConfigSection.UPSTREAM_ADDRESSES));
+  static String kafkaClusterId(ConfigFingerprint fingerprint) {
+    var upstream =
+        Objects.requireNonNull(fingerprint.values().get(ConfigSection.UPSTREAM_ADDRESSES));
     return upstream.substring(0, upstream.indexOf('/'));
   }
 
-  private void keep(
+  private void evolve(
       SortedMap<String, ConfigFingerprint> next,
       String name,
-      String other,
-      ConfigFingerprint blueprint) {
-    switch (chance.between(1, 12)) {
+      String alternateName,
+      ConfigFingerprint fingerprint) {
+    switch (random.between(1, 12)) {
       case 1 -> {}
-      case 2 -> next.put(other, blueprint);
-      case 3, 4, 5, 6 -> next.put(name, changed(name, blueprint));
-      default -> next.put(name, blueprint);
+      case 2 -> next.put(alternateName, fingerprint);
+      case 3, 4, 5, 6 -> next.put(name, mutate(name, fingerprint));
+      default -> next.put(name, fingerprint);
     }
   }
 
-  private static String other(String name) {
+  private static String alternateName(String name) {
     return "new-" + name;
   }
 
-  private ConfigFingerprint made(String name) {
-    return with(name, new EnumMap<>(ConfigSection.class));
+  private ConfigFingerprint create(String name) {
+    return fillMissing(name, new EnumMap<>(ConfigSection.class));
   }
 
-  private ConfigFingerprint changed(String name, ConfigFingerprint former) {
+  private ConfigFingerprint mutate(String name, ConfigFingerprint previous) {
     var values = new EnumMap<ConfigSection, String>(ConfigSection.class);
-    values.putAll(former.values());
-    switch (chance.between(1, 3)) {
+    values.putAll(previous.values());
+    switch (random.between(1, 3)) {
       case 1 -> values.remove(ConfigSection.UPSTREAM_ADDRESSES);
       case 2 -> values.remove(ConfigSection.GATEWAYS);
-      default -> values.remove(chance.oneOf(SIMPLE));
+      default -> values.remove(random.oneOf(SIMPLE_SECTIONS));
     }
-    return with(name, values);
+    return fillMissing(name, values);
   }
 
   /** Chooses random values for the missing sections. */
-  private ConfigFingerprint with(String name, EnumMap<ConfigSection, String> values) {
-    int first = (1 + NAMES.indexOf(name.replace("new-", ""))) * PORTS_OF_EACH;
-    values.computeIfAbsent(ConfigSection.UPSTREAM_ADDRESSES, _ -> chance.oneOf(UPSTREAMS));
+  private ConfigFingerprint fillMissing(String name, EnumMap<ConfigSection, String> values) {
+    int basePort = (1 + NAMES.indexOf(name.replace("new-", ""))) * PORTS_PER_CLUSTER;
+    values.computeIfAbsent(ConfigSection.UPSTREAM_ADDRESSES, _ -> random.oneOf(UPSTREAMS));
     values.computeIfAbsent(
-        ConfigSection.GATEWAYS, _ -> Integer.toString(first + chance.between(0, 2)));
-    for (var aspect : SIMPLE) {
-      values.computeIfAbsent(aspect, _ -> Integer.toString(chance.between(1, 3)));
+        ConfigSection.GATEWAYS, _ -> Integer.toString(basePort + random.between(0, 2)));
+    for (var section : SIMPLE_SECTIONS) {
+      values.computeIfAbsent(section, _ -> Integer.toString(random.between(1, 3)));
     }
-    return SimPorts.placed(values);
+    return SimPortAllocator.toFingerprint(values);
   }
 }

@@ -1,8 +1,8 @@
 package dev.sluice.simulation.reload;
 
-import dev.sluice.lifecycle.VirtualClusterState.Way;
-import dev.sluice.lifecycle.doors.ListenerKey;
-import dev.sluice.lifecycle.doors.ListenerSet;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.lifecycle.listener.ListenerKey;
+import dev.sluice.lifecycle.listener.ListenerSet;
 import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.lifecycle.reload.ClusterChange;
 import dev.sluice.lifecycle.reload.ClusterChange.Added;
@@ -16,7 +16,7 @@ import dev.sluice.lifecycle.reload.ReloadEvent;
 import dev.sluice.lifecycle.reload.ReloadPlan;
 import dev.sluice.lifecycle.reload.ReloadQueue;
 import dev.sluice.lifecycle.reload.ReloadState;
-import dev.sluice.lifecycle.reload.ReloadState.Commitment;
+import dev.sluice.lifecycle.reload.ReloadState.CommitState;
 import dev.sluice.lifecycle.reload.ReloadTransition;
 import dev.sluice.lifecycle.reload.RunningCluster;
 import dev.sluice.lifecycle.reload.SwitchDecision;
@@ -38,7 +38,7 @@ final class ReloadMutants {
    * @param name a description of the bug
    * @param caughtBy the invariant expected to detect it
    */
-  record Mutant(String name, ReloadInvariant caughtBy, ReloadDecisions decisions) {
+  record Mutant(String name, ReloadInvariant caughtBy, ReloadUnderTest logic) {
     @Override
     public String toString() {
       return name;
@@ -51,207 +51,219 @@ final class ReloadMutants {
     return List.of(
         new Mutant(
             "every cluster is changed",
-            ReloadInvariant.THE_UNAFFECTED_GET_NO_ACTION,
-            new ChangesTo(
+            ReloadInvariant.NO_ACTION_ON_UNCHANGED_CLUSTER,
+            new MutatesChanges(
                 change ->
                     change instanceof Unchanged(var name)
                         ? new Changed(name, EnumSet.of(ConfigSection.LIMITS), true, new TreeSet<>())
                         : change)),
         new Mutant(
             "a failed cluster is not tried again",
-            ReloadInvariant.EVERYTHING_SETTLES,
-            new ChangesTo(
+            ReloadInvariant.EVENTUALLY_CONVERGES,
+            new MutatesChanges(
                 change -> change instanceof Retried(var name, _) ? new Unchanged(name) : change)),
         new Mutant(
             "nobody waits for ports",
-            ReloadInvariant.PORTS_ARE_FREED_FIRST,
-            new ChangesTo(ReloadMutants::withoutWaiting)),
+            ReloadInvariant.PORTS_RELEASED_BEFORE_REUSE,
+            new MutatesChanges(ReloadMutants::withoutDependencies)),
         new Mutant(
             "nobody waits for ports of one that only moves",
-            ReloadInvariant.PORTS_ARE_FREED_FIRST,
-            new WaitsForTheRemoved()),
+            ReloadInvariant.PORTS_RELEASED_BEFORE_REUSE,
+            new WaitsOnlyForRemovals()),
         new Mutant(
             "another Kafka cluster is switched to in place",
-            ReloadInvariant.NEVER_TWO_KAFKA_CLUSTERS_TOGETHER,
-            new SwitchesBy(Way.IN_PLACE)),
+            ReloadInvariant.SINGLE_UPSTREAM_CLUSTER,
+            new ForcesSwitchMode(SwitchMode.IN_PLACE)),
         new Mutant(
             "an address is changed in place",
-            ReloadInvariant.IN_PLACE_KEEPS_THE_ADDRESS,
-            new SwitchesBy(Way.IN_PLACE)),
+            ReloadInvariant.IN_PLACE_KEEPS_ADDRESS,
+            new ForcesSwitchMode(SwitchMode.IN_PLACE)),
         new Mutant(
             "an atomic reload does not wait",
             ReloadInvariant.ATOMIC_IS_ALL_OR_NONE,
-            new DoesNotWait()),
+            new CommitsEarly()),
         new Mutant(
             "what was prepared never takes over",
-            ReloadInvariant.EVERYTHING_SETTLES,
-            new Forgets(ReloadAction.Switch.class)),
+            ReloadInvariant.EVENTUALLY_CONVERGES,
+            new DropsAction(ReloadAction.Switch.class)),
         new Mutant(
             "what was given up is not cancelled",
-            ReloadInvariant.RUNS_THE_NEWEST_OR_ITS_ROLL_BACK,
-            new Forgets(ReloadAction.Cancel.class)),
+            ReloadInvariant.RUNNING_CONFIG_MATCHES_OUTCOME,
+            new DropsAction(ReloadAction.Cancel.class)),
         new Mutant(
             "served is believed when it was prepared",
-            ReloadInvariant.RUNS_THE_NEWEST_OR_ITS_ROLL_BACK,
-            new BelievesTooEarly()),
+            ReloadInvariant.RUNNING_CONFIG_MATCHES_OUTCOME,
+            new TreatsPreparedAsActivated()),
         new Mutant(
             "a door is closed when it is left",
-            ReloadInvariant.KNOWN_DOORS_STAY_OPEN,
-            new ClosesAtOnce()),
+            ReloadInvariant.ADVERTISED_LISTENERS_LINGER,
+            new NeverLingers()),
         new Mutant(
             "who lingers does not give way",
-            ReloadInvariant.WHO_WANTS_A_LEFT_DOOR_GETS_IT,
-            new GivesNothingUp()),
+            ReloadInvariant.LINGERING_LISTENERS_YIELD,
+            new NeverYieldsListeners()),
         new Mutant(
             "what lingers is never closed",
-            ReloadInvariant.NOTHING_LINGERS_FOR_EVER,
-            new LingersForEver()),
-        new Mutant("retries do not yield", ReloadInvariant.RETRIES_YIELD, new LetsRetry()),
+            ReloadInvariant.LINGERING_LISTENERS_EXPIRE,
+            new LingersForever()),
+        new Mutant(
+            "retries do not yield", ReloadInvariant.NO_RETRY_DURING_RELOAD, new NeverDefersRetry()),
         new Mutant(
             "a retry that yielded is forgotten",
             ReloadInvariant.NO_RETRY_IS_LOST,
-            new Forgets(ReloadAction.LetRetry.class)),
-        new Mutant("reloads overlap", ReloadInvariant.ONE_AT_A_TIME, new Overlaps()),
+            new DropsAction(ReloadAction.AllowRetry.class)),
+        new Mutant("reloads overlap", ReloadInvariant.NO_CONCURRENT_RELOADS, new OverlapsReloads()),
         new Mutant(
             "the oldest of those that wait runs",
-            ReloadInvariant.THE_NEWEST_RUNS,
+            ReloadInvariant.LATEST_RELOAD_RUNS,
             new KeepsOldest()),
-        new Mutant("who waits is forgotten", ReloadInvariant.ANSWERED_ONCE, new ForgetsWaiting()));
+        new Mutant(
+            "who waits is forgotten", ReloadInvariant.COMPLETED_ONCE, new DropsWaitingReload()));
   }
 
-  private static ClusterChange withoutWaiting(ClusterChange change) {
+  private static ClusterChange withoutDependencies(ClusterChange change) {
     return switch (change) {
       case Added(var name, _, var from) -> new Added(name, new TreeSet<>(), from);
-      case Changed(var name, var aspects, var beside, _) ->
-          new Changed(name, aspects, beside, new TreeSet<>());
+      case Changed(var name, var changedSections, var serving, _) ->
+          new Changed(name, changedSections, serving, new TreeSet<>());
       case Retried(var name, _) -> new Retried(name, new TreeSet<>());
       default -> change;
     };
   }
 
-  private record ChangesTo(UnaryOperator<ClusterChange> wrongly) implements ReloadDecisions {
+  private record MutatesChanges(UnaryOperator<ClusterChange> mutation) implements ReloadUnderTest {
     @Override
-    public ReloadPlan compare(
-        Collection<RunningCluster> present, SortedMap<String, ConfigFingerprint> asked) {
-      var real = ReloadDecisions.super.compare(present, asked);
+    public ReloadPlan plan(
+        Collection<RunningCluster> clusters, SortedMap<String, ConfigFingerprint> desired) {
+      var original = ReloadUnderTest.super.plan(clusters, desired);
       return new ReloadPlan(
-          real.changes().stream().map(wrongly).toList(), real.warnings(), real.obstacle());
+          original.changes().stream().map(mutation).toList(),
+          original.warnings(),
+          original.rejectionReason());
     }
   }
 
-  private static final class WaitsForTheRemoved implements ReloadDecisions {
+  private static final class WaitsOnlyForRemovals implements ReloadUnderTest {
     @Override
-    public ReloadPlan compare(
-        Collection<RunningCluster> present, SortedMap<String, ConfigFingerprint> asked) {
-      var real = ReloadDecisions.super.compare(present, asked);
+    public ReloadPlan plan(
+        Collection<RunningCluster> clusters, SortedMap<String, ConfigFingerprint> desired) {
+      var original = ReloadUnderTest.super.plan(clusters, desired);
       var changes =
-          real.changes().stream()
+          original.changes().stream()
               .map(
                   change ->
-                      asked.keySet().containsAll(change.waitsFor())
-                          ? withoutWaiting(change)
+                      desired.keySet().containsAll(change.dependencies())
+                          ? withoutDependencies(change)
                           : change)
               .toList();
-      return new ReloadPlan(changes, real.warnings(), real.obstacle());
+      return new ReloadPlan(changes, original.warnings(), original.rejectionReason());
     }
   }
 
-  private record SwitchesBy(Way way) implements ReloadDecisions {
+  private record ForcesSwitchMode(SwitchMode mode) implements ReloadUnderTest {
     @Override
-    public ReloadTransition on(ReloadState state, ReloadEvent event) {
-      var real = ReloadDecisions.super.on(state, event);
+    public ReloadTransition handle(ReloadState state, ReloadEvent event) {
+      var original = ReloadUnderTest.super.handle(state, event);
       return new ReloadTransition(
-          real.state(), real.actions().stream().map(this::changed).toList());
+          original.state(), original.actions().stream().map(this::overrideMode).toList());
     }
 
-    private ReloadAction changed(ReloadAction action) {
-      return action instanceof ReloadAction.Switch(var name, var choice, var fallback)
+    private ReloadAction overrideMode(ReloadAction action) {
+      return action instanceof ReloadAction.Switch(var name, var decision, var fallback)
           ? new ReloadAction.Switch(
-              name, new SwitchDecision(way, choice.because(), choice.aspects()), fallback)
+              name,
+              new SwitchDecision(mode, decision.reason(), decision.changedSections()),
+              fallback)
           : action;
     }
   }
 
-  private record Forgets(Class<? extends ReloadAction> what) implements ReloadDecisions {
+  private record DropsAction(Class<? extends ReloadAction> actionType) implements ReloadUnderTest {
     @Override
-    public ReloadTransition on(ReloadState state, ReloadEvent event) {
-      var real = ReloadDecisions.super.on(state, event);
+    public ReloadTransition handle(ReloadState state, ReloadEvent event) {
+      var original = ReloadUnderTest.super.handle(state, event);
       return new ReloadTransition(
-          real.state(),
-          real.actions().stream().filter(action -> !what.isInstance(action)).toList());
+          original.state(),
+          original.actions().stream().filter(action -> !actionType.isInstance(action)).toList());
     }
   }
 
-  private static final class DoesNotWait implements ReloadDecisions {
+  private static final class CommitsEarly implements ReloadUnderTest {
     @Override
-    public ReloadTransition on(ReloadState state, ReloadEvent event) {
-      return ReloadDecisions.super.on(
-          new ReloadState(state.policy(), Commitment.GIVEN, state.courses(), state.yielding()),
+    public ReloadTransition handle(ReloadState state, ReloadEvent event) {
+      return ReloadUnderTest.super.handle(
+          new ReloadState(
+              state.policy(),
+              CommitState.COMMITTED,
+              state.clusterStates(),
+              state.deferredRetries()),
           event);
     }
   }
 
-  private static final class BelievesTooEarly implements ReloadDecisions {
+  private static final class TreatsPreparedAsActivated implements ReloadUnderTest {
     @Override
-    public ReloadTransition on(ReloadState state, ReloadEvent event) {
-      return ReloadDecisions.super.on(
+    public ReloadTransition handle(ReloadState state, ReloadEvent event) {
+      return ReloadUnderTest.super.handle(
           state,
           event instanceof ReloadEvent.Prepared(var name, _)
-              ? new ReloadEvent.Served(name)
+              ? new ReloadEvent.Activated(name)
               : event);
     }
   }
 
-  private static final class LetsRetry implements ReloadDecisions {
+  private static final class NeverDefersRetry implements ReloadUnderTest {
     @Override
-    public ReloadTransition on(ReloadState state, ReloadEvent event) {
-      return event instanceof ReloadEvent.RetryDue(var name, var due)
-          ? new ReloadTransition(state, List.of(new ReloadAction.LetRetry(name, due)))
-          : ReloadDecisions.super.on(state, event);
+    public ReloadTransition handle(ReloadState state, ReloadEvent event) {
+      return event instanceof ReloadEvent.RetryDue(var name, var dueAt)
+          ? new ReloadTransition(state, List.of(new ReloadAction.AllowRetry(name, dueAt)))
+          : ReloadUnderTest.super.handle(state, event);
     }
   }
 
-  private static final class Overlaps implements ReloadDecisions {
+  private static final class OverlapsReloads implements ReloadUnderTest {
     @Override
-    public ReloadQueue.Turn asked(ReloadQueue line, long number) {
-      return ReloadDecisions.super.asked(ReloadQueue.EMPTY, number);
+    public ReloadQueue.Update submit(ReloadQueue queue, long reloadId) {
+      return ReloadUnderTest.super.submit(ReloadQueue.EMPTY, reloadId);
     }
   }
 
-  private static final class KeepsOldest implements ReloadDecisions {
+  private static final class KeepsOldest implements ReloadUnderTest {
     @Override
-    public ReloadQueue.Turn asked(ReloadQueue line, long number) {
-      return line.waiting().isEmpty()
-          ? ReloadDecisions.super.asked(line, number)
-          : new ReloadQueue.Turn(line, OptionalLong.empty(), OptionalLong.of(number));
+    public ReloadQueue.Update submit(ReloadQueue queue, long reloadId) {
+      return queue.waiting().isEmpty()
+          ? ReloadUnderTest.super.submit(queue, reloadId)
+          : new ReloadQueue.Update(queue, OptionalLong.empty(), OptionalLong.of(reloadId));
     }
   }
 
-  private static final class ForgetsWaiting implements ReloadDecisions {
+  private static final class DropsWaitingReload implements ReloadUnderTest {
     @Override
-    public ReloadQueue.Turn ended(ReloadQueue line) {
-      return ReloadDecisions.super.ended(new ReloadQueue(line.running(), OptionalLong.empty()));
+    public ReloadQueue.Update complete(ReloadQueue queue) {
+      return ReloadUnderTest.super.complete(new ReloadQueue(queue.running(), OptionalLong.empty()));
     }
   }
 
-  private static final class ClosesAtOnce implements ReloadDecisions {
+  private static final class NeverLingers implements ReloadUnderTest {
     @Override
-    public ListenerSet.Turn leave(ListenerSet doors, Collection<ListenerKey> left, Instant now) {
-      return doors.held().unnamed(left, now);
+    public ListenerSet.Update release(
+        ListenerSet listeners, Collection<ListenerKey> keys, Instant now) {
+      return listeners.suspend().release(keys, now);
     }
   }
 
-  private static final class GivesNothingUp implements ReloadDecisions {
+  private static final class NeverYieldsListeners implements ReloadUnderTest {
     @Override
-    public ListenerSet.Turn want(ListenerSet doors, Collection<BindAddress> places, Instant now) {
-      return doors.at(now);
+    public ListenerSet.Update yieldToOtherCluster(
+        ListenerSet listeners, Collection<BindAddress> bindAddresses, Instant now) {
+      return listeners.expire(now);
     }
   }
 
-  private static final class LingersForEver implements ReloadDecisions {
+  private static final class LingersForever implements ReloadUnderTest {
     @Override
-    public ListenerSet.Turn tick(ListenerSet doors, Instant now) {
-      return doors.at(now.minusMillis(1));
+    public ListenerSet.Update expire(ListenerSet listeners, Instant now) {
+      return listeners.expire(now.minusMillis(1));
     }
   }
 }

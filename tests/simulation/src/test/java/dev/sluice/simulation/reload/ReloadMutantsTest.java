@@ -16,10 +16,10 @@ class ReloadMutantsTest {
 
   @ParameterizedTest
   @MethodSource("dev.sluice.simulation.reload.ReloadMutants#all")
-  void a_wrong_decision_is_caught_by_the_invariant_that_forbids_it(Mutant mutant) {
+  void shouldDetectMutantWithExpectedInvariant(Mutant mutant) {
     var caught =
-        LongStream.range(0, ReloadSimulationTest.ORDINARY_SEEDS)
-            .mapToObj(seed -> brokenBy(mutant, seed))
+        LongStream.range(0, ReloadSimulationTest.DEFAULT_SEED_COUNT)
+            .mapToObj(seed -> violatedInvariant(mutant, seed))
             .flatMap(Optional::stream)
             .filter(mutant.caughtBy().name()::equals)
             .findFirst();
@@ -28,7 +28,7 @@ class ReloadMutantsTest {
 
   /** Excludes {@code RELEASED_ONCE}, which the lifecycle mutants cover. */
   @Test
-  void there_is_a_mutant_for_every_invariant_of_reloads() {
+  void shouldHaveMutantForEveryInvariant() {
     var caught = EnumSet.of(ReloadInvariant.RELEASED_ONCE);
     for (var mutant : ReloadMutants.all()) {
       caught.add(mutant.caughtBy());
@@ -36,12 +36,12 @@ class ReloadMutantsTest {
     assertThat(caught).containsExactlyInAnyOrder(ReloadInvariant.values());
   }
 
-  private static Optional<String> brokenBy(Mutant mutant, long seed) {
+  private static Optional<String> violatedInvariant(Mutant mutant, long seed) {
     try {
-      new ReloadSimulation(seed, mutant.decisions()).run();
+      new ReloadSimulation(seed, mutant.logic()).run();
       return Optional.empty();
-    } catch (InvariantViolation broken) {
-      return Optional.of(broken.invariant());
+    } catch (InvariantViolation violation) {
+      return Optional.of(violation.invariant());
     } catch (RuntimeException _) {
       return Optional.empty(); // A crash does not count as detection.
     }

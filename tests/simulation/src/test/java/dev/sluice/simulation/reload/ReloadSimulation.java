@@ -1,12 +1,12 @@
 package dev.sluice.simulation.reload;
 
-import dev.sluice.lifecycle.LifecycleEvent.DrainAsked;
-import dev.sluice.lifecycle.LifecycleEvent.RetryAsked;
+import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
+import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
-import dev.sluice.lifecycle.doors.ListenerSet;
+import dev.sluice.lifecycle.listener.ListenerSet;
 import dev.sluice.lifecycle.reload.ConfigFingerprint;
 import dev.sluice.lifecycle.reload.ReloadMode;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
@@ -27,37 +27,38 @@ import java.util.TreeMap;
  */
 public final class ReloadSimulation {
 
-  private static final int DISTURBANCES = 16;
-  private static final Duration SETTLING = Duration.ofMinutes(1);
+  private static final int OPERATION_COUNT = 16;
+  private static final Duration SETTLE_TIME = Duration.ofMinutes(1);
 
   private final VirtualTime time = new VirtualTime();
   private final Trace trace = new Trace();
-  private final SeededRandom chance;
-  private final ConfigGenerator configurations;
+  private final SeededRandom random;
+  private final ConfigGenerator configGenerator;
   private final SimReloadProxy proxy;
-  private SortedMap<String, ConfigFingerprint> newest;
+  private SortedMap<String, ConfigFingerprint> latestConfig;
 
-  public ReloadSimulation(long seed, ReloadDecisions decisions) {
-    chance = new SeededRandom(seed);
-    configurations = new ConfigGenerator(chance);
-    proxy = new SimReloadProxy(time, chance, trace, decisions);
-    newest = configurations.first();
+  public ReloadSimulation(long seed, ReloadUnderTest logic) {
+    random = new SeededRandom(seed);
+    configGenerator = new ConfigGenerator(random);
+    proxy = new SimReloadProxy(time, random, trace, logic);
+    latestConfig = configGenerator.initial();
   }
 
   /** Runs random operations with faults, usually lets the proxy converge, then shuts down. */
   public Trace run() {
-    newest.forEach((name, blueprint) -> proxy.begin(name, Barrier.OPEN, blueprint));
-    int shutdownAt = chance.onceIn(4) ? chance.between(2, DISTURBANCES) : DISTURBANCES;
-    for (int disturbance = 0; disturbance < shutdownAt; disturbance++) {
-      time.runUntil(time.now().plus(chance.millis(0, 1_500)));
-      disturb();
+    latestConfig.forEach(
+        (name, fingerprint) -> proxy.startCluster(name, Barrier.OPEN, fingerprint));
+    int shutdownAt = random.oneIn(4) ? random.between(2, OPERATION_COUNT) : OPERATION_COUNT;
+    for (int i = 0; i < shutdownAt; i++) {
+      time.runUntil(time.now().plus(random.durationMs(0, 1_500)));
+      runRandomOperation();
     }
-    if (shutdownAt == DISTURBANCES) {
+    if (shutdownAt == OPERATION_COUNT) {
       settle();
     }
     proxy.shutDown();
-    time.runUntil(time.now().plus(SETTLING));
-    checkEnd();
+    time.runUntil(time.now().plus(SETTLE_TIME));
+    checkFinalState();
     return trace;
   }
 
@@ -65,82 +66,88 @@ public final class ReloadSimulation {
     return trace;
   }
 
-  private void disturb() {
-    switch (chance.between(1, 10)) {
+  private void runRandomOperation() {
+    switch (random.between(1, 10)) {
       case 1, 2, 3, 4, 5 -> {
-        newest = configurations.after(newest);
-        proxy.ask(newest, policy());
+        latestConfig = configGenerator.next(latestConfig);
+        proxy.submit(latestConfig, randomPolicy());
       }
-      case 6, 7 -> proxy.ask(newest, policy());
-      case 8 -> someone().ifPresent(name -> proxy.askedByPerson(name, new RetryAsked()));
+      case 6, 7 -> proxy.submit(latestConfig, randomPolicy());
+      case 8 ->
+          randomClusterName()
+              .ifPresent(name -> proxy.handleManualCommand(name, new RetryRequested()));
       case 9 ->
-          someone()
-              .filter(_ -> chance.onceIn(3))
+          randomClusterName()
+              .filter(_ -> random.oneIn(3))
               .ifPresent(
-                  name -> proxy.askedByPerson(name, new DrainAsked(time.now().plusSeconds(1))));
+                  name ->
+                      proxy.handleManualCommand(
+                          name, new DrainRequested(time.now().plusSeconds(1))));
       default -> {}
     }
   }
 
-  private Optional<String> someone() {
-    var all = List.copyOf(proxy.clusters().keySet());
-    return all.isEmpty() ? Optional.empty() : Optional.of(chance.oneOf(all));
+  private Optional<String> randomClusterName() {
+    var names = List.copyOf(proxy.clusters().keySet());
+    return names.isEmpty() ? Optional.empty() : Optional.of(random.oneOf(names));
   }
 
-  private ReloadPolicy policy() {
+  private ReloadPolicy randomPolicy() {
     return new ReloadPolicy(
-        chance.oneOf(List.of(ReloadMode.values())),
-        chance.onceIn(5) ? ReloadStrategy.DRAIN : ReloadStrategy.LEAST_DISRUPTIVE,
-        chance.oneOf(List.of(Fallback.values())));
+        random.oneOf(List.of(ReloadMode.values())),
+        random.oneIn(5) ? ReloadStrategy.DRAIN : ReloadStrategy.LEAST_DISRUPTIVE,
+        random.oneOf(List.of(Fallback.values())));
   }
 
   /** Stops injecting faults and checks that reloading the latest configuration applies it. */
   private void settle() {
-    proxy.endFaults();
-    time.runUntil(time.now().plus(SETTLING));
+    proxy.disableFaults();
+    time.runUntil(time.now().plus(SETTLE_TIME));
     proxy.clusters().values().forEach(this::checkNoRetryIsLost);
-    if (proxy.isObstructed(newest)) {
+    if (proxy.wouldReject(latestConfig)) {
       // A port swap needs two reloads.
-      proxy.ask(new TreeMap<>(), ReloadPolicy.DEFAULT);
-      time.runUntil(time.now().plus(SETTLING));
+      proxy.submit(new TreeMap<>(), ReloadPolicy.DEFAULT);
+      time.runUntil(time.now().plus(SETTLE_TIME));
     }
-    proxy.ask(newest, ReloadPolicy.DEFAULT);
-    time.runUntil(time.now().plus(SETTLING));
-    ReloadInvariant.EVERYTHING_SETTLES.require(!proxy.isReloading(), () -> "a reload does not end");
-    newest.forEach(
-        (name, blueprint) -> {
+    proxy.submit(latestConfig, ReloadPolicy.DEFAULT);
+    time.runUntil(time.now().plus(SETTLE_TIME));
+    ReloadInvariant.EVENTUALLY_CONVERGES.require(
+        !proxy.isReloading(), () -> "a reload does not end");
+    latestConfig.forEach(
+        (name, fingerprint) -> {
           var cluster = Optional.ofNullable(proxy.clusters().get(name));
-          ReloadInvariant.EVERYTHING_SETTLES.require(
-              cluster.filter(one -> isAsConfigured(one, blueprint)).isPresent(),
-              () -> name + " rests as " + cluster.map(one -> one.present()));
+          ReloadInvariant.EVENTUALLY_CONVERGES.require(
+              cluster.filter(candidate -> hasConfig(candidate, fingerprint)).isPresent(),
+              () -> name + " rests as " + cluster.map(candidate -> candidate.toRunningCluster()));
         });
-    ReloadInvariant.EVERYTHING_SETTLES.require(
-        newest.keySet().containsAll(proxy.serving()),
-        () -> proxy.serving() + " serve, configured are " + newest.keySet());
-    time.runUntil(time.now().plus(ListenerSet.LONGEST));
-    proxy.clusters().values().forEach(cluster -> cluster.doors().checkNoneLingers());
+    ReloadInvariant.EVENTUALLY_CONVERGES.require(
+        latestConfig.keySet().containsAll(proxy.servingClusterNames()),
+        () -> proxy.servingClusterNames() + " serve, configured are " + latestConfig.keySet());
+    time.runUntil(time.now().plus(ListenerSet.LINGER_TIMEOUT));
+    proxy.clusters().values().forEach(cluster -> cluster.listeners().checkNoneLingers());
   }
 
   private void checkNoRetryIsLost(SimReloadCluster cluster) {
     boolean overdue =
-        cluster.life().state() instanceof Failed failed
-            && failed.recovery().nextRetry().filter(time.now()::isAfter).isPresent();
+        cluster.snapshot().state() instanceof Failed failed
+            && failed.retryDecision().nextRetry().filter(time.now()::isAfter).isPresent();
     ReloadInvariant.NO_RETRY_IS_LOST.require(
-        !overdue, () -> cluster.life().name() + " was to be retried: " + cluster.life().state());
+        !overdue,
+        () -> cluster.snapshot().name() + " was to be retried: " + cluster.snapshot().state());
   }
 
-  private static boolean isAsConfigured(SimReloadCluster cluster, ConfigFingerprint blueprint) {
-    return cluster.life().state() instanceof Stopped
-        ? cluster.present().blueprint().equals(blueprint)
-        : cluster.running().equals(Optional.of(blueprint));
+  private static boolean hasConfig(SimReloadCluster cluster, ConfigFingerprint fingerprint) {
+    return cluster.snapshot().state() instanceof Stopped
+        ? cluster.toRunningCluster().fingerprint().equals(fingerprint)
+        : cluster.servingConfig().equals(Optional.of(fingerprint));
   }
 
-  private void checkEnd() {
-    proxy.witness().checkAllAnswered();
+  private void checkFinalState() {
+    proxy.checker().checkAllCompleted();
     for (var cluster : new ArrayList<>(proxy.clusters().values())) {
       ReloadInvariant.RELEASED_ONCE.require(
-          cluster.holdsNothing() && cluster.life().state() instanceof Stopped,
-          () -> cluster.life().name() + " ends as " + cluster.life().state());
+          cluster.isFullyReleased() && cluster.snapshot().state() instanceof Stopped,
+          () -> cluster.snapshot().name() + " ends as " + cluster.snapshot().state());
     }
   }
 }

@@ -8,19 +8,19 @@ import org.junit.jupiter.api.Test;
 class ReloadSimulationTest {
 
   /** The number of seeds in a regular build. Every mutant must be detected within them. */
-  static final int ORDINARY_SEEDS = 3_000;
+  static final int DEFAULT_SEED_COUNT = 3_000;
 
-  private static final int MANY_SEEDS = 300_000;
+  private static final int ACCEPTANCE_SEED_COUNT = 300_000;
 
   @Test
-  void a_sample_of_seeds_breaks_nothing() {
-    run(LongStream.range(0, ORDINARY_SEEDS));
+  void shouldHoldInvariantsForDefaultSeeds() {
+    run(LongStream.range(0, DEFAULT_SEED_COUNT));
   }
 
   @Test
   @Tag("acceptance")
-  void many_seeds_break_nothing() {
-    run(LongStream.range(ORDINARY_SEEDS, ORDINARY_SEEDS + MANY_SEEDS));
+  void shouldHoldInvariantsForAcceptanceSeeds() {
+    run(LongStream.range(DEFAULT_SEED_COUNT, DEFAULT_SEED_COUNT + ACCEPTANCE_SEED_COUNT));
   }
 
   private static void run(LongStream seeds) {
@@ -28,12 +28,12 @@ class ReloadSimulationTest {
   }
 
   private static void run(long seed) {
-    var world = new ReloadSimulation(seed, ReloadDecisions.REAL);
+    var simulation = new ReloadSimulation(seed, ReloadUnderTest.REAL);
     try {
-      world.run();
-    } catch (RuntimeException broken) {
-      var lines = String.join("\n", world.trace().lastLines());
-      throw new AssertionError("seed " + seed + ": " + broken + "\n" + lines, broken);
+      simulation.run();
+    } catch (RuntimeException e) {
+      var lines = String.join("\n", simulation.trace().lastLines());
+      throw new AssertionError("seed " + seed + ": " + e + "\n" + lines, e);
     }
   }
 }

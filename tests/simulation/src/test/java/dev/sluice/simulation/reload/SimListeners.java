@@ -1,7 +1,7 @@
 package dev.sluice.simulation.reload;
 
-import dev.sluice.lifecycle.doors.ListenerKey;
-import dev.sluice.lifecycle.doors.ListenerSet;
+import dev.sluice.lifecycle.listener.ListenerKey;
+import dev.sluice.lifecycle.listener.ListenerSet;
 import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.lifecycle.reload.ConfigFingerprint;
 import dev.sluice.simulation.VirtualTime;
@@ -23,22 +23,22 @@ final class SimListeners {
 
   private final String owner;
   private final VirtualTime time;
-  private final ReloadDecisions decisions;
-  private final SortedMap<Integer, SortedSet<ListenerKey>> namedBy = new TreeMap<>();
+  private final ReloadUnderTest logic;
+  private final SortedMap<Integer, SortedSet<ListenerKey>> keysByGeneration = new TreeMap<>();
   private final SortedSet<ListenerKey> open = new TreeSet<>();
-  private final SortedSet<ListenerKey> known = new TreeSet<>();
-  private final SortedMap<ListenerKey, Instant> leftAt = new TreeMap<>();
-  private boolean admitted;
-  private ListenerSet doors = ListenerSet.NONE;
+  private final SortedSet<ListenerKey> advertised = new TreeSet<>();
+  private final SortedMap<ListenerKey, Instant> releasedAt = new TreeMap<>();
+  private boolean active;
+  private ListenerSet listeners = ListenerSet.EMPTY;
 
-  SimListeners(String owner, VirtualTime time, ReloadDecisions decisions) {
+  SimListeners(String owner, VirtualTime time, ReloadUnderTest logic) {
     this.owner = owner;
     this.time = time;
-    this.decisions = decisions;
+    this.logic = logic;
   }
 
-  static SortedSet<ListenerKey> of(ConfigFingerprint blueprint) {
-    return blueprint.places().stream()
+  static SortedSet<ListenerKey> keysOf(ConfigFingerprint fingerprint) {
+    return fingerprint.bindAddresses().stream()
         .map(ListenerKey::new)
         .collect(Collectors.toCollection(TreeSet::new));
   }
@@ -46,82 +46,87 @@ final class SimListeners {
   /**
    * Retains a generation's listeners. Idempotent, because an aborted attempt may still complete.
    */
-  void name(int generation, ConfigFingerprint blueprint) {
-    if (namedBy.putIfAbsent(generation, of(blueprint)) == null) {
-      follow(doors.named(of(blueprint)), false);
+  void retain(int generation, ConfigFingerprint fingerprint) {
+    if (keysByGeneration.putIfAbsent(generation, keysOf(fingerprint)) == null) {
+      apply(listeners.retain(keysOf(fingerprint)), false);
     }
   }
 
-  void forget(int generation) {
-    var left = namedBy.remove(generation);
-    if (left != null) {
-      left.stream()
-          .filter(door -> !isNamed(door))
-          .forEach(door -> leftAt.putIfAbsent(door, time.now()));
-      follow(decisions.leave(doors, left, time.now()), false);
+  void release(int generation) {
+    var keys = keysByGeneration.remove(generation);
+    if (keys != null) {
+      keys.stream()
+          .filter(key -> !isReferenced(key))
+          .forEach(key -> releasedAt.putIfAbsent(key, time.now()));
+      apply(logic.release(listeners, keys, time.now()), false);
     }
   }
 
-  void admit(ConfigFingerprint blueprint) {
-    var served = new TreeMap<ListenerKey, String>();
-    of(blueprint).forEach(door -> served.put(door, GATEWAY));
-    admitted = true;
-    known.addAll(served.keySet());
-    leftAt.keySet().removeAll(served.keySet());
-    follow(doors.admitted(served, time.now()), false);
+  void activate(ConfigFingerprint fingerprint) {
+    var gateways = new TreeMap<ListenerKey, String>();
+    keysOf(fingerprint).forEach(key -> gateways.put(key, GATEWAY));
+    active = true;
+    advertised.addAll(gateways.keySet());
+    releasedAt.keySet().removeAll(gateways.keySet());
+    apply(listeners.activate(gateways, time.now()), false);
   }
 
-  void hold() {
-    admitted = false;
-    doors = doors.held();
+  void suspend() {
+    active = false;
+    listeners = listeners.suspend();
   }
 
-  void giveUp(Collection<BindAddress> wanted) {
-    follow(decisions.want(doors, wanted, time.now()), true);
-    ReloadInvariant.WHO_WANTS_A_LEFT_DOOR_GETS_IT.require(
+  void yieldToOtherCluster(Collection<BindAddress> requested) {
+    apply(logic.yieldToOtherCluster(listeners, requested, time.now()), true);
+    ReloadInvariant.LINGERING_LISTENERS_YIELD.require(
         open.stream()
-            .noneMatch(door -> !isNamed(door) && wanted.stream().anyMatch(door.place()::meets)),
-        () -> owner + " keeps " + open + ", wanted are " + wanted);
+            .noneMatch(
+                key ->
+                    !isReferenced(key)
+                        && requested.stream().anyMatch(key.bindAddress()::conflictsWith)),
+        () -> owner + " keeps " + open + ", wanted are " + requested);
   }
 
-  private void follow(ListenerSet.Turn turn, boolean wanted) {
-    doors = turn.doors();
-    for (var door : turn.opening()) {
-      ReloadInvariant.RELEASED_ONCE.require(open.add(door), () -> owner + " opens again " + door);
+  private void apply(ListenerSet.Update update, boolean yielding) {
+    listeners = update.listeners();
+    for (var key : update.toOpen()) {
+      ReloadInvariant.RELEASED_ONCE.require(open.add(key), () -> owner + " opens again " + key);
     }
-    for (var door : turn.closing()) {
+    for (var key : update.toClose()) {
       ReloadInvariant.RELEASED_ONCE.require(
-          open.remove(door), () -> owner + " closes " + door + ", which is not open");
-      ReloadInvariant.KNOWN_DOORS_STAY_OPEN.require(
-          wanted || mayClose(door), () -> owner + " closes " + door + ", left at " + leftAt);
-      known.remove(door);
-      leftAt.remove(door);
+          open.remove(key), () -> owner + " closes " + key + ", which is not open");
+      ReloadInvariant.ADVERTISED_LISTENERS_LINGER.require(
+          yielding || mayClose(key), () -> owner + " closes " + key + ", left at " + releasedAt);
+      advertised.remove(key);
+      releasedAt.remove(key);
     }
-    doors
-        .next()
+    listeners
+        .nextExpiry()
         .filter(time.now()::isBefore)
-        .ifPresent(at -> time.at(at, () -> follow(decisions.tick(doors, time.now()), false)));
+        .ifPresent(
+            at -> time.scheduleAt(at, () -> apply(logic.expire(listeners, time.now()), false)));
   }
 
-  private boolean mayClose(ListenerKey door) {
-    var left = leftAt.get(door);
-    return namedBy.isEmpty()
-        || !admitted
-        || !known.contains(door)
-        || (left != null && !time.now().isBefore(left.plus(ListenerSet.LONGEST)));
+  private boolean mayClose(ListenerKey key) {
+    var releaseTime = releasedAt.get(key);
+    return keysByGeneration.isEmpty()
+        || !active
+        || !advertised.contains(key)
+        || (releaseTime != null
+            && !time.now().isBefore(releaseTime.plus(ListenerSet.LINGER_TIMEOUT)));
   }
 
-  private boolean isNamed(ListenerKey door) {
-    return namedBy.values().stream().anyMatch(some -> some.contains(door));
+  private boolean isReferenced(ListenerKey key) {
+    return keysByGeneration.values().stream().anyMatch(keys -> keys.contains(key));
   }
 
-  boolean areClosed() {
+  boolean allClosed() {
     return open.isEmpty();
   }
 
   /** Checks that only referenced listeners remain. Call after the linger timeout. */
   void checkNoneLingers() {
-    ReloadInvariant.NOTHING_LINGERS_FOR_EVER.require(
-        open.stream().allMatch(this::isNamed), () -> owner + " listens at " + open + " still");
+    ReloadInvariant.LINGERING_LISTENERS_EXPIRE.require(
+        open.stream().allMatch(this::isReferenced), () -> owner + " listens at " + open + " still");
   }
 }

@@ -7,7 +7,7 @@ import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
-import dev.sluice.lifecycle.VirtualClusterState.Way;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.lifecycle.reload.ConfigFingerprint;
 import dev.sluice.lifecycle.reload.ConfigSection;
@@ -29,170 +29,181 @@ final class SimReloadCluster {
 
   private final SimReloadProxy proxy;
   private final VirtualTime time;
-  private final SeededRandom chance;
-  private final SortedMap<Integer, ConfigFingerprint> blueprints = new TreeMap<>();
+  private final SeededRandom random;
+  private final SortedMap<Integer, ConfigFingerprint> fingerprints = new TreeMap<>();
 
   /** Generations that hold or are acquiring resources. */
-  private final SortedSet<Integer> held = new TreeSet<>();
+  private final SortedSet<Integer> allocated = new TreeSet<>();
 
-  private final SimListeners doors;
-  private LifecycleSnapshot life;
+  private final SimListeners listeners;
+  private LifecycleSnapshot snapshot;
 
   SimReloadCluster(
-      SimReloadProxy proxy, LifecycleSnapshot.Lived begun, ConfigFingerprint blueprint) {
+      SimReloadProxy proxy, LifecycleSnapshot.Update initial, ConfigFingerprint fingerprint) {
     this.proxy = proxy;
     time = proxy.time();
-    chance = proxy.chance();
-    life = begun.life();
-    doors = new SimListeners(life.name(), time, proxy.decisions());
-    blueprints.put(1, blueprint);
-    begun.step().actions().forEach(this::obey);
+    random = proxy.random();
+    snapshot = initial.snapshot();
+    listeners = new SimListeners(snapshot.name(), time, proxy.logic());
+    fingerprints.put(1, fingerprint);
+    initial.result().actions().forEach(this::execute);
   }
 
-  LifecycleSnapshot life() {
-    return life;
+  LifecycleSnapshot snapshot() {
+    return snapshot;
   }
 
-  RunningCluster present() {
-    return new RunningCluster(life.name(), life.state(), blueprint(life.generation()));
+  RunningCluster toRunningCluster() {
+    return new RunningCluster(
+        snapshot.name(), snapshot.state(), fingerprint(snapshot.generation()));
   }
 
-  Optional<ConfigFingerprint> running() {
-    return life.state() instanceof Serving serving
-        ? Optional.of(blueprint(serving.generation()))
+  Optional<ConfigFingerprint> servingConfig() {
+    return snapshot.state() instanceof Serving serving
+        ? Optional.of(fingerprint(serving.generation()))
         : Optional.empty();
   }
 
-  boolean holdsAnyOf(Collection<BindAddress> places) {
-    return held.stream()
-        .anyMatch(each -> blueprint(each).places().stream().anyMatch(places::contains));
+  boolean ownsAnyOf(Collection<BindAddress> bindAddresses) {
+    return allocated.stream()
+        .anyMatch(
+            generation ->
+                fingerprint(generation).bindAddresses().stream().anyMatch(bindAddresses::contains));
   }
 
-  boolean holdsNothing() {
-    return held.isEmpty() && doors.areClosed();
+  boolean isFullyReleased() {
+    return allocated.isEmpty() && listeners.allClosed();
   }
 
-  SimListeners doors() {
-    return doors;
+  SimListeners listeners() {
+    return listeners;
   }
 
   /**
    * Assigns the next generation number to a configuration and returns the event that submits it.
    */
-  LifecycleEvent numbered(ConfigFingerprint asked) {
-    int generation = life.nextGeneration();
-    blueprints.put(generation, asked);
+  LifecycleEvent acceptConfig(ConfigFingerprint desired) {
+    int generation = snapshot.nextGeneration();
+    fingerprints.put(generation, desired);
     return new LifecycleEvent.ConfigurationAccepted(generation);
   }
 
-  TransitionResult tell(LifecycleEvent event) {
-    var before = life.state();
-    var lived = life.on(event, time.now());
-    life = lived.life();
-    proxy.stepped(life.name(), before, lived.step(), event);
-    lived.step().actions().forEach(this::obey);
+  TransitionResult handle(LifecycleEvent event) {
+    var before = snapshot.state();
+    var update = snapshot.handle(event, time.now());
+    snapshot = update.snapshot();
+    proxy.onTransition(snapshot.name(), before, update.result(), event);
+    update.result().actions().forEach(this::execute);
     check();
-    return lived.step();
+    return update.result();
   }
 
   private void check() {
-    boolean nothingWanted =
-        life.state() instanceof VirtualClusterState.Failed
-            || life.state() instanceof VirtualClusterState.Stopped;
+    boolean inactive =
+        snapshot.state() instanceof VirtualClusterState.Failed
+            || snapshot.state() instanceof VirtualClusterState.Stopped;
     ReloadInvariant.RELEASED_ONCE.require(
-        !nothingWanted || holdsNothing(),
-        () -> life.name() + " " + life.state() + " holds " + held + " or doors");
+        !inactive || isFullyReleased(),
+        () -> snapshot.name() + " " + snapshot.state() + " holds " + allocated + " or doors");
   }
 
-  private void obey(LifecycleAction action) {
+  private void execute(LifecycleAction action) {
     switch (action) {
       case LifecycleAction.PrepareGeneration(int generation, int attempt) -> {
-        hold(generation);
-        time.after(chance.millis(1, 400), () -> prepared(generation, attempt));
+        allocate(generation);
+        time.schedule(random.durationMs(1, 400), () -> completePrepare(generation, attempt));
       }
       case LifecycleAction.InstallGeneration(int generation) ->
-          install(generation, proxy.fails(10));
-      case LifecycleAction.RestoreGeneration(int generation) -> install(generation, proxy.fails(6));
-      case LifecycleAction.TakeOver over -> takeOver(over);
+          install(generation, proxy.shouldInjectFault(10));
+      case LifecycleAction.RestoreGeneration(int generation) ->
+          install(generation, proxy.shouldInjectFault(6));
+      case LifecycleAction.TakeOver takeOver -> takeOver(takeOver);
       case LifecycleAction.Quiesce(int generation, _, Instant deadline) -> {
-        doors.hold();
-        time.after(chance.millis(0, 600), () -> tell(new LifecycleEvent.Quiesced(generation)));
-        time.at(deadline, () -> tell(new LifecycleEvent.DeadlinePassed(deadline)));
+        listeners.suspend();
+        time.schedule(
+            random.durationMs(0, 600), () -> handle(new LifecycleEvent.Quiesced(generation)));
+        time.scheduleAt(deadline, () -> handle(new LifecycleEvent.DeadlinePassed(deadline)));
       }
       case LifecycleAction.TightenDeadline(Instant deadline) ->
-          time.at(deadline, () -> tell(new LifecycleEvent.DeadlinePassed(deadline)));
-      case LifecycleAction.AbandonSetUp(int generation) -> release(generation);
+          time.scheduleAt(deadline, () -> handle(new LifecycleEvent.DeadlinePassed(deadline)));
+      case LifecycleAction.AbortSetup(int generation) -> release(generation);
       case LifecycleAction.ReleaseGeneration(int generation) -> release(generation);
-      case LifecycleAction.ReleaseEverything _ -> List.copyOf(held).forEach(this::release);
-      case LifecycleAction.ScheduleRetry(Instant at) -> time.at(at, () -> proxy.retryDue(this, at));
-      case LifecycleAction.AdmitClients(int generation) -> doors.admit(blueprint(generation));
+      case LifecycleAction.ReleaseAll _ -> List.copyOf(allocated).forEach(this::release);
+      case LifecycleAction.ScheduleRetry(Instant at) ->
+          time.scheduleAt(at, () -> proxy.onRetryDue(this, at));
+      case LifecycleAction.AdmitClients(int generation) ->
+          listeners.activate(fingerprint(generation));
       case LifecycleAction.ChangePurpose _,
-          LifecycleAction.CutConnections _,
+          LifecycleAction.ForceCloseConnections _,
           LifecycleAction.CancelRetry _ -> {}
     }
   }
 
-  private void hold(int generation) {
+  private void allocate(int generation) {
     ReloadInvariant.RELEASED_ONCE.require(
-        held.add(generation), () -> "generation " + generation + " is set up over itself");
+        allocated.add(generation), () -> "generation " + generation + " is set up over itself");
   }
 
   private void release(int generation) {
     ReloadInvariant.RELEASED_ONCE.require(
-        held.remove(generation), () -> "generation " + generation + " is released, but not held");
-    doors.forget(generation);
+        allocated.remove(generation),
+        () -> "generation " + generation + " is released, but not held");
+    listeners.release(generation);
   }
 
-  private void prepared(int generation, int attempt) {
-    if (!held.contains(generation)) {
+  private void completePrepare(int generation, int attempt) {
+    if (!allocated.contains(generation)) {
       return;
     }
-    var busy = proxy.holderOf(blueprint(generation), life.name());
-    if (busy.isPresent()) {
-      tell(failed(generation, attempt, busy.get() + " holds its port"));
+    var portOwner = proxy.findPortOwner(fingerprint(generation), snapshot.name());
+    if (portOwner.isPresent()) {
+      handle(prepareFailed(generation, attempt, portOwner.get() + " holds its port"));
       return;
     }
-    proxy.giveUp(blueprint(generation), life.name());
-    doors.name(generation, blueprint(generation));
-    if (proxy.fails(8)) {
-      tell(failed(generation, attempt, "simulated"));
+    proxy.closeConflictingListeners(fingerprint(generation), snapshot.name());
+    listeners.retain(generation, fingerprint(generation));
+    if (proxy.shouldInjectFault(8)) {
+      handle(prepareFailed(generation, attempt, "simulated"));
     } else {
-      tell(new LifecycleEvent.Prepared(generation, attempt));
+      handle(new LifecycleEvent.Prepared(generation, attempt));
     }
   }
 
-  private void install(int generation, boolean fails) {
-    time.after(
-        chance.millis(1, 300),
+  private void install(int generation, boolean shouldFail) {
+    time.schedule(
+        random.durationMs(1, 300),
         () ->
-            tell(
-                fails
-                    ? failed(generation, 1, "simulated")
+            handle(
+                shouldFail
+                    ? prepareFailed(generation, 1, "simulated")
                     : new LifecycleEvent.Prepared(generation, 1)));
   }
 
-  private void takeOver(LifecycleAction.TakeOver over) {
-    var from = blueprint(over.from());
-    var to = blueprint(over.to());
-    ReloadInvariant.NEVER_TWO_KAFKA_CLUSTERS_TOGETHER.require(
-        ConfigGenerator.kafkaCluster(from).equals(ConfigGenerator.kafkaCluster(to)),
-        () -> life.name() + " " + over + " from " + from + " to " + to);
-    ReloadInvariant.IN_PLACE_KEEPS_THE_ADDRESS.require(
-        over.way() == Way.HANDOVER || !from.differences(to).contains(ConfigSection.GATEWAYS),
-        () -> life.name() + " " + over + " from " + from + " to " + to);
-    doors.admit(to);
-    if (!chance.onceIn(8)) {
-      time.after(chance.millis(0, 600), () -> tell(new LifecycleEvent.Quiesced(over.from())));
+  private void takeOver(LifecycleAction.TakeOver takeOver) {
+    var from = fingerprint(takeOver.from());
+    var to = fingerprint(takeOver.to());
+    ReloadInvariant.SINGLE_UPSTREAM_CLUSTER.require(
+        ConfigGenerator.kafkaClusterId(from).equals(ConfigGenerator.kafkaClusterId(to)),
+        () -> snapshot.name() + " " + takeOver + " from " + from + " to " + to);
+    ReloadInvariant.IN_PLACE_KEEPS_ADDRESS.require(
+        takeOver.mode() == SwitchMode.HANDOVER
+            || !from.differences(to).contains(ConfigSection.GATEWAYS),
+        () -> snapshot.name() + " " + takeOver + " from " + from + " to " + to);
+    listeners.activate(to);
+    if (!random.oneIn(8)) {
+      time.schedule(
+          random.durationMs(0, 600), () -> handle(new LifecycleEvent.Quiesced(takeOver.from())));
     }
-    time.at(over.deadline(), () -> tell(new LifecycleEvent.DeadlinePassed(over.deadline())));
+    time.scheduleAt(
+        takeOver.deadline(), () -> handle(new LifecycleEvent.DeadlinePassed(takeOver.deadline())));
   }
 
-  private LifecycleEvent failed(int generation, int attempt, String cause) {
+  private LifecycleEvent prepareFailed(int generation, int attempt, String cause) {
     var failure = new InitializationFailure(time.now(), generation, attempt, "simulated", cause);
-    return new LifecycleEvent.PrepareFailed(failure, proxy.recoveryAfter(attempt));
+    return new LifecycleEvent.PrepareFailed(failure, proxy.decideRetry(attempt));
   }
 
-  private ConfigFingerprint blueprint(int generation) {
-    return Objects.requireNonNull(blueprints.get(generation));
+  private ConfigFingerprint fingerprint(int generation) {
+    return Objects.requireNonNull(fingerprints.get(generation));
   }
 }

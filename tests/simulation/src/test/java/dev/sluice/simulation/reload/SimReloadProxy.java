@@ -6,9 +6,9 @@ import dev.sluice.lifecycle.FailurePolicy.Serve;
 import dev.sluice.lifecycle.LifecycleEvent;
 import dev.sluice.lifecycle.LifecycleEvent.BarrierOpened;
 import dev.sluice.lifecycle.LifecycleEvent.ReloadCancelled;
-import dev.sluice.lifecycle.LifecycleEvent.RemovalAsked;
-import dev.sluice.lifecycle.LifecycleEvent.RetryAsked;
-import dev.sluice.lifecycle.LifecycleEvent.SwitchAsked;
+import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
+import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
+import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.TransitionResult;
@@ -49,49 +49,50 @@ final class SimReloadProxy {
       new FailurePolicy(
           Serve.REMAINING,
           Optional.of(new Retry(2, Duration.ofMillis(500), Duration.ofSeconds(2))));
-  private static final FailurePolicy GIVING_UP =
+  private static final FailurePolicy NO_RETRY =
       new FailurePolicy(Serve.REMAINING, Optional.empty());
 
-  record Asked(long number, SortedMap<String, ConfigFingerprint> wanted, ReloadPolicy policy) {}
+  record Submission(
+      long reloadId, SortedMap<String, ConfigFingerprint> desired, ReloadPolicy policy) {}
 
   private final VirtualTime time;
-  private final SeededRandom chance;
+  private final SeededRandom random;
   private final Trace trace;
-  private final ReloadDecisions decisions;
-  private final ReloadWitness witness;
+  private final ReloadUnderTest logic;
+  private final ReloadInvariantChecker checker;
   private final FailurePolicy policy;
   private final SortedMap<String, SimReloadCluster> clusters = new TreeMap<>();
-  private final Map<Long, Asked> asked = new HashMap<>();
-  private ReloadQueue line = ReloadQueue.EMPTY;
-  private long numbers;
-  private @Nullable Asked running;
+  private final Map<Long, Submission> submissions = new HashMap<>();
+  private ReloadQueue queue = ReloadQueue.EMPTY;
+  private long lastReloadId;
+  private @Nullable Submission running;
   private @Nullable ReloadState state;
-  private boolean faulty = true;
-  private boolean down;
+  private boolean faultsEnabled = true;
+  private boolean shuttingDown;
 
-  SimReloadProxy(VirtualTime time, SeededRandom chance, Trace trace, ReloadDecisions decisions) {
+  SimReloadProxy(VirtualTime time, SeededRandom random, Trace trace, ReloadUnderTest logic) {
     this.time = time;
-    this.chance = chance;
+    this.random = random;
     this.trace = trace;
-    this.decisions = decisions;
-    witness = new ReloadWitness(this);
-    policy = chance.onceIn(2) ? RETRYING : GIVING_UP;
+    this.logic = logic;
+    checker = new ReloadInvariantChecker(this);
+    policy = random.oneIn(2) ? RETRYING : NO_RETRY;
   }
 
   VirtualTime time() {
     return time;
   }
 
-  SeededRandom chance() {
-    return chance;
+  SeededRandom random() {
+    return random;
   }
 
   SortedMap<String, SimReloadCluster> clusters() {
     return clusters;
   }
 
-  ReloadWitness witness() {
-    return witness;
+  ReloadInvariantChecker checker() {
+    return checker;
   }
 
   boolean isReloading() {
@@ -99,248 +100,252 @@ final class SimReloadProxy {
   }
 
   /** Returns a cluster's progress, or empty if no running reload still affects it. */
-  Optional<ClusterReloadState> course(String name) {
+  Optional<ClusterReloadState> clusterState(String name) {
     return running == null
         ? Optional.empty()
-        : Optional.ofNullable(Objects.requireNonNull(state).courses().get(name))
-            .filter(one -> !(one instanceof ClusterReloadState.Ended));
+        : Optional.ofNullable(Objects.requireNonNull(state).clusterStates().get(name))
+            .filter(clusterState -> !(clusterState instanceof ClusterReloadState.Completed));
   }
 
   /** Returns whether the configuration cannot be applied in one reload. */
-  boolean isObstructed(SortedMap<String, ConfigFingerprint> wanted) {
-    return decisions.compare(present(), wanted).obstacle().isPresent();
+  boolean wouldReject(SortedMap<String, ConfigFingerprint> desired) {
+    return logic.plan(runningClusters(), desired).rejectionReason().isPresent();
   }
 
-  private List<RunningCluster> present() {
-    return clusters.values().stream().map(SimReloadCluster::present).toList();
+  private List<RunningCluster> runningClusters() {
+    return clusters.values().stream().map(SimReloadCluster::toRunningCluster).toList();
   }
 
-  void endFaults() {
-    faulty = false;
+  void disableFaults() {
+    faultsEnabled = false;
   }
 
-  boolean fails(int oneIn) {
-    return faulty && chance.onceIn(oneIn);
+  boolean shouldInjectFault(int oneIn) {
+    return faultsEnabled && random.oneIn(oneIn);
   }
 
-  RetryDecision recoveryAfter(int attempt) {
-    return policy.recoveryAfter(attempt, time.now(), chance.next());
+  RetryDecision decideRetry(int attempt) {
+    return policy.decideRetry(attempt, time.now(), random.nextDouble());
   }
 
-  ReloadDecisions decisions() {
-    return decisions;
+  ReloadUnderTest logic() {
+    return logic;
   }
 
   /** Closes other clusters' lingering listeners on the desired addresses. */
-  void giveUp(ConfigFingerprint wanted, String forWhom) {
+  void closeConflictingListeners(ConfigFingerprint desired, String requester) {
     clusters.forEach(
         (name, cluster) -> {
-          if (!name.equals(forWhom)) {
-            cluster.doors().giveUp(wanted.places());
+          if (!name.equals(requester)) {
+            cluster.listeners().yieldToOtherCluster(desired.bindAddresses());
           }
         });
   }
 
   /** Returns another cluster that owns one of the desired ports. */
-  Optional<String> holderOf(ConfigFingerprint wanted, String forWhom) {
+  Optional<String> findPortOwner(ConfigFingerprint desired, String requester) {
     return clusters.entrySet().stream()
-        .filter(each -> !each.getKey().equals(forWhom))
-        .filter(each -> each.getValue().holdsAnyOf(wanted.places()))
+        .filter(entry -> !entry.getKey().equals(requester))
+        .filter(entry -> entry.getValue().ownsAnyOf(desired.bindAddresses()))
         .map(Map.Entry::getKey)
         .findFirst()
         .map(
-            holder -> {
-              witness.portHeld(forWhom, holder);
-              return holder;
+            owner -> {
+              checker.onPortConflict(requester, owner);
+              return owner;
             });
   }
 
-  void ask(SortedMap<String, ConfigFingerprint> wanted, ReloadPolicy how) {
-    var one = new Asked(++numbers, wanted, how);
-    asked.put(one.number(), one);
-    witness.asked(one.number());
-    trace.note(time.now() + " asked " + one);
-    turn(decisions.asked(line, one.number()));
+  void submit(SortedMap<String, ConfigFingerprint> desired, ReloadPolicy reloadPolicy) {
+    var submission = new Submission(++lastReloadId, desired, reloadPolicy);
+    submissions.put(submission.reloadId(), submission);
+    checker.onSubmitted(submission.reloadId());
+    trace.append(time.now() + " asked " + submission);
+    applyQueueUpdate(logic.submit(queue, submission.reloadId()));
   }
 
-  private void turn(ReloadQueue.Turn turn) {
-    line = turn.line();
-    turn.superseded().ifPresent(witness::superseded);
-    turn.starts().ifPresent(this::begin);
+  private void applyQueueUpdate(ReloadQueue.Update update) {
+    queue = update.queue();
+    update.superseded().ifPresent(checker::onSuperseded);
+    update.toStart().ifPresent(this::startOrAbort);
   }
 
-  private void begin(long number) {
-    if (down) {
-      witness.tooLate(number);
-      turn(decisions.ended(line));
+  private void startOrAbort(long reloadId) {
+    if (shuttingDown) {
+      checker.onAborted(reloadId);
+      applyQueueUpdate(logic.complete(queue));
     } else {
-      start(Objects.requireNonNull(asked.get(number)));
+      start(Objects.requireNonNull(submissions.get(reloadId)));
     }
   }
 
-  private void start(Asked one) {
-    ReloadInvariant.ONE_AT_A_TIME.require(
-        running == null, () -> one.number() + " starts beside " + running);
-    running = one;
-    var plan = decisions.compare(present(), one.wanted());
-    trace.note(time.now() + " " + plan);
-    witness.began(one);
-    act(decisions.begin(plan, one.policy()));
+  private void start(Submission submission) {
+    ReloadInvariant.NO_CONCURRENT_RELOADS.require(
+        running == null, () -> submission.reloadId() + " starts beside " + running);
+    running = submission;
+    var plan = logic.plan(runningClusters(), submission.desired());
+    trace.append(time.now() + " " + plan);
+    checker.onStarted(submission);
+    apply(logic.start(plan, submission.policy()));
   }
 
-  private void act(ReloadTransition step) {
-    state = step.state();
-    step.actions().forEach(this::obey);
-    var one = running;
-    if (one != null && step.state().isDone()) {
+  private void apply(ReloadTransition result) {
+    state = result.state();
+    result.actions().forEach(this::execute);
+    var submission = running;
+    if (submission != null && result.state().isDone()) {
       running = null;
-      trace.note(time.now() + " done " + step.state().courses());
-      witness.ended(one, step.state());
+      trace.append(time.now() + " done " + result.state().clusterStates());
+      checker.onCompleted(submission, result.state());
       // Deferred so that the actions of the triggering transition execute first.
-      time.after(Duration.ZERO, () -> turn(decisions.ended(line)));
+      time.schedule(Duration.ZERO, () -> applyQueueUpdate(logic.complete(queue)));
     }
   }
 
-  private void obey(ReloadAction action) {
-    trace.note(time.now() + " " + action);
+  private void execute(ReloadAction action) {
+    trace.append(time.now() + " " + action);
     switch (action) {
-      case ReloadAction.Request request -> obey(request);
+      case ReloadAction.Command command -> execute(command);
       case ReloadAction.AwaitPorts(var name, _) ->
-          later(chance.millis(0, 50), new ReloadEvent.PortsFreed(name));
-      case ReloadAction.LetRetry(var name, var due) ->
-          time.after(
+          schedule(random.durationMs(0, 50), new ReloadEvent.PortsReleased(name));
+      case ReloadAction.AllowRetry(var name, var dueAt) ->
+          time.schedule(
               Duration.ZERO,
-              () -> Optional.ofNullable(clusters.get(name)).ifPresent(one -> letRetry(one, due)));
+              () ->
+                  Optional.ofNullable(clusters.get(name))
+                      .ifPresent(cluster -> deliverRetry(cluster, dueAt)));
     }
   }
 
-  void retryDue(SimReloadCluster cluster, Instant due) {
+  void onRetryDue(SimReloadCluster cluster, Instant dueAt) {
     if (running == null) {
-      letRetry(cluster, due);
+      deliverRetry(cluster, dueAt);
     } else {
-      var event = new ReloadEvent.RetryDue(cluster.life().name(), due);
-      act(decisions.on(Objects.requireNonNull(state), event));
+      var event = new ReloadEvent.RetryDue(cluster.snapshot().name(), dueAt);
+      apply(logic.handle(Objects.requireNonNull(state), event));
     }
   }
 
-  private void letRetry(SimReloadCluster cluster, Instant due) {
-    var name = cluster.life().name();
-    ReloadInvariant.RETRIES_YIELD.require(
-        course(name).isEmpty(), () -> name + " is retried while it is at " + course(name));
-    cluster.tell(new LifecycleEvent.RetryDue(due));
+  private void deliverRetry(SimReloadCluster cluster, Instant dueAt) {
+    var name = cluster.snapshot().name();
+    ReloadInvariant.NO_RETRY_DURING_RELOAD.require(
+        clusterState(name).isEmpty(),
+        () -> name + " is retried while it is at " + clusterState(name));
+    cluster.handle(new LifecycleEvent.RetryDue(dueAt));
   }
 
-  private void obey(ReloadAction.Request action) {
+  private void execute(ReloadAction.Command action) {
     var name = action.name();
-    witness.acted(name);
-    if (action instanceof ReloadAction.Begin) {
-      begin(name, Barrier.CLOSED, wanted(name));
+    checker.onReloadCommand(name);
+    if (action instanceof ReloadAction.Start) {
+      startCluster(name, Barrier.CLOSED, desiredConfig(name));
       return;
     }
     var cluster = Objects.requireNonNull(clusters.get(name), name);
-    var answer = cluster.tell(event(action, cluster));
-    ReloadEventMapper.ofAnswer(name, answer).ifPresent(this::later);
-    if (action instanceof ReloadAction.Remove && cluster.life().state() instanceof Stopped) {
-      later(new ReloadEvent.Gone(name));
+    var result = cluster.handle(toLifecycleEvent(action, cluster));
+    ReloadEventMapper.fromCommandResult(name, result).ifPresent(this::schedule);
+    if (action instanceof ReloadAction.Remove && cluster.snapshot().state() instanceof Stopped) {
+      schedule(new ReloadEvent.Stopped(name));
     }
   }
 
-  private LifecycleEvent event(ReloadAction.Request action, SimReloadCluster cluster) {
-    int newest = cluster.life().newestGeneration();
+  private LifecycleEvent toLifecycleEvent(ReloadAction.Command action, SimReloadCluster cluster) {
+    int latestGeneration = cluster.snapshot().latestGeneration();
     return switch (action) {
-      case ReloadAction.Prepare(var name) -> cluster.numbered(wanted(name));
-      case ReloadAction.Retry _ -> new RetryAsked();
-      case ReloadAction.Admit _, ReloadAction.Begin _ -> new BarrierOpened();
-      case ReloadAction.Switch(_, var choice, var fallback) ->
-          new SwitchAsked(newest, choice.way(), fallback, deadline());
-      case ReloadAction.Cancel _ -> new ReloadCancelled(newest);
-      case ReloadAction.Remove _ -> new RemovalAsked(deadline());
+      case ReloadAction.Prepare(var name) -> cluster.acceptConfig(desiredConfig(name));
+      case ReloadAction.Retry _ -> new RetryRequested();
+      case ReloadAction.Admit _, ReloadAction.Start _ -> new BarrierOpened();
+      case ReloadAction.Switch(_, var decision, var fallback) ->
+          new SwitchRequested(latestGeneration, decision.mode(), fallback, deadline());
+      case ReloadAction.Cancel _ -> new ReloadCancelled(latestGeneration);
+      case ReloadAction.Remove _ -> new RemovalRequested(deadline());
     };
   }
 
-  private ConfigFingerprint wanted(String name) {
-    return Objects.requireNonNull(Objects.requireNonNull(running).wanted().get(name), name);
+  private ConfigFingerprint desiredConfig(String name) {
+    return Objects.requireNonNull(Objects.requireNonNull(running).desired().get(name), name);
   }
 
-  void begin(String name, Barrier barrier, ConfigFingerprint blueprint) {
-    var former = Optional.ofNullable(clusters.get(name)).map(SimReloadCluster::life);
-    var begun =
-        former
-            .map(life -> life.beginAgain(barrier, time.now()))
-            .orElseGet(() -> LifecycleSnapshot.begin(name, barrier, time.now()));
-    clusters.put(name, new SimReloadCluster(this, begun, blueprint));
+  void startCluster(String name, Barrier barrier, ConfigFingerprint fingerprint) {
+    var previous = Optional.ofNullable(clusters.get(name)).map(SimReloadCluster::snapshot);
+    var initial =
+        previous
+            .map(snapshot -> snapshot.restart(barrier, time.now()))
+            .orElseGet(() -> LifecycleSnapshot.start(name, barrier, time.now()));
+    clusters.put(name, new SimReloadCluster(this, initial, fingerprint));
   }
 
-  void stepped(
-      String name, VirtualClusterState before, TransitionResult step, LifecycleEvent event) {
-    trace.note(time.now() + " " + name + " " + event + " -> " + step);
-    ReloadEventMapper.of(name, before, step).ifPresent(fact -> later(identified(fact)));
+  void onTransition(
+      String name, VirtualClusterState before, TransitionResult result, LifecycleEvent event) {
+    trace.append(time.now() + " " + name + " " + event + " -> " + result);
+    ReloadEventMapper.fromTransition(name, before, result)
+        .ifPresent(reloadEvent -> schedule(withUpstreamIdentity(reloadEvent)));
   }
 
-  private ReloadEvent identified(ReloadEvent.OfCluster fact) {
-    if (!(fact instanceof ReloadEvent.Prepared(var name, _))) {
-      return fact;
+  private ReloadEvent withUpstreamIdentity(ReloadEvent.ClusterEvent event) {
+    if (!(event instanceof ReloadEvent.Prepared(var name, _))) {
+      return event;
     }
     var cluster = Objects.requireNonNull(clusters.get(name));
-    var next = running == null ? Optional.<ConfigFingerprint>empty() : wantedIfAny(name);
-    boolean silent = fails(5);
+    var next = running == null ? Optional.<ConfigFingerprint>empty() : findDesiredConfig(name);
+    boolean unreachable = shouldInjectFault(5);
     return new ReloadEvent.Prepared(
         name,
         UpstreamIdentity.of(
-            cluster.running().map(ConfigGenerator::kafkaCluster),
-            next.filter(_ -> !silent).map(ConfigGenerator::kafkaCluster)));
+            cluster.servingConfig().map(ConfigGenerator::kafkaClusterId),
+            next.filter(_ -> !unreachable).map(ConfigGenerator::kafkaClusterId)));
   }
 
-  private Optional<ConfigFingerprint> wantedIfAny(String name) {
-    return Optional.ofNullable(Objects.requireNonNull(running).wanted().get(name));
+  private Optional<ConfigFingerprint> findDesiredConfig(String name) {
+    return Optional.ofNullable(Objects.requireNonNull(running).desired().get(name));
   }
 
-  private void later(ReloadEvent event) {
-    later(Duration.ZERO, event);
+  private void schedule(ReloadEvent event) {
+    schedule(Duration.ZERO, event);
   }
 
-  private void later(Duration delay, ReloadEvent event) {
-    var about = running;
-    time.after(
+  private void schedule(Duration delay, ReloadEvent event) {
+    var submission = running;
+    time.schedule(
         delay,
         () -> {
-          if (about != null && about.equals(running)) {
-            act(decisions.on(Objects.requireNonNull(state), event));
+          if (submission != null && submission.equals(running)) {
+            apply(logic.handle(Objects.requireNonNull(state), event));
           }
         });
   }
 
   void shutDown() {
-    down = true;
-    trace.note(time.now() + " shutdown");
+    shuttingDown = true;
+    trace.append(time.now() + " shutdown");
     if (running != null) {
-      act(decisions.on(Objects.requireNonNull(state), new ReloadEvent.ShutdownAsked()));
+      apply(logic.handle(Objects.requireNonNull(state), new ReloadEvent.ShutdownRequested()));
     }
     for (var cluster : new ArrayList<>(clusters.values())) {
-      cluster.tell(new LifecycleEvent.ShutdownAsked(deadline()));
+      cluster.handle(new LifecycleEvent.ShutdownRequested(deadline()));
     }
   }
 
-  boolean isDown() {
-    return down;
+  boolean isShuttingDown() {
+    return shuttingDown;
   }
 
   /** Applies an operator command unless the running reload affects the cluster. */
-  void askedByPerson(String name, LifecycleEvent event) {
-    if (running == null || !Objects.requireNonNull(state).courses().containsKey(name)) {
-      witness.touched(name);
-      Objects.requireNonNull(clusters.get(name)).tell(event);
+  void handleManualCommand(String name, LifecycleEvent event) {
+    if (running == null || !Objects.requireNonNull(state).clusterStates().containsKey(name)) {
+      checker.onManualCommand(name);
+      Objects.requireNonNull(clusters.get(name)).handle(event);
     }
   }
 
   private Instant deadline() {
-    return time.now().plus(chance.millis(0, 2_000));
+    return time.now().plus(random.durationMs(0, 2_000));
   }
 
-  List<String> serving() {
+  List<String> servingClusterNames() {
     return clusters.values().stream()
-        .filter(each -> each.life().state() instanceof Serving)
-        .map(each -> each.life().name())
+        .filter(cluster -> cluster.snapshot().state() instanceof Serving)
+        .map(cluster -> cluster.snapshot().name())
         .toList();
   }
 }

@@ -8,7 +8,7 @@
  * middle. A {@code SimReloadProxy} obeys the machine of a reload, {@code SimReloadCluster}s obey
  * their lifecycles. A {@code ReloadWitness} keeps its own book and holds the outcome of every
  * reload against the {@link dev.sluice.simulation.reload.ReloadInvariant}s. {@link
- * dev.sluice.simulation.reload.ReloadDecisions} is where a test puts a mutant.
+ * dev.sluice.simulation.reload.ReloadUnderTest} is where a test puts a mutant.
  */
 @NullMarked
 package dev.sluice.simulation.reload;

@@ -2,7 +2,7 @@ package dev.sluice.simulation.roll;
 
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
-import dev.sluice.simulation.roll.SimServer.State;
+import dev.sluice.simulation.roll.SimNode.State;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -10,177 +10,177 @@ import java.util.List;
 /** Injects faults and operator actions at times determined by the seed. */
 final class FaultInjector {
 
-  private final SimCluster cluster;
-  private final FaultSelection swarm;
-  private final SeededRandom chance;
+  private final SimKafkaCluster cluster;
+  private final FaultSelection faults;
+  private final SeededRandom random;
   private final VirtualTime time;
-  private boolean on = true;
+  private boolean enabled = true;
   private int revision;
 
-  FaultInjector(SimCluster cluster) {
+  FaultInjector(SimKafkaCluster cluster) {
     this.cluster = cluster;
-    this.swarm = cluster.swarm;
-    this.chance = cluster.chance;
+    this.faults = cluster.faults;
+    this.random = cluster.random;
     this.time = cluster.time;
   }
 
-  void begin() {
-    newRevision();
-    next();
+  void start() {
+    deployRevision();
+    scheduleNextFault();
   }
 
-  private void next() {
-    time.after(
-        chance.millis(500, 20_000),
+  private void scheduleNextFault() {
+    time.schedule(
+        random.durationMs(500, 20_000),
         () -> {
-          if (on) {
-            one();
-            next();
+          if (enabled) {
+            injectFault();
+            scheduleNextFault();
           }
         });
   }
 
-  private void one() {
-    SimServer server = chance.oneOf(cluster.servers);
+  private void injectFault() {
+    SimNode node = random.oneOf(cluster.nodes);
     Instant now = time.now();
-    if (cluster.configs.isPresent() && chance.onceIn(2)) {
-      cluster.configs.get().changeAsOperator(server);
+    if (cluster.configs.isPresent() && random.oneIn(2)) {
+      cluster.configs.get().changeAsOperator(node);
       return;
     }
-    switch (chance.between(0, 11)) {
-      case 0, 1 -> crash(server);
-      case 2 -> silenceAgent(server, now);
-      case 3 -> silencePlatform(server, now);
+    switch (random.between(0, 11)) {
+      case 0, 1 -> maybeCrash(node);
+      case 2 -> maybeFailAgent(node, now);
+      case 3 -> maybeFailPlatform(node, now);
       case 4 -> {
-        topics();
-        hideTopic(now);
+        maybeCreateOrDeleteTopic();
+        maybeHideTopic(now);
       }
-      case 5 -> reassign();
-      case 6, 7 -> shrink();
+      case 5 -> maybeReassign();
+      case 6, 7 -> maybeShrinkIsr();
       case 8 -> {
-        if (swarm.votersLag() && server.controller) {
-          cluster.lag(server, chance.millis(2_000, 60_000));
+        if (faults.votersLag() && node.controller) {
+          cluster.injectVoterLag(node, random.durationMs(2_000, 60_000));
         }
       }
-      case 9 -> newRevision();
-      case 10 -> server.pendingChange = server.pendingChange || chance.onceIn(2);
-      default -> oddities(server);
+      case 9 -> deployRevision();
+      case 10 -> node.pendingConfigUpdate = node.pendingConfigUpdate || random.oneIn(2);
+      default -> maybeIgnoreUpdates(node);
     }
   }
 
-  private void crash(SimServer server) {
-    if (swarm.crashes() && server.state != State.DOWN) {
-      cluster.crash(server, swarm.longOutages() && chance.onceIn(3));
+  private void maybeCrash(SimNode node) {
+    if (faults.crashes() && node.state != State.DOWN) {
+      cluster.crash(node, faults.longOutages() && random.oneIn(3));
     }
   }
 
-  private void silenceAgent(SimServer server, Instant now) {
-    if (swarm.silentAgents() && !server.agentSilent(now)) {
-      server.agentSilentSince = now;
-      server.agentSilentUntil = now.plus(chance.millis(10_000, 300_000));
+  private void maybeFailAgent(SimNode node, Instant now) {
+    if (faults.agentOutages() && !node.isAgentDown(now)) {
+      node.agentDownSince = now;
+      node.agentDownUntil = now.plus(random.durationMs(10_000, 300_000));
     }
   }
 
-  private void silencePlatform(SimServer server, Instant now) {
-    if (swarm.silentPlatforms() && !server.platformSilent(now)) {
-      server.platformSilentSince = now;
-      server.platformSilentUntil = now.plus(chance.millis(5_000, 60_000));
+  private void maybeFailPlatform(SimNode node, Instant now) {
+    if (faults.platformOutages() && !node.isPlatformDown(now)) {
+      node.platformDownSince = now;
+      node.platformDownUntil = now.plus(random.durationMs(5_000, 60_000));
     }
   }
 
-  private void topics() {
-    if (!swarm.topicsComeAndGo()) {
+  private void maybeCreateOrDeleteTopic() {
+    if (!faults.topicChurn()) {
       return;
     }
-    if (chance.onceIn(2) && !cluster.partitions.isEmpty()) {
-      cluster.partitions.remove(chance.oneOf(cluster.partitions));
+    if (random.oneIn(2) && !cluster.partitions.isEmpty()) {
+      cluster.partitions.remove(random.oneOf(cluster.partitions));
     } else if (cluster.partitions.size() < 16) {
       cluster.createTopic();
     }
   }
 
-  private void hideTopic(Instant now) {
-    if (swarm.hiddenTopics() && !cluster.partitions.isEmpty()) {
-      SimPartition partition = chance.oneOf(cluster.partitions);
-      partition.hiddenUntil = now.plus(chance.millis(10_000, 300_000));
-      partition.denied = chance.onceIn(2);
+  private void maybeHideTopic(Instant now) {
+    if (faults.hiddenTopics() && !cluster.partitions.isEmpty()) {
+      SimPartition partition = random.oneOf(cluster.partitions);
+      partition.hiddenUntil = now.plus(random.durationMs(10_000, 300_000));
+      partition.denied = random.oneIn(2);
     }
   }
 
   /** Adds a replica, which has to catch up. */
-  private void reassign() {
-    List<SimServer> brokers =
-        cluster.servers.stream().filter(each -> each.broker && each.serves()).toList();
-    if (!swarm.reassignments() || cluster.partitions.isEmpty() || brokers.isEmpty()) {
+  private void maybeReassign() {
+    List<SimNode> brokers =
+        cluster.nodes.stream().filter(node -> node.broker && node.isServing()).toList();
+    if (!faults.reassignments() || cluster.partitions.isEmpty() || brokers.isEmpty()) {
       return;
     }
-    SimPartition partition = chance.oneOf(cluster.partitions);
-    SimServer onto = chance.oneOf(brokers);
-    if (partition.reassigning || partition.has(onto.id)) {
+    SimPartition partition = random.oneOf(cluster.partitions);
+    SimNode target = random.oneOf(brokers);
+    if (partition.reassigning || partition.hasReplica(target.id)) {
       return;
     }
     partition.reassigning = true;
-    partition.replicas |= 1 << onto.id;
-    partition.changed = time.now();
-    cluster.catchUpLater(onto, onto.life);
-    time.after(chance.millis(10_000, 60_000), () -> partition.reassigning = false);
+    partition.replicas |= 1 << target.id;
+    partition.changedAt = time.now();
+    cluster.scheduleReplicaCatchUp(target, target.epoch);
+    time.schedule(random.durationMs(10_000, 60_000), () -> partition.reassigning = false);
   }
 
   /** Removes a follower from the ISR temporarily. */
-  private void shrink() {
-    if (!swarm.followersLag() || cluster.partitions.isEmpty()) {
+  private void maybeShrinkIsr() {
+    if (!faults.followersLag() || cluster.partitions.isEmpty()) {
       return;
     }
-    SimPartition partition = chance.oneOf(cluster.partitions);
-    SimServer server = chance.oneOf(cluster.servers);
-    if (partition.has(server.id) && server.serves()) {
-      partition.leave(server.id);
-      partition.changed = time.now();
-      int life = server.life;
-      time.after(
-          chance.millis(5_000, 120_000),
+    SimPartition partition = random.oneOf(cluster.partitions);
+    SimNode node = random.oneOf(cluster.nodes);
+    if (partition.hasReplica(node.id) && node.isServing()) {
+      partition.leaveIsr(node.id);
+      partition.changedAt = time.now();
+      int epoch = node.epoch;
+      time.schedule(
+          random.durationMs(5_000, 120_000),
           () -> {
-            if (server.life == life) {
-              cluster.catchUpLater(server, life);
+            if (node.epoch == epoch) {
+              cluster.scheduleReplicaCatchUp(node, epoch);
             }
           });
     }
   }
 
-  private void newRevision() {
-    cluster.desire("r" + ++revision);
-    if (swarm.badRevisions() && chance.onceIn(3)) {
-      cluster.badRevision = cluster.desired;
+  private void deployRevision() {
+    cluster.setDesiredRevision("r" + ++revision);
+    if (faults.badRevisions() && random.oneIn(3)) {
+      cluster.badRevision = cluster.desiredRevision;
     }
   }
 
-  private void oddities(SimServer server) {
-    server.stuckRevision |= swarm.stuckRevisions();
-    server.refusesChanges |= swarm.refusedChanges();
+  private void maybeIgnoreUpdates(SimNode node) {
+    node.stuckRevision |= faults.stuckRevisions();
+    node.rejectsConfigUpdates |= faults.rejectedConfigUpdates();
   }
 
   /** Stops injecting faults and repairs the existing ones. */
   void heal() {
-    on = false;
+    enabled = false;
     Instant now = time.now();
-    if (cluster.desired.equals(cluster.badRevision)) {
-      cluster.desire("r" + ++revision);
+    if (cluster.desiredRevision.equals(cluster.badRevision)) {
+      cluster.setDesiredRevision("r" + ++revision);
     }
-    for (SimServer server : cluster.servers) {
-      server.agentSilentUntil = now;
-      server.platformSilentUntil = now;
-      server.stuckRevision = false;
-      server.refusesChanges = false;
-      if (server.staysDown && server.state == State.DOWN) {
-        server.staysDown = false;
-        cluster.start(server);
+    for (SimNode node : cluster.nodes) {
+      node.agentDownUntil = now;
+      node.platformDownUntil = now;
+      node.stuckRevision = false;
+      node.rejectsConfigUpdates = false;
+      if (node.staysDown && node.state == State.DOWN) {
+        node.staysDown = false;
+        cluster.start(node);
       }
     }
     cluster.partitions.forEach(partition -> partition.reassigning = false);
-    cluster.electLater();
-    cluster.servers.stream()
-        .filter(SimServer::serves)
-        .forEach(server -> cluster.catchUpLater(server, server.life));
-    time.after(Duration.ofSeconds(1), cluster::electLater);
+    cluster.maybeScheduleElection();
+    cluster.nodes.stream()
+        .filter(SimNode::isServing)
+        .forEach(node -> cluster.scheduleReplicaCatchUp(node, node.epoch));
+    time.schedule(Duration.ofSeconds(1), cluster::maybeScheduleElection);
   }
 }

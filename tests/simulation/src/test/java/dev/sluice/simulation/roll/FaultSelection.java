@@ -1,9 +1,9 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.RestartEstimates;
-import dev.sluice.planner.RollPolicy;
-import dev.sluice.planner.RollTimeouts;
 import dev.sluice.planner.config.ConfigApprovals;
+import dev.sluice.planner.policy.RestartEstimates;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.simulation.SeededRandom;
 import java.time.Duration;
 import java.util.List;
@@ -21,22 +21,22 @@ record FaultSelection(
     boolean crashes,
     boolean longOutages,
     boolean slowRecoveries,
-    boolean silentAgents,
-    boolean silentPlatforms,
-    boolean silentCluster,
-    boolean topicsComeAndGo,
+    boolean agentOutages,
+    boolean platformOutages,
+    boolean adminTimeouts,
+    boolean topicChurn,
     boolean reassignments,
     boolean badRevisions,
     boolean stuckRevisions,
-    boolean refusedChanges,
+    boolean rejectedConfigUpdates,
     boolean followersLag,
     boolean votersLag,
     boolean slowStarts,
     boolean rollerCrashes,
-    boolean looksTwice,
+    boolean recheckEnabled,
     RollPolicy policy) {
 
-  static final RollTimeouts PATIENCE =
+  static final RollTimeouts TIMEOUTS =
       new RollTimeouts(
           Duration.ofSeconds(30),
           Duration.ofSeconds(60),
@@ -47,36 +47,36 @@ record FaultSelection(
           Duration.ofSeconds(3),
           Duration.ofSeconds(600));
 
-  static FaultSelection by(SeededRandom chance) {
-    boolean separate = chance.onceIn(2);
+  static FaultSelection random(SeededRandom random) {
+    boolean dedicatedControllers = random.oneIn(2);
     return new FaultSelection(
-        separate ? chance.oneOf(List.of(1, 2, 3, 3, 3, 5)) : 0,
-        separate ? 0 : chance.oneOf(List.of(1, 2, 3, 3, 3, 4)),
-        separate ? chance.between(2, 6) : chance.between(0, 3),
-        chance.onceIn(4),
-        !chance.onceIn(3),
-        chance.onceIn(3),
-        chance.onceIn(3),
-        chance.onceIn(2),
-        chance.onceIn(3),
-        chance.onceIn(3),
-        chance.onceIn(2),
-        chance.onceIn(3),
-        chance.onceIn(4),
-        chance.onceIn(12),
-        chance.onceIn(8),
-        chance.onceIn(2),
-        chance.onceIn(2),
-        chance.onceIn(4),
-        chance.onceIn(2),
-        chance.onceIn(2),
+        dedicatedControllers ? random.oneOf(List.of(1, 2, 3, 3, 3, 5)) : 0,
+        dedicatedControllers ? 0 : random.oneOf(List.of(1, 2, 3, 3, 3, 4)),
+        dedicatedControllers ? random.between(2, 6) : random.between(0, 3),
+        random.oneIn(4),
+        !random.oneIn(3),
+        random.oneIn(3),
+        random.oneIn(3),
+        random.oneIn(2),
+        random.oneIn(3),
+        random.oneIn(3),
+        random.oneIn(2),
+        random.oneIn(3),
+        random.oneIn(4),
+        random.oneIn(12),
+        random.oneIn(8),
+        random.oneIn(2),
+        random.oneIn(2),
+        random.oneIn(4),
+        random.oneIn(2),
+        random.oneIn(2),
         new RollPolicy(
-            PATIENCE,
-            chance.between(1, 4),
-            chance.onceIn(3) ? 1 : 0,
+            TIMEOUTS,
+            random.between(1, 4),
+            random.oneIn(3) ? 1 : 0,
             3,
             3,
-            chance.onceIn(3),
+            random.oneIn(3),
             Set.of(),
             Set.of(),
             List.of(),
@@ -84,7 +84,7 @@ record FaultSelection(
             ConfigApprovals.NONE));
   }
 
-  int servers() {
+  int nodeCount() {
     return controllers + combined + brokers;
   }
 }

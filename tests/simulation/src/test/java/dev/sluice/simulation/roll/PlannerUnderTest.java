@@ -1,16 +1,16 @@
 package dev.sluice.simulation.roll;
 
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.RollDecision;
-import dev.sluice.planner.RollHistory;
-import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 
 /** The real planner or a mutant of it. */
 @FunctionalInterface
 public interface PlannerUnderTest {
 
-  PlannerUnderTest REAL = Planner::next;
+  PlannerUnderTest REAL = Planner::decide;
 
-  RollDecision next(ClusterSnapshot view, RollHistory memory, RollPolicy policy);
+  RollDecision decide(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy);
 }

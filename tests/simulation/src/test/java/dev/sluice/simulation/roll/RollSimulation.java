@@ -1,10 +1,10 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.RollDecision;
+import dev.sluice.planner.model.RollDecision;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.Trace;
 import dev.sluice.simulation.VirtualTime;
-import dev.sluice.simulation.roll.SimServer.State;
+import dev.sluice.simulation.roll.SimNode.State;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -16,39 +16,39 @@ import java.util.function.Consumer;
  */
 public final class RollSimulation {
 
-  static final Duration SAFETY_MIN = Duration.ofMinutes(4);
+  static final Duration MIN_FAULT_PHASE_DURATION = Duration.ofMinutes(4);
 
-  static final Duration LIVENESS_MAX = Duration.ofHours(4);
+  static final Duration CONVERGENCE_TIMEOUT = Duration.ofHours(4);
 
-  private static final Duration LOOK = Duration.ofSeconds(20);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(20);
 
   /** Comparing configs is slow, so only one in this many seeds models them in full. */
   private static final int CONFIG_SEED_INTERVAL = 10;
 
   private final Trace trace = new Trace();
   private final VirtualTime time = new VirtualTime();
-  private final SimCluster cluster;
+  private final SimKafkaCluster cluster;
   private final SimRoller roller;
-  private final FaultInjector faults;
-  private final Witness witness;
-  private final Duration safety;
+  private final FaultInjector faultInjector;
+  private final RollInvariantChecker checker;
+  private final Duration faultPhaseDuration;
 
-  public RollSimulation(long seed, PlannerUnderTest planning) {
-    this(seed, planning, _ -> {});
+  public RollSimulation(long seed, PlannerUnderTest planner) {
+    this(seed, planner, _ -> {});
   }
 
-  public RollSimulation(long seed, PlannerUnderTest planning, Consumer<RollDecision> seen) {
-    SeededRandom chance = new SeededRandom(seed);
-    FaultSelection swarm = FaultSelection.by(chance);
-    cluster = new SimCluster(swarm, chance, time, trace);
+  public RollSimulation(long seed, PlannerUnderTest planner, Consumer<RollDecision> onDecision) {
+    SeededRandom random = new SeededRandom(seed);
+    FaultSelection faults = FaultSelection.random(random);
+    cluster = new SimKafkaCluster(faults, random, time, trace);
     if (seed % CONFIG_SEED_INTERVAL == 0) {
       cluster.configs = Optional.of(new SimConfigs(cluster));
     }
-    witness = new Witness(cluster);
-    roller = new SimRoller(cluster, planning, witness, seen);
-    faults = new FaultInjector(cluster);
-    safety = SAFETY_MIN.plus(chance.millis(0, 360_000));
-    trace.note(swarm.toString());
+    checker = new RollInvariantChecker(cluster);
+    roller = new SimRoller(cluster, planner, checker, onDecision);
+    faultInjector = new FaultInjector(cluster);
+    faultPhaseDuration = MIN_FAULT_PHASE_DURATION.plus(random.durationMs(0, 360_000));
+    trace.append(faults.toString());
   }
 
   public Trace trace() {
@@ -57,38 +57,40 @@ public final class RollSimulation {
 
   /** Runs the fault phase and the convergence phase. */
   public void run() {
-    faults.begin();
-    roller.begin();
-    Instant end = time.now().plus(safety);
+    faultInjector.start();
+    roller.start();
+    Instant end = time.now().plus(faultPhaseDuration);
     runUntil(end);
-    trace.note(time.now() + " heals");
-    faults.heal();
-    roller.renew();
-    Instant patience = time.now().plus(LIVENESS_MAX);
-    while (!settled()) {
-      Invariant.EVERYTHING_SETTLES.require(
-          time.now().isBefore(patience), () -> cluster.servers + " " + cluster.partitions);
-      runUntil(time.now().plus(LOOK));
+    trace.append(time.now() + " heals");
+    faultInjector.heal();
+    roller.startFinalRoll();
+    Instant deadline = time.now().plus(CONVERGENCE_TIMEOUT);
+    while (!hasConverged()) {
+      RollInvariant.ROLL_CONVERGES.require(
+          time.now().isBefore(deadline), () -> cluster.nodes + " " + cluster.partitions);
+      runUntil(time.now().plus(CHECK_INTERVAL));
     }
   }
 
   /** Runs events until the given time and checks the invariants after each. */
   private void runUntil(Instant end) {
     while (time.runNext(end)) {
-      witness.look();
+      checker.afterEvent();
     }
     time.runUntil(end);
   }
 
   /** Returns the number of decisions that failed their recheck. */
-  int dropped() {
-    return roller.dropped();
+  int droppedDecisions() {
+    return roller.droppedDecisions();
   }
 
-  private boolean settled() {
-    return roller.done()
-        && cluster.configs.map(SimConfigs::converged).orElse(true)
-        && cluster.servers.stream()
-            .allMatch(server -> server.state == State.UP && server.running.equals(cluster.desired));
+  private boolean hasConverged() {
+    return roller.isDone()
+        && cluster.configs.map(SimConfigs::hasConverged).orElse(true)
+        && cluster.nodes.stream()
+            .allMatch(
+                node ->
+                    node.state == State.UP && node.runningRevision.equals(cluster.desiredRevision));
   }
 }

@@ -2,18 +2,18 @@ package dev.sluice.simulation.roll;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.AvailabilityWarning;
-import dev.sluice.planner.BlockReason;
-import dev.sluice.planner.BlockedNode;
-import dev.sluice.planner.HaltReason;
-import dev.sluice.planner.NodeAssessment;
-import dev.sluice.planner.NodeAssessment.Awaited;
-import dev.sluice.planner.NodeState;
-import dev.sluice.planner.RequiredAction;
-import dev.sluice.planner.RestartReason;
-import dev.sluice.planner.RollDecision;
-import dev.sluice.planner.RollStage;
-import dev.sluice.planner.WaitReason;
+import dev.sluice.planner.model.AvailabilityWarning;
+import dev.sluice.planner.model.BlockReason;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeAssessment.RestartStatus;
+import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RestartReason;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.model.WaitReason;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,121 +27,127 @@ import org.junit.jupiter.api.Test;
 /** Tests the planner in seeded simulations with fault injection. */
 class RollSimulationTest {
 
-  static final long ORDINARY_SEEDS = Long.getLong("seeds", 20_000);
-  private static final long MANY_SEEDS = 1_000_000;
+  static final long DEFAULT_SEED_COUNT = Long.getLong("seeds", 20_000);
+  private static final long ACCEPTANCE_SEED_COUNT = 1_000_000;
 
   /**
    * Reasons that never block a simulated decision. Failed rechecks are counted as dropped decisions
    * instead.
    */
-  private static final Set<Class<?>> NOT_HERE =
+  private static final Set<Class<?>> EXCLUDED_FROM_COVERAGE =
       Set.of(
-          BlockReason.Frozen.class,
+          BlockReason.Skipped.class,
           BlockReason.ForbiddenByPlatform.class,
-          BlockReason.SomethingElseNow.class,
-          BlockReason.NotTogether.class);
+          BlockReason.StaleDecision.class,
+          BlockReason.UnsafeBatch.class);
 
   @Test
-  void no_roll_does_harm_and_every_roll_ends_and_rare_paths_are_walked() {
-    System.out.println("rolls: seeds 0 to " + (ORDINARY_SEEDS - 1));
-    Set<String> walked = new ConcurrentSkipListSet<>();
-    long start = System.nanoTime();
-    Seeds.run(
-        LongStream.range(0, ORDINARY_SEEDS),
-        plan -> note(plan, walked),
-        world -> {
-          if (world.dropped() > 0) {
-            walked.add("dropped");
+  void shouldPreserveInvariantsAndCoverAllOutcomes() {
+    System.out.println("rolls: seeds 0 to " + (DEFAULT_SEED_COUNT - 1));
+    Set<String> covered = new ConcurrentSkipListSet<>();
+    long startNanos = System.nanoTime();
+    RollSeedRunner.run(
+        LongStream.range(0, DEFAULT_SEED_COUNT),
+        decision -> recordCoverage(decision, covered),
+        simulation -> {
+          if (simulation.droppedDecisions() > 0) {
+            covered.add("dropped");
           }
         });
-    System.out.printf("in %d s%n", (System.nanoTime() - start) / 1_000_000_000);
-    assertThat(walked).containsAll(rare()).contains("dropped");
+    System.out.printf("in %d s%n", (System.nanoTime() - startNanos) / 1_000_000_000);
+    assertThat(covered).containsAll(expectedCoverage()).contains("dropped");
   }
 
   @Test
-  void seeds_that_once_failed_do_not_fail_again() throws IOException {
-    Seeds.run(Seeds.corpus());
+  void shouldPassRegressionSeeds() throws IOException {
+    RollSeedRunner.run(RollSeedRunner.regressionSeeds());
   }
 
   @Test
-  void a_seed_gives_the_same_roll_in_every_jvm() throws IOException {
-    assertThat(Seeds.tracesOf(1, 2, 3, 5, 8, 13, 21, 34)).isEqualTo(Seeds.recordedTraces());
+  void shouldProduceDeterministicTraces() throws IOException {
+    assertThat(RollSeedRunner.traceHashes(1, 2, 3, 5, 8, 13, 21, 34))
+        .isEqualTo(RollSeedRunner.recordedTraceHashes());
   }
 
   @Tag("acceptance")
   @Test
-  void a_million_rolls_do_no_harm() {
-    System.out.println("rolls: seeds from " + ORDINARY_SEEDS + ", " + MANY_SEEDS + " of them");
-    Seeds.run(LongStream.range(ORDINARY_SEEDS, ORDINARY_SEEDS + MANY_SEEDS));
+  void shouldPreserveInvariantsForMillionSeeds() {
+    System.out.println(
+        "rolls: seeds from " + DEFAULT_SEED_COUNT + ", " + ACCEPTANCE_SEED_COUNT + " of them");
+    RollSeedRunner.run(
+        LongStream.range(DEFAULT_SEED_COUNT, DEFAULT_SEED_COUNT + ACCEPTANCE_SEED_COUNT));
   }
 
-  private static void note(RollDecision plan, Set<String> walked) {
-    walked.add(plan.getClass().getSimpleName());
-    for (NodeAssessment server : plan.servers()) {
-      walked.add(server.condition().name());
-      walked.add(server.need().getClass().getSimpleName());
-      walked.add(server.awaited().name());
-      if (server.condition() instanceof NodeState.Recovering recovering
+  private static void recordCoverage(RollDecision decision, Set<String> covered) {
+    covered.add(decision.getClass().getSimpleName());
+    for (NodeAssessment node : decision.nodes()) {
+      covered.add(node.state().label());
+      covered.add(node.requiredAction().getClass().getSimpleName());
+      covered.add(node.restartStatus().name());
+      if (node.state() instanceof NodeState.Recovering recovering
           && recovering.stalledFor().isPresent()) {
-        walked.add("stalled");
+        covered.add("stalled");
       }
     }
-    switch (plan) {
-      case RollDecision.Act act -> {
-        walked.add(act.stage().name());
-        act.notices().forEach(notice -> walked.add(notice.getClass().getSimpleName()));
-        note(act.blocked(), walked);
-        if (act.targets().size() > 1) {
-          walked.add(act.stage() + " together");
+    switch (decision) {
+      case RollDecision.Execute action -> {
+        covered.add(action.stage().name());
+        action.warnings().forEach(warning -> covered.add(warning.getClass().getSimpleName()));
+        recordCoverage(action.blocked(), covered);
+        if (action.targets().size() > 1) {
+          covered.add(action.stage() + " together");
         }
-        act.targets().values().forEach(need -> noteReasons(need, walked));
+        action
+            .targets()
+            .values()
+            .forEach(requiredAction -> recordRestartReasons(requiredAction, covered));
       }
-      case RollDecision.Hold hold -> {
-        walked.add(hold.why().getClass().getSimpleName());
-        if (hold.why() instanceof WaitReason.EverythingBlocked(List<BlockedNode> blocked)) {
-          note(blocked, walked);
+      case RollDecision.Wait wait -> {
+        covered.add(wait.reason().getClass().getSimpleName());
+        if (wait.reason() instanceof WaitReason.AllBlocked(List<BlockedNode> blocked)) {
+          recordCoverage(blocked, covered);
         }
       }
-      case RollDecision.Halt halt -> walked.add(halt.why().getClass().getSimpleName());
+      case RollDecision.Halt halt -> covered.add(halt.reason().getClass().getSimpleName());
       case RollDecision.Done _ -> {}
     }
   }
 
-  private static void note(List<BlockedNode> blocked, Set<String> walked) {
-    blocked.forEach(each -> walked.add(each.why().getClass().getSimpleName()));
+  private static void recordCoverage(List<BlockedNode> blocked, Set<String> covered) {
+    blocked.forEach(node -> covered.add(node.reason().getClass().getSimpleName()));
   }
 
-  private static void noteReasons(RequiredAction need, Set<String> walked) {
-    if (need instanceof RequiredAction.Restart(List<RestartReason> reasons)) {
-      reasons.forEach(reason -> walked.add(reason.getClass().getSimpleName()));
+  private static void recordRestartReasons(RequiredAction requiredAction, Set<String> covered) {
+    if (requiredAction instanceof RequiredAction.Restart(List<RestartReason> reasons)) {
+      reasons.forEach(reason -> covered.add(reason.getClass().getSimpleName()));
     }
   }
 
   /** Returns every outcome that the simulation must reach. */
-  private static List<String> rare() {
-    List<String> rare = new ArrayList<>();
+  private static List<String> expectedCoverage() {
+    List<String> expected = new ArrayList<>();
     Stream.of(NodeState.class, RequiredAction.class, AvailabilityWarning.class, BlockReason.class)
         .flatMap(type -> Stream.of(type.getPermittedSubclasses()))
-        .filter(type -> !NOT_HERE.contains(type))
-        .forEach(type -> rare.add(type.getSimpleName()));
-    Stream.of(RollStage.values()).forEach(stage -> rare.add(stage.name()));
-    Stream.of(Awaited.values()).forEach(awaited -> rare.add(awaited.name()));
-    rare.addAll(
+        .filter(type -> !EXCLUDED_FROM_COVERAGE.contains(type))
+        .forEach(type -> expected.add(type.getSimpleName()));
+    Stream.of(RollStage.values()).forEach(stage -> expected.add(stage.name()));
+    Stream.of(RestartStatus.values()).forEach(status -> expected.add(status.name()));
+    expected.addAll(
         List.of(
-            HaltReason.DidNotComeBack.class.getSimpleName(),
+            HaltReason.RestartTimedOut.class.getSimpleName(),
             HaltReason.MissingAcls.class.getSimpleName(),
-            HaltReason.Loop.class.getSimpleName(),
+            HaltReason.RestartLoop.class.getSimpleName(),
             HaltReason.ConfigRejected.class.getSimpleName(),
             HaltReason.TooManyReconfigurations.class.getSimpleName(),
             HaltReason.TooManyRestarts.class.getSimpleName(),
-            HaltReason.DownAndCurrent.class.getSimpleName(),
-            WaitReason.AwaitingReturn.class.getSimpleName(),
-            WaitReason.EverythingBlocked.class.getSimpleName(),
-            RestartReason.RevisionDiffers.class.getSimpleName(),
-            RestartReason.DoesNotServe.class.getSimpleName(),
-            RestartReason.ChangeHadNoEffect.class.getSimpleName(),
+            HaltReason.UpToDateNodeDown.class.getSimpleName(),
+            WaitReason.RestartInProgress.class.getSimpleName(),
+            WaitReason.AllBlocked.class.getSimpleName(),
+            RestartReason.RevisionChanged.class.getSimpleName(),
+            RestartReason.NotServing.class.getSimpleName(),
+            RestartReason.ReconfigurationFailed.class.getSimpleName(),
             "BROKER together",
             "NOT_RUNNING together"));
-    return rare;
+    return expected;
   }
 }

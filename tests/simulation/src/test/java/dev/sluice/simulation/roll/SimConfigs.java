@@ -1,9 +1,5 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.RequiredAction;
-import dev.sluice.planner.RollDecision;
-import dev.sluice.planner.RollHistory;
-import dev.sluice.planner.RollPolicy;
 import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigKeyCatalog;
@@ -13,6 +9,10 @@ import dev.sluice.planner.config.CurrentConfig;
 import dev.sluice.planner.config.CurrentConfigEntry;
 import dev.sluice.planner.config.CurrentConfigEntry.Source;
 import dev.sluice.planner.config.DesiredConfig;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.simulation.SeededRandom;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -47,86 +47,86 @@ final class SimConfigs {
     Map<String, Long> loaded = Map.of();
   }
 
-  private final SimCluster cluster;
-  private final SeededRandom chance;
-  private final List<NodeConfig> nodes = new ArrayList<>();
+  private final SimKafkaCluster cluster;
+  private final SeededRandom random;
+  private final List<NodeConfig> nodeConfigs = new ArrayList<>();
   private final Map<String, Long> clusterDefaults = new TreeMap<>(Map.of(MIN_ISR, 2L));
   private Instant changedAt = Instant.MIN;
   private long operatorChanges;
 
-  SimConfigs(SimCluster cluster) {
+  SimConfigs(SimKafkaCluster cluster) {
     this.cluster = cluster;
-    this.chance = cluster.chance;
-    cluster.servers.forEach(_ -> nodes.add(new NodeConfig()));
+    this.random = cluster.random;
+    cluster.nodes.forEach(_ -> nodeConfigs.add(new NodeConfig()));
   }
 
   /** Chooses the approvals and node selection of a roll. */
   RollPolicy randomRequest(RollPolicy policy) {
     return policy
         .withConfigApprovals(new ConfigApprovals(randomKeys(), randomKeys()))
-        .withFrozen(chance.onceIn(3) ? Set.of(chance.oneOf(cluster.servers).id) : Set.of());
+        .withSkippedNodes(random.oneIn(3) ? Set.of(random.oneOf(cluster.nodes).id) : Set.of());
   }
 
   private Set<String> randomKeys() {
-    return Set.copyOf(SETTINGS.stream().filter(_ -> chance.onceIn(2)).toList());
+    return Set.copyOf(SETTINGS.stream().filter(_ -> random.oneIn(2)).toList());
   }
 
   /**
    * Makes the files agree on the cluster-level setting, selects all nodes and approves everything.
    */
   RollPolicy finalRequest(RollPolicy policy) {
-    nodes.forEach(node -> node.file.put(MIN_ISR, 2L));
+    nodeConfigs.forEach(nodeConfig -> nodeConfig.file.put(MIN_ISR, 2L));
     return policy
-        .withFrozen(Set.of())
+        .withSkippedNodes(Set.of())
         .withConfigApprovals(new ConfigApprovals(Set.copyOf(SETTINGS), Set.copyOf(SETTINGS)));
   }
 
-  void changeAsOperator(SimServer server) {
+  void changeAsOperator(SimNode node) {
     changedAt = cluster.time.now();
-    NodeConfig node = nodes.get(server.id);
-    String key = chance.oneOf(List.of(RETENTION, BACKOFF));
-    long hours = chance.oneOf(List.of(24, 168, 720, 1440));
+    NodeConfig nodeConfig = nodeConfigs.get(node.id);
+    String key = random.oneOf(List.of(RETENTION, BACKOFF));
+    long hours = random.oneOf(List.of(24, 168, 720, 1440));
     long value = hours * HOUR_MS;
-    long minIsr = chance.between(1, 3);
+    long minIsr = random.between(1, 3);
     // The operator's values are unique: rewriting the roller's value cannot be detected.
     long unique = value + ++operatorChanges;
-    switch (chance.between(0, 8)) {
-      case 0, 1 -> node.file.put(key, value);
-      case 2 -> node.file.put(HOURS, hours);
-      case 3 -> node.file.remove(chance.oneOf(List.of(key, HOURS)));
-      case 4 -> nodes.forEach(each -> each.file.put(MIN_ISR, minIsr));
-      case 5 -> node.file.put(MIN_ISR, minIsr);
+    switch (random.between(0, 8)) {
+      case 0, 1 -> nodeConfig.file.put(key, value);
+      case 2 -> nodeConfig.file.put(HOURS, hours);
+      case 3 -> nodeConfig.file.remove(random.oneOf(List.of(key, HOURS)));
+      case 4 -> nodeConfigs.forEach(config -> config.file.put(MIN_ISR, minIsr));
+      case 5 -> nodeConfig.file.put(MIN_ISR, minIsr);
       case 6 -> clusterDefaults.put(key, unique);
       case 7 -> {
-        node.dynamic.put(key, unique);
-        node.setByRoller.remove(key);
+        nodeConfig.dynamic.put(key, unique);
+        nodeConfig.setByRoller.remove(key);
       }
       default -> {
-        node.dynamic.clear();
-        node.setByRoller.clear();
+        nodeConfig.dynamic.clear();
+        nodeConfig.setByRoller.clear();
       }
     }
   }
 
-  void onStart(SimServer server) {
+  void onStart(SimNode node) {
     changedAt = cluster.time.now();
-    nodes.get(server.id).loaded = Map.copyOf(nodes.get(server.id).file);
+    nodeConfigs.get(node.id).loaded = Map.copyOf(nodeConfigs.get(node.id).file);
   }
 
-  ConfigDiff compare(SimServer server, RollHistory memory, RollPolicy policy) {
-    NodeConfig node = nodes.get(server.id);
+  ConfigDiff compare(SimNode node, RollHistory history, RollPolicy policy) {
+    NodeConfig nodeConfig = nodeConfigs.get(node.id);
     Map<String, String> desired = new TreeMap<>();
-    node.file.forEach((key, value) -> desired.put(key, value.toString()));
+    nodeConfig.file.forEach((key, value) -> desired.put(key, value.toString()));
     Map<String, CurrentConfigEntry> entries = new TreeMap<>();
     var levels =
         Map.of(
             Source.DYNAMIC_BROKER,
-            node.dynamic,
+            nodeConfig.dynamic,
             Source.DYNAMIC_CLUSTER,
             clusterDefaults,
             Source.STATIC,
-            node.loaded);
-    for (String key : KEYS.kinds().keySet()) {
+            nodeConfig.loaded);
+    for (String key : KEYS.keys().keySet()) {
       Map<Source, String> values = new EnumMap<>(Source.class);
       levels.forEach(
           (source, level) -> {
@@ -141,90 +141,103 @@ final class SimConfigs {
     }
     return ConfigDiff.between(
         DesiredConfig.of(desired),
-        CurrentConfig.of(entries, server.broker, server.controller),
+        CurrentConfig.of(entries, node.broker, node.controller),
         KEYS,
-        memory.managedConfigs().of(server.id),
+        history.managedConfigs().forNode(node.id),
         policy.configApprovals());
   }
 
   /** Applies the dynamic updates of a decision and checks what it changes. */
-  void onAction(RollDecision.Act act, RollPolicy policy) {
-    act.targets()
+  void onAction(RollDecision.Execute action, RollPolicy policy) {
+    action
+        .targets()
         .forEach(
-            (id, need) -> {
-              SimServer server = cluster.servers.get(id);
-              NodeConfig node = nodes.get(id);
-              if (need instanceof RequiredAction.Reconfigure(List<ConfigOperation> operations)
-                  && !server.refusesChanges) {
+            (id, requiredAction) -> {
+              SimNode node = cluster.nodes.get(id);
+              NodeConfig nodeConfig = nodeConfigs.get(id);
+              if (requiredAction
+                      instanceof RequiredAction.Reconfigure(List<ConfigOperation> operations)
+                  && !node.rejectsConfigUpdates) {
                 for (ConfigOperation operation : operations) {
                   String key = operation.key();
-                  long before = effective(node, node.loaded, key);
-                  checkScope(node, operation, policy);
-                  apply(node, operation);
-                  checkChange(act, id, key, before, effective(node, node.loaded, key), policy);
-                }
-              } else if (need instanceof RequiredAction.Restart
-                  && server.broker
-                  && act.servers().get(id).steady()
-                  && act.exempted().isEmpty()) {
-                for (String key : SETTINGS) {
+                  long before = effectiveValue(nodeConfig, nodeConfig.loaded, key);
+                  checkScope(nodeConfig, operation, policy);
+                  apply(nodeConfig, operation);
                   checkChange(
-                      act,
+                      action,
                       id,
                       key,
-                      effective(node, node.loaded, key),
-                      effective(node, node.file, key),
+                      before,
+                      effectiveValue(nodeConfig, nodeConfig.loaded, key),
+                      policy);
+                }
+              } else if (requiredAction instanceof RequiredAction.Restart
+                  && node.broker
+                  && action.nodes().get(id).isReady()
+                  && action.exempted().isEmpty()) {
+                for (String key : SETTINGS) {
+                  checkChange(
+                      action,
+                      id,
+                      key,
+                      effectiveValue(nodeConfig, nodeConfig.loaded, key),
+                      effectiveValue(nodeConfig, nodeConfig.file, key),
                       policy);
                 }
               }
             });
   }
 
-  private void apply(NodeConfig node, ConfigOperation operation) {
+  private void apply(NodeConfig nodeConfig, ConfigOperation operation) {
     Map<String, Long> level =
-        operation.scope() == ConfigUpdateMode.CLUSTER_WIDE ? clusterDefaults : node.dynamic;
+        operation.scope() == ConfigUpdateMode.CLUSTER_WIDE ? clusterDefaults : nodeConfig.dynamic;
     switch (operation) {
       case ConfigOperation.Set set -> level.put(set.key(), Long.valueOf(set.value()));
       case ConfigOperation.Delete delete -> level.remove(delete.key());
     }
-    node.setByRoller.add(operation.key());
-    node.setByRoller.retainAll(node.dynamic.keySet());
+    nodeConfig.setByRoller.add(operation.key());
+    nodeConfig.setByRoller.retainAll(nodeConfig.dynamic.keySet());
   }
 
-  private void checkScope(NodeConfig node, ConfigOperation operation, RollPolicy policy) {
+  private void checkScope(NodeConfig nodeConfig, ConfigOperation operation, RollPolicy policy) {
     String key = operation.key();
     boolean clusterWide = operation.scope() == ConfigUpdateMode.CLUSTER_WIDE;
-    Invariant.PARTIAL_ROLL_KEEPS_CLUSTER_CONFIGS.require(
-        !clusterWide || policy.frozen().isEmpty(), operation::sentence);
-    if (raced()) {
+    RollInvariant.PARTIAL_ROLL_KEEPS_CLUSTER_CONFIGS.require(
+        !clusterWide || policy.skippedNodes().isEmpty(), operation::message);
+    if (changedRecently()) {
       return;
     }
     boolean setByOperator =
-        (node.dynamic.containsKey(key) || clusterDefaults.containsKey(key))
-            && !node.setByRoller.contains(key);
-    Invariant.OPERATOR_CONFIGS_ARE_PRESERVED.require(
-        !setByOperator || policy.configApprovals().overwrite().contains(key), operation::sentence);
+        (nodeConfig.dynamic.containsKey(key) || clusterDefaults.containsKey(key))
+            && !nodeConfig.setByRoller.contains(key);
+    RollInvariant.OPERATOR_CONFIGS_ARE_PRESERVED.require(
+        !setByOperator || policy.configApprovals().overwrite().contains(key), operation::message);
     if (operation instanceof ConfigOperation.Set set) {
-      for (NodeConfig affected : clusterWide ? brokers() : List.of(node)) {
-        Invariant.EACH_NODE_GETS_ITS_OWN_VALUE.require(
-            resolve(affected.file, key) == Long.parseLong(set.value()), operation::sentence);
+      for (NodeConfig affected : clusterWide ? brokers() : List.of(nodeConfig)) {
+        RollInvariant.EACH_NODE_GETS_ITS_OWN_VALUE.require(
+            resolve(affected.file, key) == Long.parseLong(set.value()), operation::message);
       }
     }
   }
 
   private void checkChange(
-      RollDecision.Act act, int nodeId, String key, long before, long after, RollPolicy policy) {
-    if (before == after || raced()) {
+      RollDecision.Execute action,
+      int nodeId,
+      String key,
+      long before,
+      long after,
+      RollPolicy policy) {
+    if (before == after || changedRecently()) {
       return;
     }
     String message = key + " changed from " + before + " to " + after + " on node " + nodeId;
-    Invariant.DESTRUCTIVE_CHANGES_ARE_APPROVED.require(
+    RollInvariant.DESTRUCTIVE_CHANGES_ARE_APPROVED.require(
         key.equals(BACKOFF)
             || after > before
             || policy.configApprovals().destructive().contains(key),
         () -> message);
-    Invariant.PLAN_SHOWS_EVERY_CONFIG_CHANGE.require(
-        act.servers().get(nodeId).configChanges().stream()
+    RollInvariant.PLAN_SHOWS_EVERY_CONFIG_CHANGE.require(
+        action.nodes().get(nodeId).configChanges().stream()
             .anyMatch(
                 change ->
                     change.key().equals(key)
@@ -233,28 +246,32 @@ final class SimConfigs {
         () -> message);
   }
 
-  boolean converged() {
+  boolean hasConverged() {
     return brokers().stream()
         .allMatch(
-            node ->
+            nodeConfig ->
                 SETTINGS.stream()
-                    .allMatch(key -> effective(node, node.loaded, key) == resolve(node.file, key)));
+                    .allMatch(
+                        key ->
+                            effectiveValue(nodeConfig, nodeConfig.loaded, key)
+                                == resolve(nodeConfig.file, key)));
   }
 
   /** Kafka has no conditional update, so a change just before an action cannot be accounted for. */
-  private boolean raced() {
-    return !changedAt.plus(Witness.RACE).isBefore(cluster.time.now());
+  private boolean changedRecently() {
+    return !changedAt.plus(RollInvariantChecker.RACE_WINDOW).isBefore(cluster.time.now());
   }
 
   private List<NodeConfig> brokers() {
-    return cluster.servers.stream()
-        .filter(server -> server.broker)
-        .map(server -> nodes.get(server.id))
+    return cluster.nodes.stream()
+        .filter(node -> node.broker)
+        .map(node -> nodeConfigs.get(node.id))
         .toList();
   }
 
-  private long effective(NodeConfig node, Map<String, Long> file, String key) {
-    return node.dynamic.getOrDefault(key, clusterDefaults.getOrDefault(key, resolve(file, key)));
+  private long effectiveValue(NodeConfig nodeConfig, Map<String, Long> file, String key) {
+    return nodeConfig.dynamic.getOrDefault(
+        key, clusterDefaults.getOrDefault(key, resolve(file, key)));
   }
 
   private static long resolve(Map<String, Long> file, String key) {

@@ -1,22 +1,22 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.RollHistory;
-import dev.sluice.planner.RollPolicy;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PartitionVisibility;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.planner.snapshot.Reassignments;
 import dev.sluice.planner.snapshot.RecoveryStatus;
-import dev.sluice.planner.snapshot.Visibility;
-import dev.sluice.simulation.roll.SimServer.State;
+import dev.sluice.simulation.roll.SimNode.State;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -32,124 +32,127 @@ import java.util.TreeMap;
  */
 final class SimObserver {
 
-  private static final ConfigDiff CHANGE =
+  private static final ConfigDiff PENDING_UPDATE =
       ConfigDiff.of(
           List.of(
               new ConfigOperation.Set(
                   "log.cleaner.threads", ConfigUpdateMode.PER_BROKER, "2", false)),
           List.of());
 
-  private record Early(Observed<PlatformStatus> platform, Observed<RecoveryStatus> recovery) {}
+  private record ProbeResults(
+      Observed<PlatformStatus> platform, Observed<RecoveryStatus> recovery) {}
 
-  private final SimCluster cluster;
-  private final SortedMap<Integer, Early> early = new TreeMap<>();
+  private final SimKafkaCluster cluster;
+  private final SortedMap<Integer, ProbeResults> probeResults = new TreeMap<>();
 
-  private SimObserver(SimCluster cluster) {
+  private SimObserver(SimKafkaCluster cluster) {
     this.cluster = cluster;
   }
 
-  static SimObserver begin(SimCluster cluster) {
-    SimObserver looks = new SimObserver(cluster);
+  static SimObserver start(SimKafkaCluster cluster) {
+    SimObserver observer = new SimObserver(cluster);
     Instant now = cluster.time.now();
-    for (SimServer server : cluster.servers) {
-      looks.early.put(server.id, new Early(platform(cluster, server, now), recovery(server, now)));
+    for (SimNode node : cluster.nodes) {
+      observer.probeResults.put(
+          node.id, new ProbeResults(platform(cluster, node, now), recovery(node, now)));
     }
-    return looks;
+    return observer;
   }
 
-  ClusterSnapshot end(RollHistory memory, RollPolicy policy) {
+  ClusterSnapshot complete(RollHistory history, RollPolicy policy) {
     Instant now = cluster.time.now();
-    boolean silent =
-        cluster.serving() == 0 || (cluster.swarm.silentCluster() && cluster.chance.onceIn(12));
-    SortedMap<Integer, NodeStatus> servers = new TreeMap<>();
-    early.forEach(
-        (id, seen) -> servers.put(id, server(cluster.servers.get(id), seen, now, memory, policy)));
+    boolean timedOut =
+        cluster.servingMask() == 0 || (cluster.faults.adminTimeouts() && cluster.random.oneIn(12));
+    SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
+    probeResults.forEach(
+        (id, probes) ->
+            nodes.put(id, nodeStatus(cluster.nodes.get(id), probes, now, history, policy)));
     return new ClusterSnapshot(
         now,
-        servers,
+        nodes,
         quorum(now),
-        silent
+        timedOut
             ? Observed.missing("the listing of topics timed out")
             : Observed.known(partitions(), now),
-        silent
+        timedOut
             ? Observed.missing("the listing of reassignments timed out")
             : Observed.known(reassignments(), now),
         Optional.empty());
   }
 
   private static Observed<PlatformStatus> platform(
-      SimCluster cluster, SimServer server, Instant now) {
-    if (server.platformSilent(now)) {
+      SimKafkaCluster cluster, SimNode node, Instant now) {
+    if (node.isPlatformDown(now)) {
       return Observed.missing("the platform timed out");
     }
-    boolean down = server.state == State.DOWN;
-    ProcessState phase =
+    boolean down = node.state == State.DOWN;
+    ProcessState processState =
         !down
             ? ProcessState.RUNNING
-            : server.cannotStart ? ProcessState.CANNOT_START : ProcessState.ABSENT;
+            : node.cannotStart ? ProcessState.CANNOT_START : ProcessState.ABSENT;
     return Observed.known(
         new PlatformStatus(
-            phase,
-            server.process,
-            server.state == State.UP,
-            server.cannotStart ? "it crashes at every start" : "",
-            server.running,
-            cluster.desired,
+            processState,
+            node.processStartedAt,
+            node.state == State.UP,
+            node.cannotStart ? "it crashes at every start" : "",
+            node.runningRevision,
+            cluster.desiredRevision,
             List.of()),
         now);
   }
 
-  private static Observed<RecoveryStatus> recovery(SimServer server, Instant now) {
-    if (server.agentSilent(now) || server.state == State.DOWN) {
+  private static Observed<RecoveryStatus> recovery(SimNode node, Instant now) {
+    if (node.isAgentDown(now) || node.state == State.DOWN) {
       return Observed.missing("the agent is silent");
     }
     return Observed.known(
-        server.state == State.RECOVERING
-            ? new RecoveryStatus(true, 1, server.segmentsLeft(now))
+        node.state == State.RECOVERING
+            ? new RecoveryStatus(true, 1, node.remainingSegments(now))
             : RecoveryStatus.NOT_RECOVERING,
         now);
   }
 
-  private NodeStatus server(
-      SimServer server, Early seen, Instant now, RollHistory memory, RollPolicy policy) {
-    boolean answers = server.state == State.UP;
+  private NodeStatus nodeStatus(
+      SimNode node, ProbeResults probes, Instant now, RollHistory history, RollPolicy policy) {
+    boolean responsive = node.state == State.UP;
     return new NodeStatus(
-        server.id,
-        server.roles(),
-        seen.platform(),
-        seen.recovery(),
-        answers ? Observed.known(true, now) : Observed.missing("it does not answer"),
-        Observed.known(server.broker && !server.serves(), now),
-        answers
+        node.id,
+        node.roles(),
+        probes.platform(),
+        probes.recovery(),
+        responsive ? Observed.known(true, now) : Observed.missing("it does not answer"),
+        Observed.known(node.broker && !node.isServing(), now),
+        responsive
             ? Observed.known(
                 cluster
                     .configs
-                    .map(model -> model.compare(server, memory, policy))
-                    .orElse(server.pendingChange ? CHANGE : ConfigDiff.NONE),
+                    .map(model -> model.compare(node, history, policy))
+                    .orElse(node.pendingConfigUpdate ? PENDING_UPDATE : ConfigDiff.NONE),
                 now)
             : Observed.missing("it does not answer"));
   }
 
   private Observed<QuorumStatus> quorum(Instant now) {
     List<Replica> voters = new ArrayList<>();
-    boolean anybody = false;
-    for (SimServer server : cluster.servers) {
-      if (server.controller) {
-        anybody |= server.votes();
+    boolean anyVoterUp = false;
+    for (SimNode node : cluster.nodes) {
+      if (node.controller) {
+        anyVoterUp |= node.canVote();
         voters.add(
             new Replica(
-                server.id, QuorumStatus.ANY_DIRECTORY, cluster.caughtUpAt(server).toEpochMilli()));
+                node.id, QuorumStatus.NO_DIRECTORY_ID, cluster.caughtUpAt(node).toEpochMilli()));
       }
     }
-    boolean silent = cluster.swarm.silentCluster() && cluster.chance.onceIn(12);
-    return silent || !anybody
+    boolean timedOut = cluster.faults.adminTimeouts() && cluster.random.oneIn(12);
+    return timedOut || !anyVoterUp
         ? Observed.missing("no controller answered")
         : Observed.known(
             new QuorumStatus(
                 cluster.leader < 0 ? OptionalInt.empty() : OptionalInt.of(cluster.leader),
                 voters,
                 List.of(),
-                SimCluster.FETCH_TIMEOUT),
+                SimKafkaCluster.FETCH_TIMEOUT),
             now);
   }
 
@@ -160,38 +163,39 @@ final class SimObserver {
     for (SimPartition partition : cluster.partitions) {
       if (!cluster.time.now().isBefore(partition.hiddenUntil)) {
         builder
-            .topic(partition.topic, partition.minimum)
-            .partition(0, ids(partition.replicas), ids(partition.inSync), ids(partition.eligible));
+            .topic(partition.topic, partition.minIsr)
+            .partition(
+                0, nodeIds(partition.replicas), nodeIds(partition.isr), nodeIds(partition.elr));
       } else if (partition.denied) {
         missingAcls.add("Describe on Topic " + partition.topic);
       } else {
-        Arrays.stream(ids(partition.replicas))
+        Arrays.stream(nodeIds(partition.replicas))
             .forEach(id -> unverifiedBrokers.put(id, "DescribeLogDirs timed out"));
       }
     }
-    return builder.visibility(new Visibility(missingAcls, unverifiedBrokers)).build();
+    return builder.visibility(new PartitionVisibility(missingAcls, unverifiedBrokers)).build();
   }
 
   private Reassignments reassignments() {
-    SortedMap<Integer, String> byServer = new TreeMap<>();
+    SortedMap<Integer, String> byNode = new TreeMap<>();
     for (SimPartition partition : cluster.partitions) {
       if (partition.reassigning) {
-        for (int id : ids(partition.replicas)) {
-          byServer.put(id, partition.topic + "-0");
+        for (int id : nodeIds(partition.replicas)) {
+          byNode.put(id, partition.topic + "-0");
         }
       }
     }
-    return new Reassignments(byServer);
+    return new Reassignments(byNode);
   }
 
-  private static int[] ids(int bits) {
-    int[] ids = new int[Integer.bitCount(bits)];
+  private static int[] nodeIds(int mask) {
+    int[] nodeIds = new int[Integer.bitCount(mask)];
     int next = 0;
-    for (int id = 0; bits >>> id != 0; id++) {
-      if ((bits & (1 << id)) != 0) {
-        ids[next++] = id;
+    for (int id = 0; mask >>> id != 0; id++) {
+      if ((mask & (1 << id)) != 0) {
+        nodeIds[next++] = id;
       }
     }
-    return ids;
+    return nodeIds;
   }
 }

@@ -6,10 +6,10 @@ import java.time.Instant;
 final class SimPartition {
 
   final String topic;
-  final int minimum;
+  final int minIsr;
   int replicas;
-  int inSync;
-  int eligible;
+  int isr;
+  int elr;
   boolean reassigning;
 
   /** Observations omit the partition until this time. */
@@ -19,71 +19,70 @@ final class SimPartition {
   boolean denied;
 
   /** The time of the last injected change, which earlier observations cannot reflect. */
-  Instant changed;
+  Instant changedAt;
 
-  SimPartition(String topic, int minimum, int replicas, Instant now) {
+  SimPartition(String topic, int minIsr, int replicas, Instant now) {
     this.topic = topic;
-    this.minimum = minimum;
+    this.minIsr = minIsr;
     this.replicas = replicas;
-    this.inSync = replicas;
-    this.changed = now;
+    this.isr = replicas;
+    this.changedAt = now;
   }
 
-  boolean constrains() {
-    return Integer.bitCount(replicas) > minimum;
+  boolean hasSpareReplica() {
+    return Integer.bitCount(replicas) > minIsr;
   }
 
-  int margin(int wanted) {
-    return Math.clamp(Integer.bitCount(replicas) - minimum - 1, 0, wanted);
+  int effectiveMargin(int requested) {
+    return Math.clamp(Integer.bitCount(replicas) - minIsr - 1, 0, requested);
   }
 
-  boolean has(int server) {
-    return (replicas & (1 << server)) != 0;
+  boolean hasReplica(int nodeId) {
+    return (replicas & (1 << nodeId)) != 0;
   }
 
   /**
    * Removes a replica from the ISR unless it is the last member. Nothing is committed below min
    * ISR, so a replica that leaves then remains an eligible leader (KIP-966).
    */
-  void leave(int server) {
-    int bit = 1 << server;
-    if ((inSync & bit) == 0 || inSync == bit) {
+  void leaveIsr(int nodeId) {
+    int bit = 1 << nodeId;
+    if ((isr & bit) == 0 || isr == bit) {
       return;
     }
-    inSync &= ~bit;
-    if (Integer.bitCount(inSync) < minimum) {
-      eligible |= bit;
+    isr &= ~bit;
+    if (Integer.bitCount(isr) < minIsr) {
+      elr |= bit;
     }
   }
 
   /** Removes a replica that may have lost data from the ISR and the ELR. */
-  void distrust(int server) {
-    leave(server);
-    eligible &= ~(1 << server);
+  void onUncleanRestart(int nodeId) {
+    leaveIsr(nodeId);
+    elr &= ~(1 << nodeId);
   }
 
   /** Adds a replica to the ISR and returns true if the partition has a live leader. */
-  boolean join(int server, int serving) {
-    int bit = 1 << server;
-    boolean leads = (inSync & serving) != 0 || (inSync & bit) != 0;
-    if (leads) {
-      inSync |= bit;
-      eligible &= ~bit;
-      if (Integer.bitCount(inSync) >= minimum) {
-        eligible = 0;
+  boolean tryJoinIsr(int nodeId, int servingMask) {
+    int bit = 1 << nodeId;
+    boolean hasLeader = (isr & servingMask) != 0 || (isr & bit) != 0;
+    if (hasLeader) {
+      isr |= bit;
+      elr &= ~bit;
+      if (Integer.bitCount(isr) >= minIsr) {
+        elr = 0;
       }
     }
-    return leads;
+    return hasLeader;
   }
 
-  int present(int serving) {
-    return Integer.bitCount(inSync & serving);
+  int liveIsrSize(int servingMask) {
+    return Integer.bitCount(isr & servingMask);
   }
 
   @Override
   public String toString() {
     return "%s(min %d, replicas %s, in sync %s)"
-        .formatted(
-            topic, minimum, Integer.toBinaryString(replicas), Integer.toBinaryString(inSync));
+        .formatted(topic, minIsr, Integer.toBinaryString(replicas), Integer.toBinaryString(isr));
   }
 }

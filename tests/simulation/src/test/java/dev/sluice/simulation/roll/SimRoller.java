@@ -1,14 +1,14 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.BlockReason;
-import dev.sluice.planner.BlockedNode;
-import dev.sluice.planner.Exemption;
-import dev.sluice.planner.HaltReason;
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.RequiredAction;
-import dev.sluice.planner.RollDecision;
-import dev.sluice.planner.RollHistory;
-import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.BlockReason;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.policy.Exemption;
+import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
 import java.time.Duration;
@@ -23,139 +23,150 @@ import java.util.function.Consumer;
  */
 final class SimRoller {
 
-  private final SimCluster cluster;
-  private final PlannerUnderTest planning;
-  private final Witness witness;
-  private final Consumer<RollDecision> seen;
-  private final SeededRandom chance;
+  private final SimKafkaCluster cluster;
+  private final PlannerUnderTest planner;
+  private final RollInvariantChecker checker;
+  private final Consumer<RollDecision> onDecision;
+  private final SeededRandom random;
   private final VirtualTime time;
-  private RollHistory memory = RollHistory.EMPTY;
+  private RollHistory history = RollHistory.EMPTY;
   private RollHistory journal = RollHistory.EMPTY;
   private RollPolicy policy;
-  private boolean dies;
+  private boolean crashesEnabled;
   private boolean finalRoll;
-  private int life;
+  private int epoch;
   private boolean done;
-  private int dropped;
-  private String said = "";
+  private int droppedDecisions;
+  private String lastTraceMessage = "";
 
   SimRoller(
-      SimCluster cluster, PlannerUnderTest planning, Witness witness, Consumer<RollDecision> seen) {
+      SimKafkaCluster cluster,
+      PlannerUnderTest planner,
+      RollInvariantChecker checker,
+      Consumer<RollDecision> onDecision) {
     this.cluster = cluster;
-    this.planning = planning;
-    this.witness = witness;
-    this.seen = seen;
-    this.chance = cluster.chance;
+    this.planner = planner;
+    this.checker = checker;
+    this.onDecision = onDecision;
+    this.random = cluster.random;
     this.time = cluster.time;
-    this.policy = cluster.swarm.policy();
-    this.dies = cluster.swarm.rollerCrashes();
+    this.policy = cluster.faults.policy();
+    this.crashesEnabled = cluster.faults.rollerCrashes();
   }
 
-  void begin() {
+  void start() {
     cluster.configs.ifPresent(model -> policy = model.randomRequest(policy));
-    look(life);
+    observe(epoch);
   }
 
   /** Returns whether the last decision completed the roll. */
-  boolean done() {
+  boolean isDone() {
     return done;
   }
 
   /** Returns the number of decisions that failed their recheck. */
-  int dropped() {
-    return dropped;
+  int droppedDecisions() {
+    return droppedDecisions;
   }
 
   /** Starts a new roll with an empty history and disables roller crashes. */
-  void renew() {
-    dies = false;
+  void startFinalRoll() {
+    crashesEnabled = false;
     finalRoll = true;
     cluster.configs.ifPresent(model -> policy = model.finalRequest(policy));
-    memory = RollHistory.EMPTY.withManagedConfigs(journal.managedConfigs());
-    journal = memory;
+    history = RollHistory.EMPTY.withManagedConfigs(journal.managedConfigs());
+    journal = history;
     done = false;
-    witness.newRoll();
-    int now = ++life;
-    time.after(Duration.ofSeconds(1), () -> look(now));
+    checker.reset();
+    int newEpoch = ++epoch;
+    time.schedule(Duration.ofSeconds(1), () -> observe(newEpoch));
   }
 
-  private void look(int as) {
-    if (as != life || diesHere()) {
+  private void observe(int expectedEpoch) {
+    if (expectedEpoch != epoch || maybeCrash()) {
       return;
     }
-    SimObserver looks = SimObserver.begin(cluster);
-    time.after(chance.millis(50, 2_000), () -> decide(as, looks));
+    SimObserver observer = SimObserver.start(cluster);
+    time.schedule(random.durationMs(50, 2_000), () -> decide(expectedEpoch, observer));
   }
 
-  private void decide(int as, SimObserver looks) {
-    if (as != life || diesHere()) {
+  private void decide(int expectedEpoch, SimObserver observer) {
+    if (expectedEpoch != epoch || maybeCrash()) {
       return;
     }
-    RollDecision plan = planning.next(looks.end(memory, policy), memory, policy);
-    if (cluster.swarm.looksTwice() && plan instanceof RollDecision.Act act) {
-      time.after(chance.millis(20, 1_500), () -> recheck(as, act));
+    RollDecision decision = planner.decide(observer.complete(history, policy), history, policy);
+    if (cluster.faults.recheckEnabled() && decision instanceof RollDecision.Execute action) {
+      time.schedule(random.durationMs(20, 1_500), () -> recheck(expectedEpoch, action));
     } else {
-      obey(as, plan);
+      applyDecision(expectedEpoch, decision);
     }
   }
 
   /** Drops the decision without recording it if a new observation blocks it. */
-  private void recheck(int as, RollDecision.Act act) {
-    if (as != life || diesHere()) {
+  private void recheck(int expectedEpoch, RollDecision.Execute action) {
+    if (expectedEpoch != epoch || maybeCrash()) {
       return;
     }
-    if (Planner.recheck(act, SimObserver.begin(cluster).end(memory, policy), memory, policy)
+    if (Planner.recheck(
+            action, SimObserver.start(cluster).complete(history, policy), history, policy)
         .isEmpty()) {
-      obey(as, act);
+      applyDecision(expectedEpoch, action);
     } else {
-      cluster.trace.note(time.now() + " dropped: " + act.sentence());
-      dropped++;
-      time.after(chance.millis(1_500, 9_000), () -> look(as));
+      cluster.trace.append(time.now() + " dropped: " + action.message());
+      droppedDecisions++;
+      time.schedule(random.durationMs(1_500, 9_000), () -> observe(expectedEpoch));
     }
   }
 
-  private void obey(int as, RollDecision plan) {
-    memory = memory.after(plan);
-    if (plan instanceof RollDecision.Act || plan instanceof RollDecision.Halt) {
-      journal = journal.after(plan);
+  private void applyDecision(int expectedEpoch, RollDecision decision) {
+    history = history.after(decision);
+    if (decision instanceof RollDecision.Execute || decision instanceof RollDecision.Halt) {
+      journal = journal.after(decision);
     }
-    journal = journal.withManagedConfigs(memory.managedConfigs());
-    seen.accept(plan);
-    note(plan);
-    done = plan instanceof RollDecision.Done;
-    if (diesHere()) {
+    journal = journal.withManagedConfigs(history.managedConfigs());
+    onDecision.accept(decision);
+    trace(decision);
+    done = decision instanceof RollDecision.Done;
+    if (maybeCrash()) {
       return;
     }
-    switch (plan) {
-      case RollDecision.Act act -> time.after(chance.millis(20, 1_000), () -> act(as, act));
-      case RollDecision.Hold _ -> time.after(chance.millis(1_500, 9_000), () -> look(as));
-      case RollDecision.Done _ -> time.after(chance.millis(5_000, 30_000), () -> look(as));
+    switch (decision) {
+      case RollDecision.Execute action ->
+          time.schedule(random.durationMs(20, 1_000), () -> execute(expectedEpoch, action));
+      case RollDecision.Wait _ ->
+          time.schedule(random.durationMs(1_500, 9_000), () -> observe(expectedEpoch));
+      case RollDecision.Done _ ->
+          time.schedule(random.durationMs(5_000, 30_000), () -> observe(expectedEpoch));
       case RollDecision.Halt halt ->
-          time.after(chance.millis(30_000, 200_000), () -> resumed(as, halt.why()));
+          time.schedule(
+              random.durationMs(30_000, 200_000),
+              () -> resumeAfterHalt(expectedEpoch, halt.reason()));
     }
   }
 
-  private void act(int as, RollDecision.Act act) {
-    if (as != life) {
+  private void execute(int expectedEpoch, RollDecision.Execute action) {
+    if (expectedEpoch != epoch) {
       return;
     }
-    witness.acts(act);
-    cluster.configs.ifPresent(model -> model.onAction(act, policy));
-    act.targets().forEach((id, need) -> perform(cluster.servers.get(id), need));
-    if (!diesHere()) {
-      time.after(chance.millis(500, 3_000), () -> look(as));
+    checker.beforeAction(action);
+    cluster.configs.ifPresent(model -> model.onAction(action, policy));
+    action
+        .targets()
+        .forEach((id, requiredAction) -> executeOnNode(cluster.nodes.get(id), requiredAction));
+    if (!maybeCrash()) {
+      time.schedule(random.durationMs(500, 3_000), () -> observe(expectedEpoch));
     }
   }
 
-  private void perform(SimServer server, RequiredAction need) {
-    switch (need) {
+  private void executeOnNode(SimNode node, RequiredAction requiredAction) {
+    switch (requiredAction) {
       case RequiredAction.Restart _ -> {
-        server.pendingChange &= server.refusesChanges;
-        cluster.restart(server);
+        node.pendingConfigUpdate &= node.rejectsConfigUpdates;
+        cluster.restart(node);
       }
-      case RequiredAction.Reconfigure _ -> server.pendingChange &= server.refusesChanges;
-      case RequiredAction.Nothing _, RequiredAction.Undetermined _ ->
-          throw new IllegalStateException("expected something to do, found " + need);
+      case RequiredAction.Reconfigure _ -> node.pendingConfigUpdate &= node.rejectsConfigUpdates;
+      case RequiredAction.None _, RequiredAction.Undetermined _ ->
+          throw new IllegalStateException("expected something to do, found " + requiredAction);
     }
   }
 
@@ -163,57 +174,59 @@ final class SimRoller {
    * Simulates an operator who starts a new roll. The operator exempts unhealthy nodes that are
    * blocked as eligible leaders or because no broker is serving.
    */
-  private void resumed(int as, HaltReason why) {
-    if (as != life) {
+  private void resumeAfterHalt(int expectedEpoch, HaltReason reason) {
+    if (expectedEpoch != epoch) {
       return;
     }
-    if (why instanceof HaltReason.NothingMoved(_, List<BlockedNode> blocked)) {
+    if (reason instanceof HaltReason.BlockedTimeout(_, List<BlockedNode> blocked)) {
       Set<Exemption> exemptions = new HashSet<>(policy.exemptions());
       blocked.stream()
-          .filter(each -> cluster.servers.get(each.server()).state != SimServer.State.UP)
-          .filter(each -> onlyAPersonDecides(each.why()))
-          .forEach(each -> exemptions.add(new Exemption(each.server(), each.why().rule())));
+          .filter(blockedNode -> cluster.nodes.get(blockedNode.nodeId()).state != SimNode.State.UP)
+          .filter(blockedNode -> requiresExemption(blockedNode.reason()))
+          .forEach(
+              blockedNode ->
+                  exemptions.add(new Exemption(blockedNode.nodeId(), blockedNode.reason().rule())));
       policy = policy.withExemptions(exemptions);
     }
     if (!finalRoll) {
       cluster.configs.ifPresent(model -> policy = model.randomRequest(policy));
     }
-    memory = RollHistory.EMPTY.withManagedConfigs(journal.managedConfigs());
-    journal = memory;
-    witness.newRoll();
-    look(as);
+    history = RollHistory.EMPTY.withManagedConfigs(journal.managedConfigs());
+    journal = history;
+    checker.reset();
+    observe(expectedEpoch);
   }
 
-  private boolean onlyAPersonDecides(BlockReason why) {
-    return why instanceof BlockReason.MayBeLastLeader
-        || (cluster.serving() == 0
-            && (why instanceof BlockReason.PartitionsUnknown
-                || why instanceof BlockReason.BeingReassigned));
+  private boolean requiresExemption(BlockReason reason) {
+    return reason instanceof BlockReason.EligibleLeaderReplica
+        || (cluster.servingMask() == 0
+            && (reason instanceof BlockReason.PartitionsUnknown
+                || reason instanceof BlockReason.ReassignmentInProgress));
   }
 
-  private boolean diesHere() {
-    if (!dies || !chance.onceIn(40)) {
+  private boolean maybeCrash() {
+    if (!crashesEnabled || !random.oneIn(40)) {
       return false;
     }
-    cluster.trace.note(time.now() + " the roller dies");
-    int next = ++life;
-    time.after(
-        chance.millis(2_000, 40_000),
+    cluster.trace.append(time.now() + " the roller dies");
+    int newEpoch = ++epoch;
+    time.schedule(
+        random.durationMs(2_000, 40_000),
         () -> {
-          memory = journal;
-          look(next);
+          history = journal;
+          observe(newEpoch);
         });
     return true;
   }
 
-  private void note(RollDecision plan) {
-    String now =
-        plan instanceof RollDecision.Hold hold
-            ? hold.why().getClass().getSimpleName()
-            : plan.sentence();
-    if (!now.equals(said)) {
-      said = now;
-      cluster.trace.note(time.now() + " " + now);
+  private void trace(RollDecision decision) {
+    String message =
+        decision instanceof RollDecision.Wait wait
+            ? wait.reason().getClass().getSimpleName()
+            : decision.message();
+    if (!message.equals(lastTraceMessage)) {
+      lastTraceMessage = message;
+      cluster.trace.append(time.now() + " " + message);
     }
   }
 }

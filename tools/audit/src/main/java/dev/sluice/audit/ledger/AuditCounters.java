@@ -8,13 +8,13 @@ final class AuditCounters {
 
   private final Map<AuditPhase, Map<AuditMetric, Long>> counts = new EnumMap<>(AuditPhase.class);
 
-  void add(AuditMetric measure, AuditPhase window) {
+  void increment(AuditMetric metric, AuditPhase phase) {
     counts
-        .computeIfAbsent(window, _ -> new EnumMap<>(AuditMetric.class))
-        .merge(measure, 1L, Long::sum);
+        .computeIfAbsent(phase, _ -> new EnumMap<>(AuditMetric.class))
+        .merge(metric, 1L, Long::sum);
   }
 
-  long count(AuditMetric measure, AuditPhase window) {
-    return counts.getOrDefault(window, Map.of()).getOrDefault(measure, 0L);
+  long count(AuditMetric metric, AuditPhase phase) {
+    return counts.getOrDefault(phase, Map.of()).getOrDefault(metric, 0L);
   }
 }

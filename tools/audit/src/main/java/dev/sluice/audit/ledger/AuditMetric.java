@@ -35,7 +35,7 @@ public enum AuditMetric {
    * Returns whether the metric counts records. Other metrics count client incidents, which are
    * ignored during warm-up because new topics and groups cause them anyway.
    */
-  public boolean isOfData() {
+  public boolean isDataMetric() {
     return switch (this) {
       case SENT, ACKNOWLEDGED, SEEN, LOST, DUPLICATED, REORDERED, CORRUPTED -> true;
       default -> false;
@@ -43,7 +43,7 @@ public enum AuditMetric {
   }
 
   /** Returns the name used in JSON output and command-line options. */
-  public String shown() {
+  public String label() {
     return name;
   }
 

@@ -7,18 +7,19 @@ import java.util.List;
  *
  * @param clients a report for each client that ran
  * @param skipped the selected clients that could not run, each with the reason
- * @param unproven failures of the audit itself, which make it inconclusive
+ * @param verificationErrors failures of the audit itself, which make it inconclusive
  */
-public record AuditReport(List<ClientReport> clients, List<String> skipped, List<String> unproven) {
+public record AuditReport(
+    List<ClientReport> clients, List<String> skipped, List<String> verificationErrors) {
 
   public AuditReport {
     clients = List.copyOf(clients);
     skipped = List.copyOf(skipped);
-    unproven = List.copyOf(unproven);
+    verificationErrors = List.copyOf(verificationErrors);
   }
 
   /** Returns the total over all clients and phases. */
-  public long total(AuditMetric measure) {
-    return clients.stream().mapToLong(client -> client.total(measure)).sum();
+  public long total(AuditMetric metric) {
+    return clients.stream().mapToLong(client -> client.total(metric)).sum();
   }
 }

@@ -10,13 +10,13 @@ import java.util.Optional;
 /**
  * The limits that determine whether an audit passes. Metrics without a limit are only reported.
  *
- * @param most the maximum per client; data metrics cover the entire run, and others exclude the
- *     warm-up
+ * @param maxCounts the maximum per client; data metrics cover the entire run, and others exclude
+ *     the warm-up
  * @param pause the longest pause allowed during the event
- * @param mostSkipped the maximum number of skipped clients
+ * @param maxSkipped the maximum number of skipped clients
  */
 public record AuditThresholds(
-    Map<AuditMetric, Long> most, Optional<PauseLimit> pause, int mostSkipped) {
+    Map<AuditMetric, Long> maxCounts, Optional<PauseLimit> pause, int maxSkipped) {
 
   /** Allows no lost, duplicated, reordered or corrupted records and no application exceptions. */
   public static final AuditThresholds DEFAULT =
@@ -31,88 +31,88 @@ public record AuditThresholds(
           Integer.MAX_VALUE);
 
   public AuditThresholds {
-    most = Map.copyOf(most);
+    maxCounts = Map.copyOf(maxCounts);
   }
 
-  public AuditThresholds with(AuditMetric measure, long allowed) {
-    var changed = new EnumMap<AuditMetric, Long>(AuditMetric.class);
-    changed.putAll(most);
-    changed.put(measure, allowed);
-    return new AuditThresholds(changed, pause, mostSkipped);
+  public AuditThresholds withMaxCount(AuditMetric metric, long allowed) {
+    var updated = new EnumMap<AuditMetric, Long>(AuditMetric.class);
+    updated.putAll(maxCounts);
+    updated.put(metric, allowed);
+    return new AuditThresholds(updated, pause, maxSkipped);
   }
 
   public AuditThresholds withPause(PauseLimit limit) {
-    return new AuditThresholds(most, Optional.of(limit), mostSkipped);
+    return new AuditThresholds(maxCounts, Optional.of(limit), maxSkipped);
   }
 
-  public AuditThresholds withMostSkipped(int clients) {
-    return new AuditThresholds(most, pause, clients);
+  public AuditThresholds withMaxSkipped(int clients) {
+    return new AuditThresholds(maxCounts, pause, clients);
   }
 
   /** Checks a report against these limits. An audit without traffic is inconclusive and fails. */
-  public Verdict judge(AuditReport report) {
-    var excused = new ArrayList<String>();
-    var breaches = new ArrayList<String>(report.unproven());
+  public AuditVerdict evaluate(AuditReport report) {
+    var ignoredDuringWarmup = new ArrayList<String>();
+    var violations = new ArrayList<String>(report.verificationErrors());
     if (report.clients().isEmpty()) {
-      breaches.add("no client ran: nothing is proven");
+      violations.add("no client ran: nothing is proven");
     }
     for (ClientReport client : report.clients()) {
-      unproven(client).ifPresent(breaches::add);
-      breaches.addAll(breaches(client));
-      excused.addAll(excused(client));
+      checkProgress(client).ifPresent(violations::add);
+      violations.addAll(violations(client));
+      ignoredDuringWarmup.addAll(ignoredDuringWarmup(client));
     }
-    if (report.skipped().size() > mostSkipped) {
-      breaches.add("skipped: %d, allowed %d".formatted(report.skipped().size(), mostSkipped));
+    if (report.skipped().size() > maxSkipped) {
+      violations.add("skipped: %d, allowed %d".formatted(report.skipped().size(), maxSkipped));
     }
-    return new Verdict(breaches, excused);
+    return new AuditVerdict(violations, ignoredDuringWarmup);
   }
 
-  private static Optional<String> unproven(ClientReport client) {
-    AuditMetric load =
+  private static Optional<String> checkProgress(ClientReport client) {
+    AuditMetric progressMetric =
         client.role() == ClientReport.Role.PRODUCER ? AuditMetric.ACKNOWLEDGED : AuditMetric.SEEN;
-    return client.total(load) > client.count(load, AuditPhase.WARMING)
+    return client.total(progressMetric) > client.count(progressMetric, AuditPhase.WARM_UP)
         ? Optional.empty()
         : Optional.of(
             "%s: %s 0 after the warm-up: its zeros prove nothing"
-                .formatted(client.client(), load.shown()));
+                .formatted(client.client(), progressMetric.label()));
   }
 
-  private List<String> breaches(ClientReport client) {
-    var found = new ArrayList<String>();
-    for (AuditMetric measure : AuditMetric.values()) {
-      Long allowed = most.get(measure);
-      long count = client.total(measure) - excused(client, measure);
+  private List<String> violations(ClientReport client) {
+    var violations = new ArrayList<String>();
+    for (AuditMetric metric : AuditMetric.values()) {
+      Long allowed = maxCounts.get(metric);
+      long count = client.total(metric) - ignoredCount(client, metric);
       if (allowed != null && count > allowed) {
-        found.add(
-            "%s: %s %d, allowed %d".formatted(client.client(), measure.shown(), count, allowed));
+        violations.add(
+            "%s: %s %d, allowed %d".formatted(client.client(), metric.label(), count, allowed));
       }
     }
-    pause.ifPresent(limit -> found.addAll(pauses(client, limit)));
-    return found;
+    pause.ifPresent(limit -> violations.addAll(checkPause(client, limit)));
+    return violations;
   }
 
-  private List<String> excused(ClientReport client) {
-    return most.keySet().stream()
+  private List<String> ignoredDuringWarmup(ClientReport client) {
+    return maxCounts.keySet().stream()
         .sorted()
-        .filter(measure -> excused(client, measure) > 0)
+        .filter(metric -> ignoredCount(client, metric) > 0)
         .map(
-            measure ->
+            metric ->
                 "%s: %s %d in the warm-up"
-                    .formatted(client.client(), measure.shown(), excused(client, measure)))
+                    .formatted(client.client(), metric.label(), ignoredCount(client, metric)))
         .toList();
   }
 
-  private static long excused(ClientReport client, AuditMetric measure) {
-    return measure.isOfData() ? 0 : client.count(measure, AuditPhase.WARMING);
+  private static long ignoredCount(ClientReport client, AuditMetric metric) {
+    return metric.isDataMetric() ? 0 : client.count(metric, AuditPhase.WARM_UP);
   }
 
-  private static List<String> pauses(ClientReport client, PauseLimit limit) {
-    Duration found = client.longestPause(AuditPhase.EVENT);
-    Duration allowed = limit.of(client.longestPause(AuditPhase.BASELINE));
-    return found.compareTo(allowed) <= 0
+  private static List<String> checkPause(ClientReport client, PauseLimit limit) {
+    Duration longestPause = client.longestPause(AuditPhase.EVENT);
+    Duration allowed = limit.resolve(client.longestPause(AuditPhase.BASELINE));
+    return longestPause.compareTo(allowed) <= 0
         ? List.of()
         : List.of(
             "%s: pause %d ms, allowed %d ms"
-                .formatted(client.client(), found.toMillis(), allowed.toMillis()));
+                .formatted(client.client(), longestPause.toMillis(), allowed.toMillis()));
   }
 }

@@ -11,119 +11,125 @@ import org.jspecify.annotations.Nullable;
 public final class ClientIncidents {
 
   /** Further distinct messages share one counter. */
-  static final int MOST_KINDS = 50;
+  static final int MAX_DISTINCT_MESSAGES = 50;
 
-  private static final int LONGEST_KIND = 240;
-  private static final String FURTHER = "further kinds";
+  private static final int MAX_MESSAGE_LENGTH = 240;
+  private static final String OVERFLOW_KEY = "further kinds";
   private static final long NEVER = Long.MIN_VALUE;
 
   private final AuditCounters counts = new AuditCounters();
-  private final Map<AuditPhase, Page> pages = new EnumMap<>(AuditPhase.class);
-  private Page lap = new Page();
-  private AuditPhase now = AuditPhase.WARMING;
-  private long lastProgress = NEVER;
-  private boolean resting;
+  private final Map<AuditPhase, Stats> statsByPhase = new EnumMap<>(AuditPhase.class);
+  private Stats intervalStats = new Stats();
+  private AuditPhase currentPhase = AuditPhase.WARM_UP;
+  private long lastProgressNanos = NEVER;
+  private boolean stopped;
 
   /**
    * Attributes subsequent incidents to the given phase. A pause counts in the phase in which it
    * ends.
    */
-  public synchronized void enter(AuditPhase window) {
-    now = window;
+  public synchronized void enterPhase(AuditPhase phase) {
+    currentPhase = phase;
   }
 
   /** Records an incident. */
-  public synchronized void noticed(AuditMetric measure, String kind) {
-    counts.add(measure, now);
-    var text = measure.shown() + ": " + shortened(kind);
-    pageOf(now).add(text);
-    lap.add(text);
+  public synchronized void record(AuditMetric metric, String message) {
+    counts.increment(metric, currentPhase);
+    var text = metric.label() + ": " + truncate(message);
+    statsFor(currentPhase).add(text);
+    intervalStats.add(text);
   }
 
   /** Records an exception that reached the application. */
-  public void exception(Throwable thrown) {
-    Throwable cause = thrown.getCause();
-    noticed(
+  public void recordException(Throwable error) {
+    Throwable cause = error.getCause();
+    record(
         AuditMetric.EXCEPTIONS,
-        thrown.getClass().getSimpleName()
+        error.getClass().getSimpleName()
             + (cause == null ? "" : " (" + cause.getClass().getSimpleName() + ")")
             + ": "
-            + thrown.getMessage());
+            + error.getMessage());
   }
 
   /** Records the exception passed to a callback, if any. */
-  public void outcome(@Nullable Exception failure) {
+  public void maybeRecordException(@Nullable Exception failure) {
     if (failure != null) {
-      exception(failure);
+      recordException(failure);
     }
   }
 
   /** Records an acknowledgement or consumed record at the given monotonic time. */
-  public synchronized void progressed(long nanos) {
-    if (resting) {
+  public synchronized void recordProgress(long nowNanos) {
+    if (stopped) {
       return;
     }
-    if (lastProgress != NEVER) {
-      pageOf(now).paused(nanos - lastProgress);
-      lap.paused(nanos - lastProgress);
+    if (lastProgressNanos != NEVER) {
+      statsFor(currentPhase).recordPause(nowNanos - lastProgressNanos);
+      intervalStats.recordPause(nowNanos - lastProgressNanos);
     }
-    lastProgress = nanos;
+    lastProgressNanos = nowNanos;
   }
 
   /** Ends the current pause and ignores later ones. Called when the load stops. */
-  public synchronized void rested(long nanos) {
-    if (lastProgress != NEVER) {
-      progressed(nanos);
+  public synchronized void stopTrackingPauses(long nowNanos) {
+    if (lastProgressNanos != NEVER) {
+      recordProgress(nowNanos);
     }
-    resting = true;
+    stopped = true;
   }
 
   /** Returns whether the client has made any progress. */
   public synchronized boolean hasProgressed() {
-    return lastProgress != NEVER;
+    return lastProgressNanos != NEVER;
   }
 
-  public synchronized long count(AuditMetric measure, AuditPhase window) {
-    return counts.count(measure, window);
+  public synchronized long count(AuditMetric metric, AuditPhase phase) {
+    return counts.count(metric, phase);
   }
 
-  public synchronized Duration longestPause(AuditPhase window) {
-    return Duration.ofNanos(pageOf(window).longestPause);
+  public synchronized Duration longestPause(AuditPhase phase) {
+    return Duration.ofNanos(statsFor(phase).longestPauseNanos);
   }
 
   /** Returns the number of occurrences of each message in a phase. */
-  public synchronized SortedMap<String, Long> kinds(AuditPhase window) {
-    return new TreeMap<>(pageOf(window).kinds);
+  public synchronized SortedMap<String, Long> messageCounts(AuditPhase phase) {
+    return new TreeMap<>(statsFor(phase).messageCounts);
   }
 
   /** Returns the statistics since the previous call. */
-  public synchronized IntervalStats lap() {
-    var told = new IntervalStats(new TreeMap<>(lap.kinds), Duration.ofNanos(lap.longestPause));
-    lap = new Page();
-    return told;
+  public synchronized IntervalStats takeIntervalStats() {
+    var snapshot =
+        new IntervalStats(
+            new TreeMap<>(intervalStats.messageCounts),
+            Duration.ofNanos(intervalStats.longestPauseNanos));
+    intervalStats = new Stats();
+    return snapshot;
   }
 
-  private Page pageOf(AuditPhase window) {
-    return pages.computeIfAbsent(window, _ -> new Page());
+  private Stats statsFor(AuditPhase phase) {
+    return statsByPhase.computeIfAbsent(phase, _ -> new Stats());
   }
 
-  private static String shortened(String kind) {
-    String line = kind.strip().lines().findFirst().orElse("");
-    return line.length() <= LONGEST_KIND ? line : line.substring(0, LONGEST_KIND) + "...";
+  private static String truncate(String message) {
+    String line = message.strip().lines().findFirst().orElse("");
+    return line.length() <= MAX_MESSAGE_LENGTH
+        ? line
+        : line.substring(0, MAX_MESSAGE_LENGTH) + "...";
   }
 
-  private static final class Page {
+  private static final class Stats {
 
-    private final Map<String, Long> kinds = new TreeMap<>();
-    private long longestPause;
+    private final Map<String, Long> messageCounts = new TreeMap<>();
+    private long longestPauseNanos;
 
     void add(String text) {
-      boolean full = kinds.size() >= MOST_KINDS && !kinds.containsKey(text);
-      kinds.merge(full ? FURTHER : text, 1L, Long::sum);
+      boolean full =
+          messageCounts.size() >= MAX_DISTINCT_MESSAGES && !messageCounts.containsKey(text);
+      messageCounts.merge(full ? OVERFLOW_KEY : text, 1L, Long::sum);
     }
 
-    void paused(long nanos) {
-      longestPause = Math.max(longestPause, nanos);
+    void recordPause(long pauseNanos) {
+      longestPauseNanos = Math.max(longestPauseNanos, pauseNanos);
     }
   }
 }

@@ -11,55 +11,57 @@ import java.util.function.Consumer;
  */
 public final class ClientLogCollector implements Consumer<LogLine> {
 
-  private final Map<String, ClientIncidents> books = new ConcurrentHashMap<>();
-  private final ClientIncidents nobody = new ClientIncidents();
-  private final String own;
+  private final Map<String, ClientIncidents> incidentsByClientId = new ConcurrentHashMap<>();
+  private final ClientIncidents unattributed = new ClientIncidents();
+  private final String auditClientIdPrefix;
 
   /**
    * Creates a collector.
    *
-   * @param own the client ID prefix of all audits; unregistered IDs with this prefix belong to a
-   *     verifier or another audit and are ignored
+   * @param auditClientIdPrefix the client ID prefix of all audits; unregistered IDs with this
+   *     prefix belong to a verifier or another audit and are ignored
    */
-  public ClientLogCollector(String own) {
-    this.own = own;
+  public ClientLogCollector(String auditClientIdPrefix) {
+    this.auditClientIdPrefix = auditClientIdPrefix;
   }
 
   /** Registers a client ID. IDs derived from it by adding a suffix also match. */
-  public void register(String clientId, ClientIncidents book) {
-    books.put(clientId, book);
+  public void register(String clientId, ClientIncidents incidents) {
+    incidentsByClientId.put(clientId, incidents);
   }
 
   /** Returns the incidents that match no client. */
-  public ClientIncidents nobody() {
-    return nobody;
+  public ClientIncidents unattributed() {
+    return unattributed;
   }
 
   @Override
   public void accept(LogLine line) {
-    ClientLogEvent reading = ClientLogEvent.of(line);
-    if (reading.noticed().isEmpty()) {
+    ClientLogEvent event = ClientLogEvent.parse(line);
+    if (event.incidents().isEmpty()) {
       return;
     }
-    String who = reading.client().orElse(line.thread());
-    Optional<ClientIncidents> book = bookOf(who);
-    if (book.isEmpty() && who.contains(own)) {
+    String source = event.clientId().orElse(line.thread());
+    Optional<ClientIncidents> incidents = findIncidents(source);
+    if (incidents.isEmpty() && source.contains(auditClientIdPrefix)) {
       return;
     }
-    for (ClientLogEvent.Noticed noticed : reading.noticed()) {
-      book.orElse(nobody).noticed(noticed.measure(), noticed.kind());
+    for (ClientLogEvent.Incident incident : event.incidents()) {
+      incidents.orElse(unattributed).record(incident.metric(), incident.message());
     }
   }
 
-  private Optional<ClientIncidents> bookOf(String who) {
-    return books.entrySet().stream()
-        .filter(entry -> isOf(who, entry.getKey()))
+  private Optional<ClientIncidents> findIncidents(String source) {
+    return incidentsByClientId.entrySet().stream()
+        .filter(entry -> belongsToClient(source, entry.getKey()))
         .max(Comparator.comparingInt(entry -> entry.getKey().length()))
         .map(Map.Entry::getValue);
   }
 
   /** Also matches Kafka Streams and producer thread names, which contain the client ID. */
-  private static boolean isOf(String who, String clientId) {
-    return who.equals(clientId) || who.startsWith(clientId + "-") || who.endsWith("| " + clientId);
+  private static boolean belongsToClient(String source, String clientId) {
+    return source.equals(clientId)
+        || source.startsWith(clientId + "-")
+        || source.endsWith("| " + clientId);
   }
 }

@@ -10,44 +10,44 @@ import java.util.regex.Pattern;
  * The incidents described by one client log message. The patterns match the INFO messages of {@code
  * NetworkClient} and {@code Metadata} in kafka-clients 3.x and 4.x.
  *
- * @param client the client ID in the log prefix
+ * @param clientId the client ID in the log prefix
  */
-record ClientLogEvent(Optional<String> client, List<Noticed> noticed) {
+record ClientLogEvent(Optional<String> clientId, List<Incident> incidents) {
 
-  private static final Pattern CLIENT = Pattern.compile("clientId=([^,\\]]+)");
+  private static final Pattern CLIENT_ID = Pattern.compile("clientId=([^,\\]]+)");
   private static final Pattern CANCELLED = Pattern.compile("Cancelled in-flight (\\w+) request");
   private static final Pattern DISCONNECTED = Pattern.compile("\\] Node -?\\d+ disconnected");
   private static final Pattern PREFIX = Pattern.compile("^(\\[[^]]*] )+");
   private static final Pattern NUMBERS = Pattern.compile("\\b\\d+\\b");
 
-  record Noticed(AuditMetric measure, String kind) {}
+  record Incident(AuditMetric metric, String message) {}
 
-  static ClientLogEvent of(LogLine line) {
-    Matcher client = CLIENT.matcher(line.text());
+  static ClientLogEvent parse(LogLine line) {
+    Matcher clientId = CLIENT_ID.matcher(line.text());
     return new ClientLogEvent(
-        client.find() ? Optional.of(client.group(1)) : Optional.empty(), noticed(line));
+        clientId.find() ? Optional.of(clientId.group(1)) : Optional.empty(), classify(line));
   }
 
-  private static List<Noticed> noticed(LogLine line) {
-    var all = new ArrayList<Noticed>();
+  private static List<Incident> classify(LogLine line) {
+    var incidents = new ArrayList<Incident>();
     Matcher cancelled = CANCELLED.matcher(line.text());
     if (cancelled.find()) {
-      all.add(new Noticed(AuditMetric.CANCELLED, cancelled.group(1)));
+      incidents.add(new Incident(AuditMetric.CANCELLED, cancelled.group(1)));
     } else if (DISCONNECTED.matcher(line.text()).find()) {
-      all.add(new Noticed(AuditMetric.DISCONNECTS, "node disconnected"));
+      incidents.add(new Incident(AuditMetric.DISCONNECTS, "node disconnected"));
     } else if (line.text().contains("Rebootstrapping with")) {
-      all.add(new Noticed(AuditMetric.REBOOTSTRAPS, "re-bootstrap"));
+      incidents.add(new Incident(AuditMetric.REBOOTSTRAPS, "re-bootstrap"));
     }
     switch (line.level()) {
       case INFO -> {}
-      case WARN -> all.add(new Noticed(AuditMetric.WARNINGS, kind(line)));
-      case ERROR -> all.add(new Noticed(AuditMetric.ERRORS, kind(line)));
+      case WARN -> incidents.add(new Incident(AuditMetric.WARNINGS, normalize(line)));
+      case ERROR -> incidents.add(new Incident(AuditMetric.ERRORS, normalize(line)));
     }
-    return all;
+    return incidents;
   }
 
   /** Removes the prefix and masks numbers, so that repeated messages are equal. */
-  private static String kind(LogLine line) {
+  private static String normalize(LogLine line) {
     String text = PREFIX.matcher(line.text()).replaceFirst("");
     return line.logger() + ": " + NUMBERS.matcher(text).replaceAll("#");
   }

@@ -9,9 +9,9 @@ import java.util.SortedMap;
  * The results of one client.
  *
  * @param client the client name
- * @param windows the statistics of each phase
+ * @param phases the statistics of each phase
  */
-public record ClientReport(String client, Role role, Map<AuditPhase, Page> windows) {
+public record ClientReport(String client, Role role, Map<AuditPhase, PhaseStats> phases) {
 
   /** The role of a client in an audit. */
   public enum Role {
@@ -26,45 +26,53 @@ public record ClientReport(String client, Role role, Map<AuditPhase, Page> windo
    *
    * @param counts the value of each applicable metric
    * @param longestPause the longest time without progress
-   * @param kinds the number of occurrences of each incident message
+   * @param messageCounts the number of occurrences of each incident message
    */
-  public record Page(
-      Map<AuditMetric, Long> counts, Duration longestPause, SortedMap<String, Long> kinds) {}
+  public record PhaseStats(
+      Map<AuditMetric, Long> counts,
+      Duration longestPause,
+      SortedMap<String, Long> messageCounts) {}
 
   /** Builds a report by comparing a producer's records with the verified topic contents. */
-  public static ClientReport producer(ConsumedSequences witness, ClientIncidents occurrences) {
-    ProducedSequences written = witness.written();
-    var windows = new EnumMap<AuditPhase, Page>(AuditPhase.class);
-    for (AuditPhase window : AuditPhase.values()) {
-      long from = written.firstOf(window);
-      long to = written.endOf(window);
-      Map<AuditMetric, Long> counts = noticed(occurrences, window);
+  public static ClientReport forProducer(ConsumedSequences verified, ClientIncidents incidents) {
+    ProducedSequences produced = verified.produced();
+    var phases = new EnumMap<AuditPhase, PhaseStats>(AuditPhase.class);
+    for (AuditPhase phase : AuditPhase.values()) {
+      long from = produced.firstSequence(phase);
+      long to = produced.endSequence(phase);
+      Map<AuditMetric, Long> counts = incidentCounts(incidents, phase);
       counts.put(AuditMetric.SENT, to - from);
-      counts.put(AuditMetric.ACKNOWLEDGED, written.acknowledged(window));
-      counts.put(AuditMetric.SEEN, witness.seen().count(from, to));
-      counts.put(AuditMetric.LOST, written.acknowledged().countWithout(witness.seen(), from, to));
-      add(counts, witness, window, true);
-      windows.put(window, page(counts, occurrences, window));
+      counts.put(AuditMetric.ACKNOWLEDGED, produced.acknowledged(phase));
+      counts.put(AuditMetric.SEEN, verified.sequences().count(from, to));
+      counts.put(
+          AuditMetric.LOST,
+          produced.acknowledged().countMissingFrom(verified.sequences(), from, to));
+      addFaultCounts(counts, verified, phase, true);
+      phases.put(phase, phaseStats(counts, incidents, phase));
     }
-    return new ClientReport(written.producer(), Role.PRODUCER, windows);
+    return new ClientReport(produced.producer(), Role.PRODUCER, phases);
   }
 
   /** Builds a report by comparing a consumer's records with the verified topic contents. */
-  public static ClientReport reader(
-      String client, ConsumedSequences witness, Reading reading, ClientIncidents occurrences) {
-    ProducedSequences written = witness.written();
-    ConsumedSequences seen = reading.seen();
-    var windows = new EnumMap<AuditPhase, Page>(AuditPhase.class);
-    for (AuditPhase window : AuditPhase.values()) {
-      long from = written.firstOf(window);
-      long to = written.endOf(window);
-      Map<AuditMetric, Long> counts = noticed(occurrences, window);
-      counts.put(AuditMetric.SEEN, seen.seen().count(from, to));
-      counts.put(AuditMetric.LOST, witness.seen().countWithout(seen.seen(), from, to));
-      add(counts, seen, window, reading.ordered());
-      windows.put(window, page(counts, occurrences, window));
+  public static ClientReport forConsumer(
+      String client,
+      ConsumedSequences verified,
+      Consumption consumption,
+      ClientIncidents incidents) {
+    ProducedSequences produced = verified.produced();
+    ConsumedSequences consumed = consumption.consumed();
+    var phases = new EnumMap<AuditPhase, PhaseStats>(AuditPhase.class);
+    for (AuditPhase phase : AuditPhase.values()) {
+      long from = produced.firstSequence(phase);
+      long to = produced.endSequence(phase);
+      Map<AuditMetric, Long> counts = incidentCounts(incidents, phase);
+      counts.put(AuditMetric.SEEN, consumed.sequences().count(from, to));
+      counts.put(
+          AuditMetric.LOST, verified.sequences().countMissingFrom(consumed.sequences(), from, to));
+      addFaultCounts(counts, consumed, phase, consumption.ordered());
+      phases.put(phase, phaseStats(counts, incidents, phase));
     }
-    return new ClientReport(client, reading.role(), windows);
+    return new ClientReport(client, consumption.role(), phases);
   }
 
   /**
@@ -72,51 +80,55 @@ public record ClientReport(String client, Role role, Map<AuditPhase, Page> windo
    *
    * @param ordered whether delivery order is guaranteed, which it is not for share groups
    */
-  public record Reading(ConsumedSequences seen, Role role, boolean ordered) {}
+  public record Consumption(ConsumedSequences consumed, Role role, boolean ordered) {}
 
   /** Returns the total over all phases, or 0 if the metric does not apply. */
-  public long total(AuditMetric measure) {
-    return windows.values().stream()
-        .mapToLong(page -> page.counts().getOrDefault(measure, 0L))
+  public long total(AuditMetric metric) {
+    return phases.values().stream()
+        .mapToLong(stats -> stats.counts().getOrDefault(metric, 0L))
         .sum();
   }
 
   /** Returns the count in one phase, or 0 if the metric does not apply. */
-  public long count(AuditMetric measure, AuditPhase window) {
-    Page page = windows.get(window);
-    return page == null ? 0 : page.counts().getOrDefault(measure, 0L);
+  public long count(AuditMetric metric, AuditPhase phase) {
+    PhaseStats stats = phases.get(phase);
+    return stats == null ? 0 : stats.counts().getOrDefault(metric, 0L);
   }
 
-  public boolean tells(AuditMetric measure) {
-    return windows.values().stream().anyMatch(page -> page.counts().containsKey(measure));
+  public boolean hasMetric(AuditMetric metric) {
+    return phases.values().stream().anyMatch(stats -> stats.counts().containsKey(metric));
   }
 
-  public Duration longestPause(AuditPhase window) {
-    Page page = windows.get(window);
-    return page == null ? Duration.ZERO : page.longestPause();
+  public Duration longestPause(AuditPhase phase) {
+    PhaseStats stats = phases.get(phase);
+    return stats == null ? Duration.ZERO : stats.longestPause();
   }
 
-  private static void add(
-      Map<AuditMetric, Long> counts, ConsumedSequences seen, AuditPhase window, boolean ordered) {
-    counts.put(AuditMetric.DUPLICATED, seen.faults(AuditMetric.DUPLICATED, window));
-    counts.put(AuditMetric.CORRUPTED, seen.faults(AuditMetric.CORRUPTED, window));
+  private static void addFaultCounts(
+      Map<AuditMetric, Long> counts,
+      ConsumedSequences consumed,
+      AuditPhase phase,
+      boolean ordered) {
+    counts.put(AuditMetric.DUPLICATED, consumed.faultCount(AuditMetric.DUPLICATED, phase));
+    counts.put(AuditMetric.CORRUPTED, consumed.faultCount(AuditMetric.CORRUPTED, phase));
     if (ordered) {
-      counts.put(AuditMetric.REORDERED, seen.faults(AuditMetric.REORDERED, window));
+      counts.put(AuditMetric.REORDERED, consumed.faultCount(AuditMetric.REORDERED, phase));
     }
   }
 
-  private static Map<AuditMetric, Long> noticed(ClientIncidents occurrences, AuditPhase window) {
+  private static Map<AuditMetric, Long> incidentCounts(
+      ClientIncidents incidents, AuditPhase phase) {
     var counts = new EnumMap<AuditMetric, Long>(AuditMetric.class);
-    for (AuditMetric measure : AuditMetric.values()) {
-      if (measure.compareTo(AuditMetric.EXCEPTIONS) >= 0) {
-        counts.put(measure, occurrences.count(measure, window));
+    for (AuditMetric metric : AuditMetric.values()) {
+      if (metric.compareTo(AuditMetric.EXCEPTIONS) >= 0) {
+        counts.put(metric, incidents.count(metric, phase));
       }
     }
     return counts;
   }
 
-  private static Page page(
-      Map<AuditMetric, Long> counts, ClientIncidents occurrences, AuditPhase window) {
-    return new Page(counts, occurrences.longestPause(window), occurrences.kinds(window));
+  private static PhaseStats phaseStats(
+      Map<AuditMetric, Long> counts, ClientIncidents incidents, AuditPhase phase) {
+    return new PhaseStats(counts, incidents.longestPause(phase), incidents.messageCounts(phase));
   }
 }

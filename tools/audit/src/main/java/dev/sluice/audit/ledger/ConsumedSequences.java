@@ -6,82 +6,83 @@ import java.util.Map;
 /** Tracks the sequence numbers that one consumer received from one producer. Thread-safe. */
 public final class ConsumedSequences {
 
-  private final ProducedSequences written;
-  private final SequenceSet seen = new SequenceSet();
+  private final ProducedSequences produced;
+  private final SequenceSet sequences = new SequenceSet();
 
-  private final Map<Integer, Long> highest = new HashMap<>();
+  private final Map<Integer, Long> highestByPartition = new HashMap<>();
 
   private final AuditCounters faults = new AuditCounters();
-  private AuditPhase now = AuditPhase.WARMING;
+  private AuditPhase currentPhase = AuditPhase.WARM_UP;
 
-  public ConsumedSequences(ProducedSequences written) {
-    this.written = written;
+  public ConsumedSequences(ProducedSequences produced) {
+    this.produced = produced;
   }
 
   /** Attributes subsequent corrupted records to the given phase. */
-  public synchronized void enter(AuditPhase window) {
-    now = window;
+  public synchronized void enterPhase(AuditPhase phase) {
+    currentPhase = phase;
   }
 
   /**
    * Records a consumed value. It counts as corrupted unless it is a valid payload from the
    * producer.
    */
-  public synchronized void saw(int partition, byte[] value) {
-    RecordPayload.read(value)
-        .filter(stamp -> stamp.producer().equals(written.producer()))
-        .filter(stamp -> SequenceSet.accepts(stamp.sequence()))
-        .ifPresentOrElse(stamp -> saw(partition, stamp.sequence()), this::corrupted);
+  public synchronized void recordConsumed(int partition, byte[] value) {
+    RecordPayload.parse(value)
+        .filter(payload -> payload.producer().equals(produced.producer()))
+        .filter(payload -> SequenceSet.isInRange(payload.sequence()))
+        .ifPresentOrElse(
+            payload -> recordConsumed(partition, payload.sequence()), this::recordCorrupted);
   }
 
   /** Records the sequence number of an intact record. */
-  public synchronized void saw(int partition, long sequence) {
-    AuditPhase window = written.windowOf(sequence);
-    if (!seen.add(sequence)) {
-      faults.add(AuditMetric.DUPLICATED, window);
+  public synchronized void recordConsumed(int partition, long sequence) {
+    AuditPhase phase = produced.phaseOf(sequence);
+    if (!sequences.add(sequence)) {
+      faults.increment(AuditMetric.DUPLICATED, phase);
       return;
     }
-    long before = highest.getOrDefault(partition, -1L);
-    if (sequence < before) {
-      faults.add(AuditMetric.REORDERED, window);
+    long highest = highestByPartition.getOrDefault(partition, -1L);
+    if (sequence < highest) {
+      faults.increment(AuditMetric.REORDERED, phase);
     } else {
-      highest.put(partition, sequence);
+      highestByPartition.put(partition, sequence);
     }
   }
 
   /** Counts a corrupted record. */
-  public synchronized void corrupted() {
-    faults.add(AuditMetric.CORRUPTED, now);
+  public synchronized void recordCorrupted() {
+    faults.increment(AuditMetric.CORRUPTED, currentPhase);
   }
 
   /** Returns the number of distinct records consumed. */
   public synchronized long count() {
-    return seen.count(0, SequenceSet.MOST_RECORDS);
+    return sequences.count(0, SequenceSet.MAX_RECORDS);
   }
 
   /** Returns the number of records sent after the highest one consumed. */
-  public long behind() {
-    long sent = written.sent();
+  public long lag() {
+    long sent = produced.sentCount();
     synchronized (this) {
-      return sent - 1 - seen.highest();
+      return sent - 1 - sequences.highest();
     }
   }
 
   /** Returns the number of verified records that were not consumed. */
-  public long missing(ConsumedSequences witness) {
-    SequenceSet there = witness.seen();
-    return there.countWithout(seen(), 0, SequenceSet.MOST_RECORDS);
+  public long countMissing(ConsumedSequences verified) {
+    SequenceSet expected = verified.sequences();
+    return expected.countMissingFrom(sequences(), 0, SequenceSet.MAX_RECORDS);
   }
 
-  synchronized SequenceSet seen() {
-    return seen.copy();
+  synchronized SequenceSet sequences() {
+    return sequences.copy();
   }
 
-  synchronized long faults(AuditMetric measure, AuditPhase window) {
-    return faults.count(measure, window);
+  synchronized long faultCount(AuditMetric metric, AuditPhase phase) {
+    return faults.count(metric, phase);
   }
 
-  ProducedSequences written() {
-    return written;
+  ProducedSequences produced() {
+    return produced;
   }
 }

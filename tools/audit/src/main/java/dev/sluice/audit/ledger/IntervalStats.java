@@ -9,19 +9,19 @@ import java.util.TreeMap;
 /**
  * One client's incidents in part of a phase, such as one of several restarts.
  *
- * @param kinds occurrences by message, each prefixed with the metric label and a colon
+ * @param messageCounts occurrences by message, each prefixed with the metric label and a colon
  * @param longestPause the longest pause that ended in the interval
  */
-public record IntervalStats(SortedMap<String, Long> kinds, Duration longestPause) {
+public record IntervalStats(SortedMap<String, Long> messageCounts, Duration longestPause) {
 
   public IntervalStats {
-    kinds = Collections.unmodifiableSortedMap(new TreeMap<>(kinds));
+    messageCounts = Collections.unmodifiableSortedMap(new TreeMap<>(messageCounts));
   }
 
   /** Returns the number of incidents of this type. */
-  public long count(AuditMetric measure) {
-    return kinds.tailMap(measure.shown() + ": ").entrySet().stream()
-        .takeWhile(kind -> kind.getKey().startsWith(measure.shown() + ": "))
+  public long count(AuditMetric metric) {
+    return messageCounts.tailMap(metric.label() + ": ").entrySet().stream()
+        .takeWhile(entry -> entry.getKey().startsWith(metric.label() + ": "))
         .mapToLong(Map.Entry::getValue)
         .sum();
   }

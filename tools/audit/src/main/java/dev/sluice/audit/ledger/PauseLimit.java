@@ -12,26 +12,26 @@ import java.util.regex.Pattern;
  */
 public record PauseLimit(Duration allowed, boolean aboveBaseline) {
 
-  private static final Pattern FORM = Pattern.compile("(\\d{1,9})(ms|s|m)(-above-baseline)?");
+  private static final Pattern PATTERN = Pattern.compile("(\\d{1,9})(ms|s|m)(-above-baseline)?");
 
   /** Parses a value such as {@code 500ms}, {@code 2s} or {@code 500ms-above-baseline}. */
   public static PauseLimit parse(String text) {
-    Matcher form = FORM.matcher(text);
-    if (!form.matches()) {
+    Matcher matcher = PATTERN.matcher(text);
+    if (!matcher.matches()) {
       throw new IllegalArgumentException(
           "Expected a pause like 500ms, 2s or 500ms-above-baseline, found " + text);
     }
-    long number = Long.parseLong(form.group(1));
+    long number = Long.parseLong(matcher.group(1));
     Duration allowed =
-        switch (form.group(2)) {
+        switch (matcher.group(2)) {
           case "ms" -> Duration.ofMillis(number);
           case "s" -> Duration.ofSeconds(number);
           default -> Duration.ofMinutes(number);
         };
-    return new PauseLimit(allowed, form.group(3) != null);
+    return new PauseLimit(allowed, matcher.group(3) != null);
   }
 
-  Duration of(Duration baseline) {
+  Duration resolve(Duration baseline) {
     return aboveBaseline ? allowed.plus(baseline) : allowed;
   }
 }

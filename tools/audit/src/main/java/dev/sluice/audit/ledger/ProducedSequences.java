@@ -8,11 +8,11 @@ import java.util.Map;
 public final class ProducedSequences {
 
   /** The first sequence number of each started phase. */
-  private final Map<AuditPhase, Long> starts = new EnumMap<>(Map.of(AuditPhase.WARMING, 0L));
+  private final Map<AuditPhase, Long> phaseStarts = new EnumMap<>(Map.of(AuditPhase.WARM_UP, 0L));
 
   private final SequenceSet acknowledged = new SequenceSet();
   private final String producer;
-  private long next;
+  private long nextSequence;
 
   public ProducedSequences(String producer) {
     this.producer = producer;
@@ -23,18 +23,19 @@ public final class ProducedSequences {
   }
 
   /** Attributes subsequent records to the given phase. */
-  public synchronized void enter(AuditPhase window) {
-    EnumSet.range(AuditPhase.WARMING, window).forEach(begun -> starts.putIfAbsent(begun, next));
+  public synchronized void enterPhase(AuditPhase phase) {
+    EnumSet.range(AuditPhase.WARM_UP, phase)
+        .forEach(startedPhase -> phaseStarts.putIfAbsent(startedPhase, nextSequence));
   }
 
   /** Records that a record was passed to the producer. Calls may be in any order. */
-  public synchronized void sent(long sequence) {
-    if (!SequenceSet.accepts(sequence)) {
+  public synchronized void recordSent(long sequence) {
+    if (!SequenceSet.isInRange(sequence)) {
       throw new IllegalArgumentException(
           "Expected fewer than %d records of one producer, found number %d; audit for a shorter time or at a lower rate"
-              .formatted(SequenceSet.MOST_RECORDS, sequence));
+              .formatted(SequenceSet.MAX_RECORDS, sequence));
     }
-    next = Math.max(next, sequence + 1);
+    nextSequence = Math.max(nextSequence, sequence + 1);
   }
 
   /** Records an acknowledgement. */
@@ -42,46 +43,46 @@ public final class ProducedSequences {
     acknowledged.add(sequence);
   }
 
-  synchronized AuditPhase windowOf(long sequence) {
+  synchronized AuditPhase phaseOf(long sequence) {
     if (sequence >= startOf(AuditPhase.EVENT)) {
       return AuditPhase.EVENT;
     }
-    return sequence >= startOf(AuditPhase.BASELINE) ? AuditPhase.BASELINE : AuditPhase.WARMING;
+    return sequence >= startOf(AuditPhase.BASELINE) ? AuditPhase.BASELINE : AuditPhase.WARM_UP;
   }
 
-  private long startOf(AuditPhase window) {
-    return starts.getOrDefault(window, Long.MAX_VALUE);
+  private long startOf(AuditPhase phase) {
+    return phaseStarts.getOrDefault(phase, Long.MAX_VALUE);
   }
 
-  synchronized long firstOf(AuditPhase window) {
-    return Math.min(startOf(window), next);
+  synchronized long firstSequence(AuditPhase phase) {
+    return Math.min(startOf(phase), nextSequence);
   }
 
-  synchronized long endOf(AuditPhase window) {
-    return switch (window) {
-      case WARMING -> firstOf(AuditPhase.BASELINE);
-      case BASELINE -> firstOf(AuditPhase.EVENT);
-      case EVENT -> next;
+  synchronized long endSequence(AuditPhase phase) {
+    return switch (phase) {
+      case WARM_UP -> firstSequence(AuditPhase.BASELINE);
+      case BASELINE -> firstSequence(AuditPhase.EVENT);
+      case EVENT -> nextSequence;
     };
   }
 
   /** Returns the number of records passed to the producer. */
-  public synchronized long sent() {
-    return next;
+  public synchronized long sentCount() {
+    return nextSequence;
   }
 
   /** Returns the number of records sent after the highest acknowledged one. */
-  public synchronized long unanswered() {
-    return next - 1 - acknowledged.highest();
+  public synchronized long lag() {
+    return nextSequence - 1 - acknowledged.highest();
   }
 
-  synchronized long acknowledged(AuditPhase window) {
-    return acknowledged.count(firstOf(window), endOf(window));
+  synchronized long acknowledged(AuditPhase phase) {
+    return acknowledged.count(firstSequence(phase), endSequence(phase));
   }
 
   /** Returns the number of acknowledged records missing from the verified topic contents. */
-  public long acknowledgedWithout(ConsumedSequences witness) {
-    return acknowledged().countWithout(witness.seen(), 0, SequenceSet.MOST_RECORDS);
+  public long countLost(ConsumedSequences verified) {
+    return acknowledged().countMissingFrom(verified.sequences(), 0, SequenceSet.MAX_RECORDS);
   }
 
   synchronized SequenceSet acknowledged() {

@@ -14,14 +14,14 @@ import java.util.Optional;
  */
 public record RecordPayload(String producer, long sequence) {
 
-  private static final int LETTERS = 26;
-  private static final int LONGEST_SEQUENCE = 18;
+  private static final int ALPHABET_SIZE = 26;
+  private static final int MAX_SEQUENCE_DIGITS = 18;
 
   /** Encodes the value, padded to at least {@code size} bytes. */
   public byte[] value(int size) {
-    byte[] head = (producer + " " + sequence + " ").getBytes(US_ASCII);
-    byte[] value = Arrays.copyOf(head, Math.max(size, head.length));
-    Arrays.fill(value, head.length, value.length, padding(sequence));
+    byte[] header = (producer + " " + sequence + " ").getBytes(US_ASCII);
+    byte[] value = Arrays.copyOf(header, Math.max(size, header.length));
+    Arrays.fill(value, header.length, value.length, padding(sequence));
     return value;
   }
 
@@ -31,14 +31,16 @@ public record RecordPayload(String producer, long sequence) {
   }
 
   /** Parses a value, or returns empty if it is corrupted. */
-  public static Optional<RecordPayload> read(byte[] value) {
-    int first = indexOfSpace(value, 0);
-    int second = first < 0 ? -1 : indexOfSpace(value, first + 1);
-    if (first < 1 || second <= first + 1 || second - first - 1 > LONGEST_SEQUENCE) {
+  public static Optional<RecordPayload> parse(byte[] value) {
+    int firstSpace = indexOfSpace(value, 0);
+    int secondSpace = firstSpace < 0 ? -1 : indexOfSpace(value, firstSpace + 1);
+    if (firstSpace < 1
+        || secondSpace <= firstSpace + 1
+        || secondSpace - firstSpace - 1 > MAX_SEQUENCE_DIGITS) {
       return Optional.empty();
     }
     long sequence = 0;
-    for (int i = first + 1; i < second; i++) {
+    for (int i = firstSpace + 1; i < secondSpace; i++) {
       int digit = value[i] - '0';
       if (digit < 0 || digit > 9) {
         return Optional.empty();
@@ -46,12 +48,12 @@ public record RecordPayload(String producer, long sequence) {
       sequence = sequence * 10 + digit;
     }
     byte padding = padding(sequence);
-    for (int i = second + 1; i < value.length; i++) {
+    for (int i = secondSpace + 1; i < value.length; i++) {
       if (value[i] != padding) {
         return Optional.empty();
       }
     }
-    return Optional.of(new RecordPayload(new String(value, 0, first, US_ASCII), sequence));
+    return Optional.of(new RecordPayload(new String(value, 0, firstSpace, US_ASCII), sequence));
   }
 
   private static int indexOfSpace(byte[] value, int from) {
@@ -64,6 +66,6 @@ public record RecordPayload(String producer, long sequence) {
   }
 
   private static byte padding(long sequence) {
-    return (byte) ('a' + sequence % LETTERS);
+    return (byte) ('a' + sequence % ALPHABET_SIZE);
   }
 }

@@ -6,13 +6,13 @@ import java.util.BitSet;
 final class SequenceSet {
 
   /** Limits a set to 12.5 MB, or 139 hours at 200 records per second. */
-  static final int MOST_RECORDS = 100_000_000;
+  static final int MAX_RECORDS = 100_000_000;
 
   private final BitSet bits = new BitSet();
 
   /** Adds a sequence number and returns whether it was absent. */
   boolean add(long sequence) {
-    int bit = checked(sequence);
+    int bit = toIndex(sequence);
     if (bits.get(bit)) {
       return false;
     }
@@ -25,19 +25,19 @@ final class SequenceSet {
     return bits.length() - 1L;
   }
 
-  boolean has(long sequence) {
-    return bits.get(checked(sequence));
+  boolean contains(long sequence) {
+    return bits.get(toIndex(sequence));
   }
 
   long count(long from, long to) {
-    return bits.get(bounded(from), bounded(to)).cardinality();
+    return bits.get(clamp(from), clamp(to)).cardinality();
   }
 
   /** Counts the members in {@code [from, to)} that the other set lacks. */
-  long countWithout(SequenceSet other, long from, long to) {
-    BitSet mine = bits.get(bounded(from), bounded(to));
-    mine.andNot(other.bits.get(bounded(from), bounded(to)));
-    return mine.cardinality();
+  long countMissingFrom(SequenceSet other, long from, long to) {
+    BitSet difference = bits.get(clamp(from), clamp(to));
+    difference.andNot(other.bits.get(clamp(from), clamp(to)));
+    return difference.cardinality();
   }
 
   SequenceSet copy() {
@@ -46,20 +46,20 @@ final class SequenceSet {
     return copy;
   }
 
-  static boolean accepts(long sequence) {
-    return sequence >= 0 && sequence < MOST_RECORDS;
+  static boolean isInRange(long sequence) {
+    return sequence >= 0 && sequence < MAX_RECORDS;
   }
 
-  private static int checked(long sequence) {
-    if (!accepts(sequence)) {
+  private static int toIndex(long sequence) {
+    if (!isInRange(sequence)) {
       throw new IllegalArgumentException(
           "Expected a record number from 0 to %d, found %d; audit for a shorter time or at a lower rate"
-              .formatted(MOST_RECORDS - 1, sequence));
+              .formatted(MAX_RECORDS - 1, sequence));
     }
     return (int) sequence;
   }
 
-  private static int bounded(long sequence) {
-    return Math.clamp(sequence, 0, MOST_RECORDS);
+  private static int clamp(long sequence) {
+    return Math.clamp(sequence, 0, MAX_RECORDS);
   }
 }

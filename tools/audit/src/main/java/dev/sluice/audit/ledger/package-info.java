@@ -13,7 +13,7 @@
  * kept in {@link dev.sluice.audit.ledger.ClientIncidents}. Everything is told by {@link
  * dev.sluice.audit.ledger.AuditPhase}: what happens anyway, and what happens during an event.
  * {@link dev.sluice.audit.ledger.AuditThresholds} turn a report into a {@link
- * dev.sluice.audit.ledger.Verdict}.
+ * dev.sluice.audit.ledger.AuditVerdict}.
  *
  * <p>Memory is bounded: one bit per record and book, at most {@link
  * dev.sluice.audit.ledger.SequenceSet#MOST_RECORDS}.

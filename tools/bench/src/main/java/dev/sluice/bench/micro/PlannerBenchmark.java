@@ -1,10 +1,10 @@
 package dev.sluice.bench.micro;
 
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.RollDecision;
-import dev.sluice.planner.RollHistory;
-import dev.sluice.planner.RollPlan;
-import dev.sluice.planner.RollPolicy;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.Observed;
 import java.util.concurrent.TimeUnit;
@@ -32,37 +32,39 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 5, time = 2)
 public class PlannerBenchmark {
 
-  private static final LargeCluster CLUSTER = new LargeCluster(1_000, 1_000_000, 1);
-  private static final RollPolicy AS_MANY_AS_IS_SAFE =
-      RollPolicy.DEFAULT.withMaxParallel(CLUSTER.servers());
+  private static final SyntheticCluster CLUSTER = new SyntheticCluster(1_000, 1_000_000, 1);
+  private static final RollPolicy MAX_PARALLEL_POLICY =
+      RollPolicy.DEFAULT.withMaxParallel(CLUSTER.brokers());
 
   private final long usedBefore = usedBytes();
-  private final ClusterSnapshot view = CLUSTER.view();
-  private final long retained = usedBytes() - usedBefore;
+  private final ClusterSnapshot snapshot = CLUSTER.snapshot();
+  private final long retainedBytes = usedBytes() - usedBefore;
 
   /** Plans the next batch, as each iteration of a roll does. */
   @Benchmark
   public RollDecision next() {
-    return Planner.next(view, RollHistory.EMPTY, AS_MANY_AS_IS_SAFE);
+    return Planner.decide(snapshot, RollHistory.EMPTY, MAX_PARALLEL_POLICY);
   }
 
   /** Plans all batches and their limits, as {@code sluice roll plan} does. */
   @Benchmark
   public RollPlan forecast() {
-    return Planner.forecast(view, RollHistory.EMPTY, AS_MANY_AS_IS_SAFE);
+    return Planner.plan(snapshot, RollHistory.EMPTY, MAX_PARALLEL_POLICY);
   }
 
   /** Prints the snapshot size after the last iteration, where it is easy to find. */
   @TearDown(Level.Trial)
-  public void tellSize() {
-    System.out.println(size());
+  public void printSnapshotSize() {
+    System.out.println(describeSnapshotSize());
   }
 
-  String size() {
-    long compact =
-        view.partitions() instanceof Observed.Known(var partitions, _) ? partitions.bytes() : 0;
+  String describeSnapshotSize() {
+    long partitionTableBytes =
+        snapshot.partitions() instanceof Observed.Known(var partitions, _)
+            ? partitions.sizeInBytes()
+            : 0;
     return "%n# View of %,d servers and %,d partitions: %,d bytes retained, of them %,d of compact partitions"
-        .formatted(CLUSTER.servers(), CLUSTER.partitions(), retained, compact);
+        .formatted(CLUSTER.brokers(), CLUSTER.partitions(), retainedBytes, partitionTableBytes);
   }
 
   /** Collects garbage repeatedly, because some objects are freed only by a later cycle. */

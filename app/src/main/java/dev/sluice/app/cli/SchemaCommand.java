@@ -1,0 +1,45 @@
+package dev.sluice.app.cli;
+
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.console.Terminal;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code sluice schema}. */
+@Command(
+    name = "schema",
+    description = "Print the JSON Schema of configurations, for editors.",
+    footer = {
+      "",
+      "Examples:",
+      "  sluice schema > sluice.schema.json",
+      "  sluice schema roll > roll.schema.json"
+    })
+final class SchemaCommand implements Runnable {
+
+  /** The available schemas. The constant names are the parameter's values. */
+  enum Kind {
+    proxy,
+    roll
+  }
+
+  private final Terminal terminal;
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "KIND",
+      defaultValue = "proxy",
+      description = "proxy or roll (default: ${DEFAULT-VALUE}).")
+  private Kind kind = Kind.proxy;
+
+  SchemaCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public void run() {
+    var schema = kind == Kind.proxy ? ConfigSchema.loadProxy() : ConfigSchema.loadRoll();
+    terminal.out().print(schema.json());
+    terminal.out().flush();
+  }
+}

@@ -1,0 +1,246 @@
+package dev.sluice.app.cli.audit;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.console.OutputOption;
+import dev.sluice.app.console.Terminal;
+import dev.sluice.audit.Audit;
+import dev.sluice.audit.client.LogbackSource;
+import dev.sluice.audit.config.AuditConfig;
+import dev.sluice.audit.config.ClientSelection;
+import dev.sluice.audit.config.LoadProfile;
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditPhase;
+import dev.sluice.audit.ledger.AuditReport;
+import dev.sluice.audit.ledger.AuditVerdict;
+import dev.sluice.audit.report.ReportJson;
+import dev.sluice.audit.report.ReportTable;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.format.DateTimeParseException;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+import picocli.CommandLine.TypeConversionException;
+
+/** Implements {@code sluice audit}. */
+@Command(
+    name = "audit",
+    description = {
+      "Run real clients through any bootstrap address and prove what was lost, duplicated,"
+          + " reordered or noticed.",
+      "Clients begin one by one at a tenth of the rate, until all keep up with all of it. Then comes"
+          + " a baseline without event, then the window in which the event is yours to cause"
+          + " (a reload, a roll). Exit status 0 only if everything stayed within the limits."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  sluice audit --bootstrap localhost:9192 --for 60s",
+      "  sluice audit --bootstrap localhost:9192 --clients java-plain,kafkajs"
+          + " --max-pause 500ms-above-baseline",
+      "",
+      "Clients in other languages are set up once by tools/audit/clients/setup."
+    })
+public final class AuditCommand implements Callable<Integer> {
+
+  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(5);
+  private static final Path DEFAULT_CLIENTS_DIR = Path.of("tools", "audit", "target", "clients");
+
+  private final Terminal terminal;
+  @Mixin private final OutputOption output = new OutputOption();
+  @Mixin private final AuditThresholdOptions thresholdOptions = new AuditThresholdOptions();
+  @Spec private @Nullable CommandSpec commandSpec;
+
+  @Option(
+      names = "--bootstrap",
+      required = true,
+      paramLabel = "HOST:PORT",
+      description = "Where the clients begin.")
+  private String bootstrapServer = "";
+
+  @Option(
+      names = "--witness",
+      paramLabel = "HOST:PORT",
+      description =
+          "Another way to the same cluster, past what is audited: topics are made and read there.")
+  private @Nullable String directBootstrapServer;
+
+  @Option(
+      names = "--for",
+      paramLabel = "DURATION",
+      defaultValue = "60s",
+      converter = DurationConverter.class,
+      description =
+          "How long the load lasts once all clients are warm (default: ${DEFAULT-VALUE}).")
+  private Duration duration = Duration.ofSeconds(60);
+
+  @Option(
+      names = "--baseline",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
+      description = "How much of it is the baseline (default: a third).")
+  private @Nullable Duration baseline;
+
+  @Option(
+      names = "--clients",
+      paramLabel = "NAMES",
+      defaultValue = "java",
+      description = "all, java, others, or names parted by commas (default: ${DEFAULT-VALUE}).")
+  private String clients = "java";
+
+  @Option(
+      names = "--programs",
+      paramLabel = "FOLDER",
+      description = "Where tools/audit/clients/setup put clients in other languages.")
+  private Path clientsDir = DEFAULT_CLIENTS_DIR;
+
+  @Option(
+      names = "--rate",
+      paramLabel = "RECORDS",
+      defaultValue = "200",
+      description = "Records per second of each producer (default: ${DEFAULT-VALUE}).")
+  private int rate;
+
+  @Option(
+      names = "--size",
+      paramLabel = "BYTES",
+      defaultValue = "200",
+      description = "Bytes of each value (default: ${DEFAULT-VALUE}).")
+  private int recordSize;
+
+  public AuditCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() {
+    var config = parseOption(this::buildConfig);
+    var thresholds = parseOption(thresholdOptions::thresholds);
+    var baselineDuration = baseline == null ? duration.dividedBy(3) : baseline;
+    try (var _ = new ShutdownHook();
+        var audit = Audit.start(config, new LogbackSource())) {
+      audit.skipped().forEach(client -> terminal.err().println("SKIPPED: " + client));
+      audit
+          .warmUp(step -> terminal.err().println("warm-up: " + step))
+          .forEach(client -> terminal.err().println("No progress yet: " + client));
+      runPhase(audit, AuditPhase.BASELINE, baselineDuration);
+      audit.enterPhase(AuditPhase.EVENT);
+      runPhase(audit, AuditPhase.EVENT, duration.minus(baselineDuration));
+      terminal.err().println("The load has ended; reading everything once more ...");
+      var report = audit.finish();
+      return printReport(report, thresholds.evaluate(report));
+    } catch (IllegalStateException e) {
+      throw new CommandFailedException(String.valueOf(e.getMessage()), e);
+    } catch (InterruptedException e) {
+      throw new CommandFailedException("Interrupted before the end: nothing is proven.", e);
+    }
+  }
+
+  private AuditConfig buildConfig() {
+    var config =
+        AuditConfig.of(bootstrapServer)
+            .withClients(ClientSelection.parse(clients))
+            .withLoad(new LoadProfile(rate, recordSize))
+            .withClientsDir(clientsDir);
+    return directBootstrapServer == null
+        ? config
+        : config.withDirectBootstrapServers(directBootstrapServer);
+  }
+
+  private void runPhase(Audit audit, AuditPhase phase, Duration phaseDuration)
+      throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + phaseDuration.toNanos();
+    terminal.err().printf("%s: %d s%n", phase.label(), phaseDuration.toSeconds());
+    for (long remainingNanos = phaseDuration.toNanos();
+        remainingNanos > 0;
+        remainingNanos = deadlineNanos - System.nanoTime()) {
+      Thread.sleep(Duration.ofNanos(Math.min(remainingNanos, PROGRESS_INTERVAL.toNanos())));
+      terminal
+          .err()
+          .printf(
+              "%s: %d records sent, %d requests cancelled, %d exceptions%n",
+              phase.label(),
+              audit.sentCount(),
+              audit.incidentCount(AuditMetric.CANCELLED),
+              audit.incidentCount(AuditMetric.EXCEPTIONS));
+    }
+  }
+
+  private int printReport(AuditReport report, AuditVerdict verdict) {
+    if (output.format() == OutputOption.Format.table) {
+      ReportTable.format(report, verdict).forEach(terminal.out()::println);
+    } else {
+      terminal.out().println(output.serialize(ReportJson.toJson(report, verdict)));
+    }
+    return verdict.passed() ? ExitStatus.SUCCESS : ExitStatus.FAILURE;
+  }
+
+  /** Reports an invalid option value as a usage error. */
+  private <T> T parseOption(Supplier<T> parser) {
+    try {
+      return parser.get();
+    } catch (IllegalArgumentException e) {
+      throw new ParameterException(
+          requireNonNull(commandSpec).commandLine(), String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  /** Delays exit on Ctrl-C until the audit has stopped its clients and deleted its topics. */
+  private static final class ShutdownHook implements AutoCloseable {
+
+    private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(30);
+
+    private final Thread auditThread = Thread.currentThread();
+    private final CountDownLatch cleanedUp = new CountDownLatch(1);
+    private final Thread hook = new Thread(this::interrupt, "audit-interruption");
+
+    ShutdownHook() {
+      Runtime.getRuntime().addShutdownHook(hook);
+    }
+
+    private void interrupt() {
+      auditThread.interrupt();
+      try {
+        cleanedUp.await(CLEANUP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+
+    @Override
+    public void close() {
+      cleanedUp.countDown();
+      try {
+        Runtime.getRuntime().removeShutdownHook(hook);
+      } catch (IllegalStateException e) {
+        // The JVM is already shutting down and running this hook.
+      }
+    }
+  }
+
+  /** Parses durations such as {@code 90s} and {@code 1m30s}. */
+  static final class DurationConverter implements ITypeConverter<Duration> {
+
+    @Override
+    public Duration convert(String text) {
+      try {
+        return Duration.parse("PT" + text);
+      } catch (DateTimeParseException e) {
+        throw new TypeConversionException(
+            "Expected a duration like 90s or 1m30s, found '%s'".formatted(text));
+      }
+    }
+  }
+}

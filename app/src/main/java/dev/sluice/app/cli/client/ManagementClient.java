@@ -1,0 +1,211 @@
+package dev.sluice.app.cli.client;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.NullNode;
+import dev.sluice.app.cli.proxy.ReloadTable;
+import dev.sluice.app.console.CommandFailedException;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Optional;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+
+/** HTTP client for the management API of a running proxy or roller. */
+public final class ManagementClient implements AutoCloseable {
+
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
+  private static final int MIN_ERROR_STATUS = 400;
+  private static final int NOT_FOUND = 404;
+
+  private final URI baseUrl;
+  private final Optional<String> token;
+  private final boolean customTrust;
+
+  /** Distinguishes a server that went away from one that was never reachable. */
+  private boolean receivedResponse;
+
+  private final ObjectMapper mapper = new ObjectMapper();
+  private final HttpClient http;
+
+  /** Creates a client that uses the JVM's default trust store. */
+  public ManagementClient(URI baseUrl, Optional<String> token) {
+    this(baseUrl, token, Optional.empty(), false);
+  }
+
+  /**
+   * Creates a client.
+   *
+   * @param tls the context for HTTPS, or empty for the JVM default
+   * @param customTrust whether the user supplied CA certificates; affects only error messages
+   */
+  ManagementClient(
+      URI baseUrl, Optional<String> token, Optional<SSLContext> tls, boolean customTrust) {
+    this.baseUrl = baseUrl;
+    this.token = token;
+    this.customTrust = customTrust;
+    var builder = HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT);
+    tls.or(() -> isPlaintext(baseUrl) ? Optional.of(emptySslContext()) : Optional.empty())
+        .ifPresent(builder::sslContext);
+    this.http = builder.build();
+  }
+
+  private static boolean isPlaintext(URI baseUrl) {
+    return "http".equalsIgnoreCase(baseUrl.getScheme());
+  }
+
+  /**
+   * Returns a context that trusts nothing. Without it, {@code HttpClient} loads the default trust
+   * store even for plain HTTP, which takes a tenth of a command's run time.
+   */
+  private static SSLContext emptySslContext() {
+    try {
+      var context = SSLContext.getInstance("TLS");
+      context.init(null, new TrustManager[0], null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("Expected a JDK that can speak TLS", e);
+    }
+  }
+
+  public JsonNode get(String path) throws InterruptedException {
+    return execute(newRequest(path).GET().build());
+  }
+
+  /** Sends a GET request and returns empty on 404. */
+  Optional<JsonNode> find(String path) throws InterruptedException {
+    var response = send(newRequest(path).GET().build());
+    return response.statusCode() == NOT_FOUND
+        ? Optional.empty()
+        : Optional.of(parseResponse(response));
+  }
+
+  public JsonNode post(String path) throws InterruptedException {
+    return execute(newRequest(path).POST(BodyPublishers.noBody()).build());
+  }
+
+  /**
+   * Posts the text and returns any response that has an {@code outcome} field, even with an error
+   * status.
+   */
+  public JsonNode postForOutcome(String path, String text) throws InterruptedException {
+    var body = text.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(text);
+    var response = send(newRequest(path).POST(body).build());
+    try {
+      var json = mapper.readTree(response.body());
+      if (json.has("outcome")) {
+        return json;
+      }
+    } catch (JsonProcessingException _) {
+      // Reported by parseResponse below.
+    }
+    return parseResponse(response);
+  }
+
+  public boolean isReachable() throws InterruptedException {
+    try {
+      http.send(newRequest("/livez").GET().build(), BodyHandlers.discarding());
+      return true;
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  /**
+   * Stops the client's threads. The JVM otherwise delays its exit by 300 ms for a thread that is
+   * blocked in native code.
+   */
+  @Override
+  public void close() {
+    http.close();
+  }
+
+  private HttpRequest.Builder newRequest(String path) {
+    try {
+      var builder = HttpRequest.newBuilder(baseUrl.resolve(path)).timeout(REQUEST_TIMEOUT);
+      token.ifPresent(t -> builder.header("Authorization", "Bearer " + t));
+      return builder;
+    } catch (IllegalArgumentException e) {
+      throw new CommandFailedException(
+          "Expected a URL such as http://127.0.0.1:9190 with --management, found '"
+              + baseUrl
+              + "'.",
+          e);
+    }
+  }
+
+  private JsonNode execute(HttpRequest request) throws InterruptedException {
+    return parseResponse(send(request));
+  }
+
+  private HttpResponse<String> send(HttpRequest request) throws InterruptedException {
+    try {
+      var response = http.send(request, BodyHandlers.ofString());
+      receivedResponse = true;
+      return response;
+    } catch (IOException e) {
+      if (receivedResponse) {
+        throw new CommandFailedException(
+            "Expected the proxy at "
+                + baseUrl
+                + " to answer until this is done, found that it has gone meanwhile; see its log for"
+                + " how far it came.",
+            e);
+      }
+      var tlsError = ManagementClientTls.describeFailure(e, baseUrl, customTrust);
+      if (tlsError.isPresent()) {
+        throw new CommandFailedException(tlsError.get(), e);
+      }
+      throw new CommandFailedException(
+          "Expected a running proxy at "
+              + baseUrl
+              + ", found nobody who answers; start one with 'sluice up' or 'sluice proxy', or name"
+              + " another with --management.",
+          e);
+    }
+  }
+
+  private JsonNode parseResponse(HttpResponse<String> response) {
+    if (response.statusCode() >= MIN_ERROR_STATUS) {
+      throw new CommandFailedException(errorMessage(response));
+    }
+    try {
+      return response.body().isEmpty() ? NullNode.getInstance() : mapper.readTree(response.body());
+    } catch (JsonProcessingException e) {
+      throw new CommandFailedException(
+          "Expected JSON from " + response.uri() + ", found something else; is it a Sluice proxy?",
+          e);
+    }
+  }
+
+  private String errorMessage(HttpResponse<String> response) {
+    try {
+      var problem = mapper.readTree(response.body());
+      if (problem.hasNonNull("detail")) {
+        var lines = new ArrayList<String>();
+        problem
+            .path("findings")
+            .forEach(issue -> lines.add(ReloadTable.formatIssue(problem, issue)));
+        lines.add(problem.get("detail").asText());
+        return String.join("\n", lines);
+      }
+    } catch (JsonProcessingException _) {
+      // Not a problem document; fall back to the HTTP status.
+    }
+    return "Expected an answer from "
+        + response.uri()
+        + ", found HTTP status "
+        + response.statusCode()
+        + ".";
+  }
+}

@@ -1,0 +1,55 @@
+package dev.sluice.app.cli.client;
+
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.console.TokenFileOption;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Options for connecting to the management API of a running proxy. */
+public final class ManagementClientOptions {
+
+  @Option(
+      names = "--management",
+      paramLabel = "URL",
+      defaultValue = "${env:SLUICE_MANAGEMENT:-http://127.0.0.1:9190}",
+      description = {
+        "The management API of the proxy (default: $$SLUICE_MANAGEMENT, or",
+        "http://127.0.0.1:9190)."
+      })
+  private URI url = URI.create("http://127.0.0.1:9190");
+
+  @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
+
+  @Option(
+      names = "--ca",
+      paramLabel = "FILE",
+      defaultValue = "${env:SLUICE_CA}",
+      description = {
+        "PEM: whose certificates are believed with https:// (default: $$SLUICE_CA, or those that"
+            + " this machine's Java believes)."
+      })
+  private @Nullable Path caFile;
+
+  @Option(
+      names = "--client-key",
+      paramLabel = "FILE",
+      description = {
+        "PEM, not encrypted: the private key and certificates that are shown where management.tls"
+            + " asks for them."
+      })
+  private @Nullable Path clientKeyFile;
+
+  /** Creates a client, and warns if its token would cross the network unencrypted. */
+  public ManagementClient createClient(Terminal terminal) {
+    var trust = Optional.ofNullable(caFile);
+    return new ManagementClient(
+        url,
+        tokenFile.tokenFor(url, terminal),
+        ManagementClientTls.createContext(trust, Optional.ofNullable(clientKeyFile)),
+        trust.isPresent());
+  }
+}

@@ -1,0 +1,123 @@
+package dev.sluice.app.cli.client;
+
+import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.proxy.tls.AllowDenyList;
+import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.tls.KeyConfig;
+import dev.sluice.proxy.tls.SslContextLoader;
+import dev.sluice.proxy.tls.StoreConfig;
+import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.proxy.tls.TlsMaterialException;
+import dev.sluice.proxy.tls.TrustConfig;
+import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
+import java.net.URI;
+import java.nio.file.Path;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
+import java.util.Optional;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/** Configures TLS for the management client and explains handshake failures. */
+public final class ManagementClientTls {
+
+  private ManagementClientTls() {}
+
+  /**
+   * Creates the TLS context, or returns empty if the JVM default applies.
+   *
+   * @param caFile a PEM file with the trusted CA certificates
+   * @param keyFile a PEM file with the client's private key and certificate chain
+   */
+  public static Optional<SSLContext> createContext(Optional<Path> caFile, Optional<Path> keyFile) {
+    if (caFile.isEmpty() && keyFile.isEmpty()) {
+      return Optional.empty();
+    }
+    var trust =
+        caFile
+            .map(ManagementClientTls::pemStore)
+            .<TrustConfig>map(store -> new TrustConfig.Store(store, ClientAuth.NONE))
+            .orElseGet(TrustConfig.Platform::new);
+    var keyConfig =
+        keyFile
+            .map(ManagementClientTls::pemStore)
+            .<KeyConfig>map(store -> new KeyConfig.Store(store, Optional.empty()));
+    try {
+      return Optional.of(
+          SslContextLoader.forJdkClient(
+              new TlsConfig(keyConfig, trust, AllowDenyList.DEFAULT, AllowDenyList.DEFAULT)));
+    } catch (TlsMaterialException e) {
+      throw new CommandFailedException(replaceKeysWithOptions(e.message()), e);
+    }
+  }
+
+  private static StoreConfig pemStore(Path file) {
+    return new StoreConfig(FileReference.read(file), StoreConfig.Type.PEM, Optional.empty());
+  }
+
+  private static String replaceKeysWithOptions(String message) {
+    var rewritten =
+        message
+            .replace("tls.trust.storeFile", "--ca")
+            .replace("tls.key.storeFile", "--client-key")
+            .replace("tls.key", "--client-key");
+    return Character.toUpperCase(rewritten.charAt(0)) + rewritten.substring(1) + ".";
+  }
+
+  /**
+   * Returns the cause and remedy of a TLS failure, or empty for other failures.
+   *
+   * @param customTrust whether the user supplied CA certificates
+   */
+  public static Optional<String> describeFailure(Throwable failure, URI url, boolean customTrust) {
+    if (findCause(failure, SSLException.class) == null
+        && findCause(failure, CertificateException.class) == null) {
+      return Optional.empty();
+    }
+    var diagnosis = diagnose(failure, url, customTrust);
+    return Optional.of(
+        "Expected to speak TLS with the management API at " + url + ", found " + diagnosis + ".");
+  }
+
+  private static String diagnose(Throwable failure, URI url, boolean customTrust) {
+    var message = String.valueOf(failure.getMessage());
+    if (findCause(failure, CertificateExpiredException.class) != null) {
+      return "that its certificate has expired; have management.tls show a newer one";
+    }
+    if (findCause(failure, CertificateNotYetValidException.class) != null) {
+      return "that its certificate is not good yet; compare the clocks of both machines";
+    }
+    if (findCause(failure, CertPathBuilderException.class) != null) {
+      return customTrust
+          ? "a certificate that none in --ca has signed; name the authority that has"
+          : "a certificate of an authority that this machine does not know; name that with --ca"
+              + " FILE";
+    }
+    if (message.contains("certificate_required") || message.contains("bad_certificate")) {
+      return "that it asks for a certificate that it believes; show one with --client-key FILE";
+    }
+    var certificateError = findCause(failure, CertificateException.class);
+    if (certificateError != null) {
+      return "a certificate that is not for '"
+          + url.getHost()
+          + "' ("
+          + certificateError.getMessage()
+          + "); call it by a name that its certificate is for, with --management";
+    }
+    return message.contains("SSL message")
+        ? "one that speaks no TLS; call http:// if you mean to"
+        : "'" + message + "'; see the log of the proxy, and its management.tls";
+  }
+
+  private static <T extends Throwable> @Nullable T findCause(Throwable failure, Class<T> type) {
+    for (@Nullable Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (type.isInstance(cause)) {
+        return type.cast(cause);
+      }
+    }
+    return null;
+  }
+}

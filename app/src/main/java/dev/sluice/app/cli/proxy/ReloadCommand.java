@@ -1,0 +1,122 @@
+package dev.sluice.app.cli.proxy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.sluice.app.cli.client.ManagementClient;
+import dev.sluice.app.cli.client.ManagementClientOptions;
+import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.console.OutputOption;
+import dev.sluice.app.console.Terminal;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Implements {@code sluice reload}. */
+@Command(
+    name = "reload",
+    description = {
+      "Let a running proxy read its configuration file again, and wait for what comes of it.",
+      "With -c the proxy takes that file instead, until it reads its own again: with --dry-run, to"
+          + " see what a file would do before it is put in place. The content is sent; paths in it"
+          + " are relative to the directory of the proxy's own file. This requires --token-file,"
+          + " and the file cannot refer to environment variables.",
+      "Exit status 1: errors were found and nothing was touched, or not every virtual cluster came"
+          + " to what was asked for."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  sluice reload -c next.yaml --dry-run --token-file token",
+      "  sluice reload --dry-run",
+      "  sluice reload"
+    })
+public final class ReloadCommand implements Callable<Integer> {
+
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
+  /** Generous because a reload lasts as long as its longest drain. */
+  private static final Duration TIMEOUT = Duration.ofHours(1);
+
+  private final Terminal terminal;
+  @Mixin private final ManagementClientOptions management = new ManagementClientOptions();
+  @Mixin private final OutputOption output = new OutputOption();
+
+  @Option(names = "--dry-run", description = "Only tell what would be done, and why.")
+  private boolean dryRun;
+
+  @Option(
+      names = {"-c", "--config"},
+      paramLabel = "FILE",
+      description = "Send this configuration, instead of letting the proxy read its own file.")
+  private @Nullable Path file;
+
+  public ReloadCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    JsonNode result;
+    try (var client = management.createClient(terminal)) {
+      result = reload(client);
+    }
+    if (file != null && result instanceof ObjectNode node) {
+      node.put("source", file.toString());
+    }
+    if (output.format() == OutputOption.Format.table) {
+      ReloadTable.format(result).forEach(terminal.out()::println);
+    } else {
+      terminal.out().println(output.serialize(result));
+    }
+    return switch (result.path("outcome").asText()) {
+      case "applied", "unchanged", "planned" -> ExitStatus.SUCCESS;
+      default -> ExitStatus.FAILURE;
+    };
+  }
+
+  private JsonNode reload(ManagementClient client) throws InterruptedException {
+    var path = "/api/v1/reload" + (dryRun ? "?dryRun=true" : "");
+    var result = client.postForOutcome(path, file == null ? "" : readFile(file));
+    return isRunning(result) ? awaitCompletion(client, result.path("number").asLong()) : result;
+  }
+
+  private static boolean isRunning(JsonNode result) {
+    return result.path("outcome").asText().equals("running");
+  }
+
+  private static String readFile(Path file) {
+    try {
+      return Files.readString(file);
+    } catch (IOException e) {
+      throw new CommandFailedException(
+          "Expected a configuration in UTF-8 at " + file + ", found none that can be read.", e);
+    }
+  }
+
+  private static JsonNode awaitCompletion(ManagementClient client, long number)
+      throws InterruptedException {
+    var deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+    while (System.nanoTime() - deadlineNanos < 0) {
+      var result = client.get("/api/v1/reloads/" + number);
+      if (!isRunning(result)) {
+        return result;
+      }
+      Thread.sleep(POLL_INTERVAL);
+    }
+    throw new CommandFailedException(
+        "Expected reload "
+            + number
+            + " to end within "
+            + TIMEOUT
+            + ", found that it runs; see GET /api/v1/reloads/"
+            + number
+            + ".");
+  }
+}

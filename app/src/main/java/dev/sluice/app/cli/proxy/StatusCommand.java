@@ -1,0 +1,115 @@
+package dev.sluice.app.cli.proxy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.app.cli.client.ManagementClient;
+import dev.sluice.app.cli.client.ManagementClientOptions;
+import dev.sluice.app.cli.client.PathEncoder;
+import dev.sluice.app.console.AppendingRenderer;
+import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.console.OutputOption;
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.console.TerminalRenderer;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code sluice status}. */
+@Command(
+    name = "status",
+    description = "Tell what the virtual clusters of a running proxy do, since when and why.",
+    footer = {
+      "",
+      "Examples:",
+      "  sluice status",
+      "  sluice status orders -o json",
+      "  sluice status --watch"
+    })
+public final class StatusCommand implements Callable<Integer> {
+
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+  private final Terminal terminal;
+  @Mixin private final ManagementClientOptions management = new ManagementClientOptions();
+  @Mixin private final OutputOption output = new OutputOption();
+
+  @Parameters(arity = "0..1", paramLabel = "NAME", description = "One virtual cluster only.")
+  private @Nullable String name;
+
+  @Option(names = "--watch", description = "Go on until Ctrl-C, and tell every change.")
+  private boolean watch;
+
+  public StatusCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    JsonNode status;
+    try (var client = management.createClient(terminal)) {
+      if (watch) {
+        watch(client);
+      }
+      status = fetchStatus(client);
+    }
+    if (output.format() == OutputOption.Format.table) {
+      format(status).forEach(terminal.out()::println);
+    } else {
+      terminal.out().println(output.serialize(status));
+    }
+    return ExitStatus.SUCCESS;
+  }
+
+  /** Polls until the process is terminated or the proxy stops responding. */
+  private void watch(ManagementClient client) throws InterruptedException {
+    var renderer =
+        terminal.interactive() ? new TerminalRenderer(terminal) : new AppendingRenderer(terminal);
+    while (true) {
+      renderer.render(format(fetchStatus(client)));
+      Thread.sleep(POLL_INTERVAL);
+    }
+  }
+
+  private JsonNode fetchStatus(ManagementClient client) throws InterruptedException {
+    return client.get(
+        Optional.ofNullable(name)
+            .map(n -> "/api/v1/virtual-clusters/" + PathEncoder.encode(n))
+            .orElse("/api/v1/virtual-clusters"));
+  }
+
+  private List<String> format(JsonNode status) {
+    var clusters = new ArrayList<JsonNode>();
+    if (status.has("virtualClusters")) {
+      status.get("virtualClusters").forEach(clusters::add);
+    } else {
+      clusters.add(status);
+    }
+    var lines =
+        new ArrayList<>(
+            StatusTable.format(clusters, Clock.systemUTC().instant(), terminal.interactive()));
+    if (name != null) {
+      lines.addAll(TlsFormatter.format(status));
+    }
+    if (status.has("configuration")) {
+      lines.add(formatConfigSource(status.get("configuration")));
+    }
+    return lines;
+  }
+
+  private static String formatConfigSource(JsonNode config) {
+    return "Configuration from "
+        + config.path("source").asText()
+        + " since "
+        + config.path("since").asText()
+        + (config.path("complete").asBoolean(true)
+            ? ""
+            : "; not all of it is in force, see GET /api/v1/reloads/last");
+  }
+}

@@ -1,0 +1,140 @@
+package dev.sluice.app.cli.proxy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.app.console.TableFormatter;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Help.Ansi;
+
+/** Formats the status of virtual clusters as a table followed by warnings. */
+final class StatusTable {
+
+  private static final List<String> HEADERS =
+      List.of(
+          "NAME", "STATE", "FOR", "GENERATION", "CONNECTIONS", "IN FLIGHT", "BOOTSTRAP", "REASON");
+  private static final int STATE_COLUMN = 1;
+
+  private static final int MAX_LISTED_PORTS = 6;
+
+  private StatusTable() {}
+
+  /**
+   * Returns the lines to print.
+   *
+   * @param interactive whether to use colors and elapsed times; otherwise timestamps are shown, so
+   *     that a line changes only when its cluster does
+   */
+  static List<String> format(List<JsonNode> clusters, Instant now, boolean interactive) {
+    var rows = new ArrayList<List<String>>();
+    rows.add(
+        interactive ? HEADERS : HEADERS.stream().map(h -> h.equals("FOR") ? "SINCE" : h).toList());
+    clusters.forEach(cluster -> rows.add(row(cluster, now, interactive)));
+    var lines =
+        new ArrayList<>(
+            TableFormatter.format(
+                rows,
+                (column, cell, padded) ->
+                    interactive && column == STATE_COLUMN ? colorize(cell, padded) : padded));
+    clusters.forEach(
+        cluster -> {
+          lines.addAll(blockingConnections(cluster));
+          lines.addAll(retiredPorts(cluster));
+          lines.addAll(unmappedNodeWarnings(cluster));
+          lines.addAll(TlsFormatter.expiryWarnings(cluster, now));
+        });
+    return lines;
+  }
+
+  private static List<String> row(JsonNode cluster, Instant now, boolean interactive) {
+    var since = cluster.path("since").asText();
+    return List.of(
+        cluster.path("name").asText(),
+        cluster.path("state").asText(),
+        interactive ? formatDuration(Duration.between(Instant.parse(since), now)) : since,
+        cluster.path("generation").asText(),
+        cluster.path("connections").asText(),
+        cluster.path("requestsInFlight").asText(),
+        cluster.path("bootstrapAddresses").path(0).asText("-"),
+        reason(cluster));
+  }
+
+  /** Returns the reason for the state, followed by any drain progress. */
+  private static String reason(JsonNode cluster) {
+    var reason = cluster.path("reason").path("message").asText();
+    var drain = cluster.path("drain");
+    return drain.has("connectionsAtFirst")
+        ? reason + " " + DrainFormatter.formatRemaining(drain) + "."
+        : reason;
+  }
+
+  /** Returns one line per connection that delays a slow drain or handover. */
+  private static List<String> blockingConnections(JsonNode cluster) {
+    var name = cluster.path("name").asText();
+    var blockedBy = cluster.path("drain").path("waitsFor");
+    var lines = new ArrayList<String>();
+    for (var connection : blockedBy) {
+      lines.add(name + ": waits for " + connection.path("sentence").asText());
+    }
+    int omitted = cluster.path("drain").path("connectionsLeft").asInt() - lines.size();
+    if (!lines.isEmpty() && omitted > 0) {
+      lines.add(name + ": waits for " + omitted + " more");
+    }
+    return lines;
+  }
+
+  /** Lists the ports that remain open only for clients with stale metadata. */
+  private static List<String> retiredPorts(JsonNode cluster) {
+    var ports = cluster.path("lingeringPorts");
+    if (ports.isEmpty()) {
+      return List.of();
+    }
+    var listed = new ArrayList<String>();
+    var latestDeadline = "";
+    for (var port : ports) {
+      if (listed.size() < MAX_LISTED_PORTS) {
+        listed.add(port.path("port").asText());
+      }
+      var deadline = port.path("until").asText();
+      latestDeadline = deadline.compareTo(latestDeadline) > 0 ? deadline : latestDeadline;
+    }
+    if (ports.size() > listed.size()) {
+      listed.add(ports.size() - listed.size() + " more");
+    }
+    return List.of(
+        "%s: stays at ports that it has left (%s) for clients that still know them, until %s at the latest."
+            .formatted(cluster.path("name").asText(), String.join(", ", listed), latestDeadline));
+  }
+
+  private static List<String> unmappedNodeWarnings(JsonNode cluster) {
+    var warnings = new ArrayList<String>();
+    for (var node : cluster.path("nodesLeftOut")) {
+      warnings.add(
+          "%s: clients wait in vain for what broker %d leads: no nodeIdRanges include it."
+              .formatted(cluster.path("name").asText(), node.asInt()));
+    }
+    return warnings;
+  }
+
+  private static String colorize(String state, String padded) {
+    var style =
+        switch (state) {
+          case "serving" -> "green";
+          case "failed" -> "red";
+          case "draining", "initializing" -> "yellow";
+          default -> "faint";
+        };
+    return Ansi.ON.string("@|" + style + " " + padded + "|@");
+  }
+
+  private static String formatDuration(Duration duration) {
+    var seconds = Math.max(0, duration.toSeconds());
+    if (seconds < 60) {
+      return seconds + "s";
+    }
+    return seconds < 3600
+        ? seconds / 60 + "m" + seconds % 60 + "s"
+        : seconds / 3600 + "h" + seconds / 60 % 60 + "m";
+  }
+}

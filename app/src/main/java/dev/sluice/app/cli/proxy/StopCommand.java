@@ -1,0 +1,51 @@
+package dev.sluice.app.cli.proxy;
+
+import dev.sluice.app.cli.client.ManagementClient;
+import dev.sluice.app.cli.client.ManagementClientOptions;
+import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.console.Terminal;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** Implements {@code sluice stop}. */
+@Command(
+    name = "stop",
+    description = "Shut a running proxy down gracefully, and wait until it is gone.",
+    footer = {"", "Example:", "  sluice stop"})
+public final class StopCommand implements Callable<Integer> {
+
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+  private final Terminal terminal;
+  @Mixin private final ManagementClientOptions management = new ManagementClientOptions();
+
+  public StopCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    try (var client = management.createClient(terminal)) {
+      stop(client);
+    }
+    terminal.out().println("The proxy has stopped.");
+    return ExitStatus.SUCCESS;
+  }
+
+  private static void stop(ManagementClient client) throws InterruptedException {
+    var timeout = Duration.parse(client.post("/api/v1/stop").path("within").asText("PT60S"));
+    var deadlineNanos = System.nanoTime() + timeout.plusSeconds(5).toNanos();
+    while (client.isReachable()) {
+      if (System.nanoTime() - deadlineNanos > 0) {
+        throw new CommandFailedException(
+            "Expected the proxy to be gone within "
+                + timeout
+                + ", found that it still answers; look at its log.");
+      }
+      Thread.sleep(POLL_INTERVAL);
+    }
+  }
+}

@@ -1,0 +1,32 @@
+package dev.sluice.app.cli.roller;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** Parent of the {@code sluice roll} subcommands. */
+@Command(
+    name = "roll",
+    description = {
+      "Restart or reconfigure the servers of a Kafka cluster, safely and in as few batches as its"
+          + " partitions allow."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  sluice roll plan -c roll.yaml",
+      "  sluice roll run -c roll.yaml --reason 'new certificates'",
+      "  sluice roll serve -c roll.yaml",
+      "  sluice roll status -c roll.yaml"
+    })
+public final class RollCommand implements Runnable {
+
+  @Spec private CommandSpec commandSpec = CommandSpec.create();
+
+  @Override
+  public void run() {
+    throw new ParameterException(
+        commandSpec.commandLine(), "Expected one of plan, run, serve and status, found none.");
+  }
+}

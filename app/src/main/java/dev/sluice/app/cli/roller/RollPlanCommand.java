@@ -1,0 +1,72 @@
+package dev.sluice.app.cli.roller;
+
+import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.console.OutputOption;
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.roller.RollRunner;
+import dev.sluice.app.roller.api.RollJson;
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.RollDecision;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** Implements {@code sluice roll plan}. */
+@Command(
+    name = "plan",
+    description = "Tell how every server is, what it needs, and in which batches. Touches nothing.",
+    footer = {
+      "",
+      "Examples:",
+      "  sluice roll plan -c roll.yaml",
+      "  sluice roll plan -c roll.yaml --reason 'new certificates' -o json"
+    })
+public final class RollPlanCommand implements Callable<Integer> {
+
+  private final Terminal terminal;
+  @Mixin private final RollRequestOptions requestOptions;
+  @Mixin private final OutputOption output = new OutputOption();
+
+  public RollPlanCommand(Terminal terminal, Function<String, Optional<String>> environment) {
+    this.terminal = terminal;
+    this.requestOptions = new RollRequestOptions(environment);
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    var options =
+        new RollRunner.RollOptions(
+            requestOptions.reason(),
+            requestOptions.nodeIds(),
+            requestOptions.maxParallel(),
+            Optional.empty(),
+            false);
+    try (var runner = RollRunner.open(requestOptions.loadConfig(terminal))) {
+      return printPlan(runner, options, output, terminal);
+    } catch (IOException e) {
+      throw new CommandFailedException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  /** Prints the plan and returns the exit status. */
+  static int printPlan(
+      RollRunner runner, RollRunner.RollOptions options, OutputOption output, Terminal terminal)
+      throws IOException, InterruptedException {
+    var plan = runner.plan(options);
+    if (output.format() == OutputOption.Format.table) {
+      terminal.out().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
+      RollTable.format(plan).forEach(terminal.out()::println);
+    } else {
+      terminal.out().println(output.serialize(RollJson.of(plan)));
+    }
+    return plan.nextDecision() instanceof RollDecision.Halt(_, _, var reason)
+            && (reason instanceof HaltReason.MissingAcls
+                || reason instanceof HaltReason.ConfigRejected)
+        ? ExitStatus.HALTED_FOR_SAFETY
+        : ExitStatus.SUCCESS;
+  }
+}

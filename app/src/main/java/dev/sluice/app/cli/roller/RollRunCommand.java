@@ -1,0 +1,211 @@
+package dev.sluice.app.cli.roller;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.console.OutputOption;
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.console.TokenFileOption;
+import dev.sluice.app.roller.CompositeRollListener;
+import dev.sluice.app.roller.RollRunner;
+import dev.sluice.app.roller.api.MetricsFileWriter;
+import dev.sluice.app.roller.api.RollJson;
+import dev.sluice.app.roller.api.RollMetrics;
+import dev.sluice.app.roller.api.RollStatusServer;
+import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollLoop;
+import dev.sluice.roller.RollOutcome;
+import dev.sluice.roller.RollRequest;
+import dev.sluice.roller.RollStatusTracker;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** Implements {@code sluice roll run}. */
+@Command(
+    name = "run",
+    description = {
+      "Roll until every server is as desired, or it is not safe to go on.",
+      "Ended in the middle, however that happened, the same command goes on where it was and"
+          + " restarts nothing twice. The first SIGINT or SIGTERM stops after the batch under way.",
+      "Exit status 0: nothing is left to do; 1: failed, or stopped before; 3: halted for safety."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  sluice roll run -c roll.yaml",
+      "  sluice roll run -c roll.yaml --reason 'new certificates' --max-parallel 4",
+      "  sluice roll run -c roll.yaml --until 06:00 --serve 9191",
+      "  sluice roll run -c roll.yaml --metrics-file /var/lib/node-exporter/roll.prom"
+    })
+public final class RollRunCommand implements Callable<Integer> {
+
+  private final Terminal terminal;
+  @Mixin private final RollRequestOptions requestOptions;
+  @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
+  @Mixin private final OutputOption output = new OutputOption();
+  @Spec private CommandSpec commandSpec = CommandSpec.create();
+
+  @Option(names = "--dry-run", description = "Only tell what would be done, as 'roll plan' does.")
+  private boolean dryRun;
+
+  @Option(
+      names = "--until",
+      paramLabel = "HH:MM",
+      description = "No batch begins after this time of day, in the zone of this machine.")
+  private @Nullable String until;
+
+  @Option(names = "--anew", description = "Forget a roll that did not come to its end.")
+  private boolean noResume;
+
+  @Option(
+      names = "--serve",
+      paramLabel = "PORT",
+      description =
+          "Show it at / and answer GET /api/v1/rolls/current and /metrics on this port of 127.0.0.1 meanwhile; 0"
+              + " takes a free one.")
+  private @Nullable Integer managementPort;
+
+  @Option(
+      names = "--metrics-file",
+      paramLabel = "FILE",
+      description =
+          "Keep the metrics in this file, too, for a collector that reads files: it still tells how"
+              + " the roll ended when there is nobody to ask.")
+  private @Nullable Path metricsFile;
+
+  public RollRunCommand(Terminal terminal, Function<String, Optional<String>> environment) {
+    this.terminal = terminal;
+    this.requestOptions = new RollRequestOptions(environment);
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    var options =
+        new RollRunner.RollOptions(
+            requestOptions.reason(),
+            requestOptions.nodeIds(),
+            requestOptions.maxParallel(),
+            Optional.ofNullable(until).map(this::nextOccurrence),
+            noResume);
+    try (var runner = RollRunner.open(requestOptions.loadConfig(terminal))) {
+      return dryRun
+          ? RollPlanCommand.printPlan(runner, options, output, terminal)
+          : run(runner, options);
+    } catch (IOException | UncheckedIOException e) {
+      throw new CommandFailedException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private int run(RollRunner runner, RollRunner.RollOptions options)
+      throws IOException, InterruptedException {
+    var tracker = new RollStatusTracker();
+    var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    var listeners = new ArrayList<RollListener>(List.of(tracker, new RollMetrics(registry)));
+    if (metricsFile != null) {
+      listeners.add(new MetricsFileWriter(metricsFile, registry::scrape));
+    }
+    listeners.add(new RollProgressPrinter(terminal));
+    terminal.err().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
+    var server = maybeStartServer(tracker, registry);
+    server.ifPresent(listeners::add);
+    try {
+      return printOutcome(
+          runner.run(options, new CompositeRollListener(listeners), this::onRollStarted), tracker);
+    } finally {
+      server.ifPresent(RollStatusServer::close);
+    }
+  }
+
+  private Optional<RollStatusServer> maybeStartServer(
+      RollStatusTracker tracker, PrometheusMeterRegistry registry) {
+    if (managementPort == null) {
+      return Optional.empty();
+    }
+    var server =
+        RollStatusServer.start(
+            managementPort, tokenFile.validatedFile(), tracker, registry::scrape);
+    terminal
+        .err()
+        .println(
+            "http://127.0.0.1:%1$d shows what it does, http://127.0.0.1:%1$d/api/v1/rolls/current tells it"
+                .formatted(server.port()));
+    return Optional.of(server);
+  }
+
+  private void onRollStarted(RollRequest request, boolean resumed, RollLoop loop) {
+    RollRunner.installSignalHandlers(loop);
+    if (resumed) {
+      terminal
+          .err()
+          .println(
+              "Going on with the roll asked for at "
+                  + request.requestedAt()
+                  + "; --anew begins another.");
+    }
+  }
+
+  private int printOutcome(RollOutcome outcome, RollStatusTracker tracker) {
+    var current = tracker.status();
+    if (output.format() == OutputOption.Format.table) {
+      current.ifPresent(
+          status -> {
+            RollTable.format(status.decision().nodes()).forEach(terminal.out()::println);
+            RollTable.formatConfigChanges(status.decision().nodes())
+                .forEach(terminal.out()::println);
+            RollTable.format(status.report()).forEach(terminal.out()::println);
+          });
+      terminal.out().println(outcome.message());
+      if (outcome instanceof RollOutcome.Halted(_, var logTail)) {
+        logTail.forEach(
+            (id, lines) -> {
+              terminal.out().println("the last that server " + id + " said:");
+              lines.forEach(line -> terminal.out().println("  " + line));
+            });
+      }
+    } else {
+      terminal
+          .out()
+          .println(
+              output.serialize(
+                  current.map(RollJson::of).orElseGet(JsonNodeFactory.instance::objectNode)));
+    }
+    return switch (outcome) {
+      case RollOutcome.Finished _ -> ExitStatus.SUCCESS;
+      case RollOutcome.Halted _ -> ExitStatus.HALTED_FOR_SAFETY;
+      case RollOutcome.Stopped _ -> ExitStatus.FAILURE;
+    };
+  }
+
+  private Instant nextOccurrence(String text) {
+    try {
+      var now = ZonedDateTime.now(ZoneId.systemDefault());
+      var today = now.with(LocalTime.parse(text));
+      return (today.isAfter(now) ? today : today.plusDays(1)).toInstant();
+    } catch (DateTimeParseException e) {
+      throw new ParameterException(
+          commandSpec.commandLine(),
+          "Expected a time of day such as 06:00 with --until, found '" + text + "'.",
+          e);
+    }
+  }
+}

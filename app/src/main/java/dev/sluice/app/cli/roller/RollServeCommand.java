@@ -1,0 +1,113 @@
+package dev.sluice.app.cli.roller;
+
+import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.console.TokenFileOption;
+import dev.sluice.app.roller.CompositeRollListener;
+import dev.sluice.app.roller.RetryingConnector;
+import dev.sluice.app.roller.RollController;
+import dev.sluice.app.roller.api.ControllerHealth;
+import dev.sluice.app.roller.api.RollMetrics;
+import dev.sluice.app.roller.api.RollStatusServer;
+import dev.sluice.roller.RollStatusTracker;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Implements {@code sluice roll serve}. */
+@Command(
+    name = "serve",
+    description = {
+      "Roll pods whenever there is need, until SIGINT or SIGTERM, which stop after the batch under"
+          + " way.",
+      "Run several of them: the one that holds the lease of the Kafka cluster acts, the others wait"
+          + " for it. After a halt nothing is restarted until what stopped the roll is over, or"
+          + " something else is wanted.",
+      "A Kafka cluster or an API server that does not answer yet is waited for: /livez is well,"
+          + " /readyz is not and says why."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  sluice roll serve -c roll.yaml",
+      "  sluice roll serve -c roll.yaml --host 0.0.0.0 --port 9191"
+    })
+public final class RollServeCommand implements Callable<Integer> {
+
+  private static final int DEFAULT_POLL_INTERVAL_SECONDS = 30;
+
+  private final Terminal terminal;
+  @Mixin private final RollConfigOptions configOptions;
+  @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
+
+  @Option(
+      names = "--host",
+      paramLabel = "ADDRESS",
+      defaultValue = "127.0.0.1",
+      description =
+          "The address for the dashboard, probes, metrics and API; 0.0.0.0 in a pod. Without"
+              + " --token-file, anyone who can connect may read them. Default: ${DEFAULT-VALUE}.")
+  private String bindAddress = "";
+
+  @Option(
+      names = "--port",
+      paramLabel = "PORT",
+      defaultValue = "9191",
+      description = "0 takes a free one. Default: ${DEFAULT-VALUE}.")
+  private int port;
+
+  @Option(
+      names = "--every",
+      paramLabel = "SECONDS",
+      description = "Between looks when nothing is to be done. Default: 30.")
+  private int pollIntervalSeconds = DEFAULT_POLL_INTERVAL_SECONDS;
+
+  public RollServeCommand(Terminal terminal, Function<String, Optional<String>> environment) {
+    this.terminal = terminal;
+    this.configOptions = new RollConfigOptions(environment);
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    var config = configOptions.loadConfig(terminal);
+    var health = new ControllerHealth(Clock.systemUTC());
+    var tracker = new RollStatusTracker();
+    var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    var server =
+        RollStatusServer.start(
+            bindAddress, port, tokenFile.validatedFile(), tracker, registry::scrape, health);
+    var listeners =
+        new CompositeRollListener(
+            List.of(
+                health,
+                tracker,
+                new RollMetrics(registry),
+                new RollProgressPrinter(terminal),
+                server));
+    terminal
+        .err()
+        .println("http://%s:%d/readyz tells how it is".formatted(bindAddress, server.port()));
+    var connector = new RetryingConnector(config, health, terminal.err()::println);
+    try (server;
+        var runner = connector.connect()) {
+      terminal.err().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
+      var pollInterval = Duration.ofSeconds(Math.max(1, pollIntervalSeconds));
+      var controller = new RollController(runner, listeners, health, pollInterval);
+      controller.installSignalHandlers();
+      controller.run();
+      return ExitStatus.SUCCESS;
+    } catch (IOException e) {
+      throw new CommandFailedException(String.valueOf(e.getMessage()), e);
+    }
+  }
+}

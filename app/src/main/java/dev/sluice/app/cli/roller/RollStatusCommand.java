@@ -1,0 +1,193 @@
+package dev.sluice.app.cli.roller;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.sluice.app.cli.client.ManagementClient;
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.console.AppendingRenderer;
+import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.console.OutputOption;
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.console.TerminalRenderer;
+import dev.sluice.app.console.TokenFileOption;
+import dev.sluice.app.roller.RollRunner;
+import dev.sluice.app.roller.config.RollConfigLoader;
+import dev.sluice.app.roller.config.RollConfigLoader.Result.Accepted;
+import dev.sluice.app.roller.config.RollConfigLoader.Result.Rejected;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Implements {@code sluice roll status}. */
+@Command(
+    name = "status",
+    description = {
+      "Tell what a roll does, by asking it where it serves, or what the journal of the last one"
+          + " says."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  sluice roll status -c roll.yaml",
+      "  sluice roll status --management http://127.0.0.1:9191 --watch"
+    })
+public final class RollStatusCommand implements Callable<Integer> {
+
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+  private final Terminal terminal;
+  private final Function<String, Optional<String>> environment;
+  @Mixin private final OutputOption output = new OutputOption();
+  @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
+
+  @ArgGroup(multiplicity = "1")
+  private Source source = new Source();
+
+  @Option(names = "--watch", description = "Go on until Ctrl-C, and tell every change.")
+  private boolean watch;
+
+  /** Selects either a running roll or the journal as the source of the status. */
+  static final class Source {
+    @Option(
+        names = "--management",
+        paramLabel = "URL",
+        description = "Where a roll serves what it does: see 'roll run --serve'.")
+    private java.net.@Nullable URI url;
+
+    @Option(
+        names = {"-c", "--config"},
+        paramLabel = "FILE",
+        description = "The configuration of the roll, whose journal is read.")
+    private @Nullable Path file;
+  }
+
+  public RollStatusCommand(Terminal terminal, Function<String, Optional<String>> environment) {
+    this.terminal = terminal;
+    this.environment = environment;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    var token = Optional.ofNullable(source.url).flatMap(url -> tokenFile.tokenFor(url, terminal));
+    if (watch) {
+      var renderer =
+          terminal.interactive() ? new TerminalRenderer(terminal) : new AppendingRenderer(terminal);
+      while (true) {
+        renderer.render(format(fetchStatus(token)));
+        Thread.sleep(POLL_INTERVAL);
+      }
+    }
+    var status = fetchStatus(token);
+    if (output.format() == OutputOption.Format.table) {
+      format(status).forEach(terminal.out()::println);
+    } else {
+      terminal.out().println(output.serialize(status));
+    }
+    return ExitStatus.SUCCESS;
+  }
+
+  private JsonNode fetchStatus(Optional<String> token) throws InterruptedException {
+    if (source.url != null) {
+      try (var client = new ManagementClient(source.url, token)) {
+        return client.get("/api/v1/rolls/current");
+      }
+    }
+    return readLastRoll(Optional.ofNullable(source.file).orElseThrow());
+  }
+
+  /** Returns the journal entries of the most recent roll. */
+  private ObjectNode readLastRoll(Path file) throws InterruptedException {
+    var result = new RollConfigLoader(ConfigSchema.loadRoll(), environment).load(file);
+    result.issues().forEach(issue -> terminal.err().println(issue.format(file.toString())));
+    var config =
+        switch (result) {
+          case Accepted(var accepted, _) -> accepted;
+          case Rejected(_) ->
+              throw new CommandFailedException(
+                  "Expected a valid configuration, found the errors above; mend them in "
+                      + file
+                      + ".");
+        };
+    var entries = new ArrayList<JsonNode>();
+    try (var runner = RollRunner.open(config)) {
+      runner.readJournal(
+          entry -> {
+            if (entry.path("kind").asText().equals("asked")) {
+              entries.clear();
+            }
+            entries.add(withoutField(entry, "remembered"));
+          });
+    } catch (IOException e) {
+      throw new CommandFailedException(String.valueOf(e.getMessage()), e);
+    }
+    var node = JsonNodeFactory.instance.objectNode();
+    entries.forEach(node.putArray("journal")::add);
+    return node;
+  }
+
+  private static JsonNode withoutField(JsonNode entry, String key) {
+    ObjectNode copy = new ObjectMapper().createObjectNode();
+    entry.properties().stream()
+        .filter(field -> !field.getKey().equals(key))
+        .forEach(field -> copy.set(field.getKey(), field.getValue()));
+    return copy;
+  }
+
+  private static List<String> format(JsonNode status) {
+    var lines = new ArrayList<String>();
+    if (!status.has("journal")) {
+      lines.add(status.path("state").asText() + ": " + status.path("plan").asText());
+      status
+          .path("servers")
+          .forEach(
+              node ->
+                  lines.add(
+                      RollTable.truncateTimestamps(
+                          "server "
+                              + node.path("server").asText()
+                              + " is "
+                              + node.path("why").asText()
+                              + "; "
+                              + node.path("need").asText())));
+      return lines;
+    }
+    if (status.path("journal").isEmpty()) {
+      lines.add("no roll of this cluster is in the journal");
+    }
+    for (var entry : status.path("journal")) {
+      lines.add(RollTable.truncateTimestamps(entry.path("at").asText() + " " + formatEntry(entry)));
+    }
+    return lines;
+  }
+
+  private static String formatEntry(JsonNode entry) {
+    return switch (entry.path("kind").asText()) {
+      case "asked" -> "asked for: " + entry.path("reason").asText("to be as desired");
+      case "acts" -> {
+        var targets = new ArrayList<String>();
+        entry
+            .path("targets")
+            .properties()
+            .forEach(
+                field ->
+                    targets.add("server " + field.getKey() + ": " + field.getValue().asText()));
+        yield String.join("; ", targets);
+      }
+      case "ended" -> entry.path("how").asText() + ": " + entry.path("sentence").asText();
+      default -> entry.path("kind").asText();
+    };
+  }
+}

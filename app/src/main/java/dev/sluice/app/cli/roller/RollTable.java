@@ -1,0 +1,152 @@
+package dev.sluice.app.cli.roller;
+
+import dev.sluice.app.console.TableFormatter;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.RollPlan;
+import dev.sluice.roller.RollReport;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Formats node states, roll plans and roll reports as tables. */
+public final class RollTable {
+
+  private static final Pattern FRACTIONAL_SECONDS =
+      Pattern.compile("(T\\d\\d:\\d\\d:\\d\\d)\\.\\d+Z");
+
+  private RollTable() {}
+
+  /** Removes fractional seconds from all timestamps in the line. */
+  static String truncateTimestamps(String line) {
+    return FRACTIONAL_SECONDS.matcher(line).replaceAll("$1Z");
+  }
+
+  static List<String> format(List<NodeAssessment> nodes) {
+    var rows = new ArrayList<List<String>>();
+    rows.add(List.of("SERVER", "ROLES", "CONDITION", "NEED"));
+    for (var node : nodes) {
+      rows.add(
+          List.of(
+              Integer.toString(node.nodeId()),
+              node.roles().stream()
+                  .map(role -> role.name().toLowerCase(Locale.ROOT))
+                  .collect(Collectors.joining(",")),
+              truncateTimestamps(node.state().message()),
+              truncateTimestamps(node.requiredAction().message())));
+    }
+    return TableFormatter.format(rows);
+  }
+
+  /** Formats the config changes and drift of all nodes; empty if there are none. */
+  static List<String> formatConfigChanges(List<NodeAssessment> nodes) {
+    var rows = new ArrayList<List<String>>();
+    for (var node : nodes) {
+      for (var change : node.configChanges()) {
+        rows.add(
+            List.of(
+                Integer.toString(node.nodeId()),
+                change.key()
+                    + (change.desiredKey().equals(change.key())
+                        ? ""
+                        : " (from " + change.desiredKey() + ")"),
+                change.scope().name().toLowerCase(Locale.ROOT),
+                Objects.toString(change.current(), "-"),
+                Objects.toString(change.desired(), "-"),
+                Objects.toString(change.resulting(), "-"),
+                change.action().name().toLowerCase(Locale.ROOT)
+                    + (change.destructive() ? " (destructive)" : "")));
+      }
+    }
+    if (rows.isEmpty()) {
+      return List.of();
+    }
+    rows.addFirst(List.of("NODE", "CONFIG", "SCOPE", "CURRENT", "DESIRED", "RESULTING", "ACTION"));
+    var lines = new ArrayList<>(TableFormatter.format(rows));
+    lines.addFirst("");
+    return lines;
+  }
+
+  static List<String> format(RollPlan plan) {
+    var lines = new ArrayList<>(format(plan.nextDecision().nodes()));
+    lines.addAll(formatConfigChanges(plan.nextDecision().nodes()));
+    lines.add("");
+    lines.add(truncateTimestamps("now: " + plan.nextDecision().message()));
+    if (!plan.steps().isEmpty()) {
+      lines.add("");
+    }
+    int number = 1;
+    for (var step : plan.steps()) {
+      lines.add(
+          "%3d. %s: %s (about %s)"
+              .formatted(
+                  number++,
+                  step.stage().description(),
+                  step.targets().keySet().stream()
+                      .map(id -> "server " + id)
+                      .collect(Collectors.joining(", ")),
+                  formatDuration(step.estimatedDuration())));
+      step.conflicts().forEach(constraint -> lines.add("     " + constraint.message()));
+    }
+    plan.blocked().forEach(blocked -> lines.add("  blocked: " + blocked.message()));
+    if (!plan.steps().isEmpty()) {
+      lines.add(
+          "%d steps, about %s"
+              .formatted(plan.steps().size(), formatDuration(plan.estimatedDuration())));
+    }
+    return lines;
+  }
+
+  public static List<String> format(RollReport report) {
+    var lines = new ArrayList<String>();
+    var rows = new ArrayList<List<String>>();
+    rows.add(List.of("BATCH", "AT", "SERVER", "TOOK", "WHAT"));
+    int number = 1;
+    for (var batch : report.batches()) {
+      for (var action : batch.actions()) {
+        rows.add(
+            List.of(
+                Integer.toString(number),
+                truncateTimestamps(batch.startedAt().toString()),
+                Integer.toString(action.nodeId()),
+                action.duration().map(RollTable::formatDuration).orElse("-"),
+                truncateTimestamps(
+                    action.description()
+                        + action.failure().map(reason -> " (failed: " + reason + ")").orElse(""))));
+      }
+      number++;
+    }
+    if (!report.batches().isEmpty()) {
+      lines.addAll(TableFormatter.format(rows));
+    }
+    report
+        .waitTimes()
+        .forEach(
+            (reason, duration) ->
+                lines.add("waited " + formatDuration(duration) + " for " + reason));
+    lines.add(
+        report.underMinIsr().isEmpty()
+            ? "no partition that could help it was seen below its minimum"
+            : "seen below their minimum: " + String.join(", ", report.underMinIsr()));
+    lines.add(
+        "%d batches in %s; the longest look took %s"
+            .formatted(
+                report.batches().size(),
+                formatDuration(report.duration()),
+                formatDuration(report.maxObservationTime())));
+    return lines;
+  }
+
+  static String formatDuration(Duration duration) {
+    var seconds = duration.toSeconds();
+    if (seconds < 60) {
+      return seconds + "s";
+    }
+    return seconds < 3600
+        ? seconds / 60 + "m" + seconds % 60 + "s"
+        : seconds / 3600 + "h" + seconds / 60 % 60 + "m";
+  }
+}

@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.app.cli.roller;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,46 @@
+package dev.sluice.app.config;
+
+import dev.sluice.app.config.ConfigIssue.Severity;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** The content of a configuration file, or the reason it could not be read. */
+public sealed interface FileReadResult {
+
+  /**
+   * The content of a readable file.
+   *
+   * @param directory the base for relative paths in the file
+   */
+  record Text(String text, Path directory) implements FileReadResult {}
+
+  record Unreadable(ConfigIssue issue) implements FileReadResult {}
+
+  static FileReadResult read(Path file, int maxBytes) {
+    try {
+      if (Files.size(file) > maxBytes) {
+        return unreadable("expected at most " + maxBytes + " bytes, found " + Files.size(file));
+      }
+      var bytes = ByteBuffer.wrap(Files.readAllBytes(file));
+      var text = StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();
+      return new Text(text, Optional.ofNullable(file.toAbsolutePath().getParent()).orElse(file));
+    } catch (CharacterCodingException _) {
+      return unreadable("expected UTF-8, found other bytes");
+    } catch (IOException _) {
+      var actual =
+          Files.isDirectory(file)
+              ? "a directory"
+              : Files.exists(file) ? "one that cannot be read" : "none";
+      return unreadable("expected a file, found " + actual);
+    }
+  }
+
+  private static FileReadResult unreadable(String message) {
+    return new Unreadable(new ConfigIssue(Severity.ERROR, "", 1, 1, message));
+  }
+}

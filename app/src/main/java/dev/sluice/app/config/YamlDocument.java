@@ -1,0 +1,224 @@
+package dev.sluice.app.config;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.sluice.app.config.ConfigIssues.Position;
+import java.io.StringReader;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.yaml.snakeyaml.LoaderOptions;
+import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.constructor.SafeConstructor;
+import org.yaml.snakeyaml.error.Mark;
+import org.yaml.snakeyaml.error.MarkedYAMLException;
+import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
+import org.yaml.snakeyaml.nodes.Tag;
+
+/**
+ * A YAML document as a JSON tree, with the source position of each value.
+ *
+ * <p>Scalars are typed as in YAML 1.2, so {@code yes} is a string. So is a number with a leading
+ * zero.
+ */
+public final class YamlDocument {
+
+  /** Maximum nesting depth, far above what the schemas need. */
+  static final int MAX_DEPTH = 50;
+
+  /** Maximum number of values after alias expansion. */
+  static final int MAX_VALUES = 100_000;
+
+  private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
+  private static final Pattern INTEGER = Pattern.compile("[-+]?(0|[1-9][0-9]{0,30})");
+  private static final Pattern DECIMAL =
+      Pattern.compile("[-+]?(0|[1-9][0-9]{0,30})?\\.[0-9]{1,30}([eE][-+]?[0-9]{1,2})?");
+  private static final Set<Tag> SCALAR_TAGS =
+      Set.of(Tag.STR, Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.NULL, Tag.TIMESTAMP);
+
+  private final Function<String, Optional<String>> environment;
+  private final boolean variablesAllowed;
+  private final Map<String, Position> positions = new HashMap<>();
+  private final Map<String, Position> keyPositions = new HashMap<>();
+  private final Map<String, String> unexpandedValues = new HashMap<>();
+
+  /** The typed values of quoted scalars that consist of a single placeholder, by path. */
+  private final Map<String, JsonNode> unquotedValues = new HashMap<>();
+
+  private final ConfigIssues issues = new ConfigIssues(positions);
+  private final JsonNode root;
+  private int valueCount;
+
+  private YamlDocument(
+      String text, Function<String, Optional<String>> environment, boolean variablesAllowed) {
+    this.environment = environment;
+    this.variablesAllowed = variablesAllowed;
+    this.root = parse(text);
+  }
+
+  /** Parses a document. Errors are collected in {@link #issues()} instead of thrown. */
+  public static YamlDocument parse(String text, Function<String, Optional<String>> environment) {
+    return new YamlDocument(text, environment, true);
+  }
+
+  /** Reads a document in which any reference to an environment variable is an error. */
+  public static YamlDocument parseWithoutEnvironment(String text) {
+    return new YamlDocument(text, _ -> Optional.empty(), false);
+  }
+
+  public JsonNode root() {
+    return root;
+  }
+
+  public ConfigIssues issues() {
+    return issues;
+  }
+
+  Position keyPosition(String path) {
+    return keyPositions.getOrDefault(path, Position.START);
+  }
+
+  /** Formats a value for a message, hiding passwords and leaving placeholders unexpanded. */
+  String displayValue(String path, JsonNode value) {
+    if (ConfigPaths.isSecret(path)) {
+      return "what is not shown";
+    }
+    return Optional.ofNullable(unexpandedValues.get(path))
+        .orElseGet(() -> ConfigValueFormatter.format(value));
+  }
+
+  private JsonNode parse(String text) {
+    var options = new LoaderOptions();
+    options.setNestingDepthLimit(MAX_DEPTH);
+    try {
+      var node = new Yaml(new SafeConstructor(options)).compose(new StringReader(text));
+      return node == null ? NODES.nullNode() : convert("", node, 0);
+    } catch (MarkedYAMLException e) {
+      var mark = e.getProblemMark() == null ? e.getContextMark() : e.getProblemMark();
+      issues.error("", position(mark), "expected YAML, found: " + describe(e));
+    } catch (YAMLException e) {
+      issues.error("", "expected YAML, found: " + e.getMessage());
+    }
+    return NODES.missingNode();
+  }
+
+  private static String describe(MarkedYAMLException e) {
+    return e.getContext() == null ? e.getProblem() : e.getProblem() + " " + e.getContext();
+  }
+
+  private JsonNode convert(String path, Node node, int depth) {
+    positions.put(path, position(node.getStartMark()));
+    if (++valueCount > MAX_VALUES || depth > MAX_DEPTH) {
+      throw new YAMLException(
+          "more than "
+              + MAX_VALUES
+              + " values or "
+              + MAX_DEPTH
+              + " levels (an alias that contains itself?)");
+    }
+    return switch (node) {
+      case MappingNode mapping -> convertMapping(path, mapping, depth);
+      case SequenceNode sequence -> convertSequence(path, sequence, depth);
+      case ScalarNode scalar -> convertScalar(path, scalar);
+      default -> throw new YAMLException("a node of kind " + node.getNodeId());
+    };
+  }
+
+  private JsonNode convertMapping(String path, MappingNode mapping, int depth) {
+    var object = NODES.objectNode();
+    var seenKeys = new HashSet<String>();
+    for (var tuple : mapping.getValue()) {
+      var keyPosition = position(tuple.getKeyNode().getStartMark());
+      if (!(tuple.getKeyNode() instanceof ScalarNode keyNode)) {
+        issues.error(path, keyPosition, "expected a key that is a text, found a list or mapping");
+        continue;
+      }
+      var key = keyNode.getValue();
+      var child = ConfigPaths.child(path, key);
+      if (!seenKeys.add(key)) {
+        var first = keyPositions.getOrDefault(child, Position.START);
+        issues.error(
+            child,
+            keyPosition,
+            "expected each key once, found it again; it first stands in line " + first.line());
+        continue;
+      }
+      keyPositions.put(child, keyPosition);
+      object.set(key, convert(child, tuple.getValueNode(), depth + 1));
+    }
+    return object;
+  }
+
+  private JsonNode convertSequence(String path, SequenceNode sequence, int depth) {
+    var array = NODES.arrayNode();
+    for (var item : sequence.getValue()) {
+      array.add(convert(ConfigPaths.child(path, array.size()), item, depth + 1));
+    }
+    return array;
+  }
+
+  private JsonNode convertScalar(String path, ScalarNode scalar) {
+    if (!SCALAR_TAGS.contains(scalar.getTag())) {
+      issues.error(path, "expected a value without a tag, found " + scalar.getTag().getValue());
+    }
+    var substitution = EnvSubstitution.expand(scalar.getValue(), environment);
+    if (substitution.replaced() && !variablesAllowed) {
+      issues.error(
+          path,
+          "a posted configuration cannot refer to environment variables; use a literal value or reload the proxy's own file");
+      return NODES.textNode(scalar.getValue());
+    }
+    substitution.placeholders().forEach(issues::redact);
+    for (var name : substitution.missingVariables()) {
+      issues.error(
+          path,
+          "expected the environment variable "
+              + name
+              + " to be set, found that it is not; set it before starting");
+    }
+    if (substitution.replaced()) {
+      unexpandedValues.put(path, "'" + scalar.getValue() + "'");
+    }
+    if (!scalar.isPlain() && EnvSubstitution.isVariable(scalar.getValue())) {
+      unquotedValues.put(path, parsePlainScalar(substitution.text()));
+    }
+    return scalar.isPlain()
+        ? parsePlainScalar(substitution.text())
+        : NODES.textNode(substitution.text());
+  }
+
+  /**
+   * Returns the non-string value that a quoted placeholder would have without quotes. YAML requires
+   * the quotes inside a flow mapping, even where a number is expected.
+   */
+  Optional<JsonNode> unquotedValue(String path) {
+    return Optional.ofNullable(unquotedValues.get(path)).filter(value -> !value.isTextual());
+  }
+
+  private static JsonNode parsePlainScalar(String text) {
+    return switch (text) {
+      case "", "~", "null", "Null", "NULL" -> NODES.nullNode();
+      case "true", "True", "TRUE" -> NODES.booleanNode(true);
+      case "false", "False", "FALSE" -> NODES.booleanNode(false);
+      case String number when INTEGER.matcher(number).matches() ->
+          NODES.numberNode(new BigInteger(number));
+      case String number when DECIMAL.matcher(number).matches() ->
+          NODES.numberNode(new BigDecimal(number));
+      default -> NODES.textNode(text);
+    };
+  }
+
+  private static Position position(Mark mark) {
+    return new Position(mark.getLine() + 1, mark.getColumn() + 1);
+  }
+}

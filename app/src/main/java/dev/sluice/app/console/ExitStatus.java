@@ -1,0 +1,12 @@
+package dev.sluice.app.console;
+
+/** Exit statuses of the {@code sluice} command. */
+public final class ExitStatus {
+
+  public static final int SUCCESS = 0;
+  public static final int FAILURE = 1;
+  public static final int USAGE_ERROR = 2;
+  public static final int HALTED_FOR_SAFETY = 3;
+
+  private ExitStatus() {}
+}

@@ -1,0 +1,47 @@
+package dev.sluice.app.console;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.UncheckedIOException;
+import org.yaml.snakeyaml.DumperOptions;
+import org.yaml.snakeyaml.DumperOptions.FlowStyle;
+import org.yaml.snakeyaml.Yaml;
+import picocli.CommandLine.Option;
+
+/** The {@code --output} option. */
+public final class OutputOption {
+
+  /** The output formats. The constant names are the option's values. */
+  public enum Format {
+    table,
+    json,
+    yaml
+  }
+
+  @Option(
+      names = {"-o", "--output"},
+      paramLabel = "FORM",
+      defaultValue = "table",
+      description = "table, json or yaml (default: ${DEFAULT-VALUE}).")
+  private Format format = Format.table;
+
+  public Format format() {
+    return format;
+  }
+
+  /** Serializes the value as JSON or YAML. */
+  public String serialize(JsonNode value) {
+    var mapper = new ObjectMapper();
+    try {
+      if (format == Format.json) {
+        return mapper.writerWithDefaultPrettyPrinter().writeValueAsString(value);
+      }
+      var options = new DumperOptions();
+      options.setDefaultFlowStyle(FlowStyle.BLOCK);
+      return new Yaml(options).dump(mapper.convertValue(value, Object.class)).stripTrailing();
+    } catch (JsonProcessingException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

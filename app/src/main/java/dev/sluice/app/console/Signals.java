@@ -1,0 +1,77 @@
+package dev.sluice.app.console;
+
+import java.lang.invoke.MethodHandleProxies;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Installs handlers for SIGINT, SIGTERM and SIGHUP.
+ *
+ * <p>Uses {@code sun.misc.Signal} reflectively to avoid a compiler warning. A shutdown hook would
+ * neither see a second signal nor preserve the exit status.
+ */
+public final class Signals {
+
+  private static final int SIGNAL_EXIT_BASE = 128;
+  private static final String HANG_UP = "HUP";
+  private static final Map<String, Integer> SIGNAL_NUMBERS =
+      Map.of(HANG_UP, 1, "INT", 2, "TERM", 15);
+  private static final Logger LOG = LoggerFactory.getLogger(Signals.class);
+
+  private Signals() {}
+
+  /**
+   * Runs the callback on the first signal and halts the JVM on the second.
+   *
+   * @param callback receives the signal's name, on a separate thread
+   */
+  public static void onTermination(Consumer<String> callback) {
+    var terminating = new AtomicBoolean();
+    SIGNAL_NUMBERS.forEach(
+        (name, number) ->
+            tryRegister(name, () -> handleTermination(name, number, terminating, callback)));
+  }
+
+  /** Runs the callback on every SIGHUP instead of terminating. */
+  public static void onHangUp(Runnable callback) {
+    tryRegister(HANG_UP, callback);
+  }
+
+  private static void tryRegister(String name, Runnable callback) {
+    try {
+      register(name, callback);
+    } catch (ReflectiveOperationException | IllegalArgumentException e) {
+      LOG.atWarn().addKeyValue("signal", name).setCause(e).log("It ends the process at once");
+    }
+  }
+
+  private static void handleTermination(
+      String name, int number, AtomicBoolean terminating, Consumer<String> callback) {
+    if (terminating.compareAndSet(false, true)) {
+      callback.accept("SIG" + name);
+    } else {
+      Runtime.getRuntime().halt(SIGNAL_EXIT_BASE + number);
+    }
+  }
+
+  private static void register(String name, Runnable callback) throws ReflectiveOperationException {
+    var signalClass = Class.forName("sun.misc.Signal");
+    var handlerClass = Class.forName("sun.misc.SignalHandler");
+    var run =
+        MethodHandles.lookup()
+            .findVirtual(Runnable.class, "run", MethodType.methodType(void.class))
+            .bindTo(callback);
+    var adapted = MethodHandles.dropArguments(run, 0, signalClass);
+    signalClass
+        .getMethod("handle", signalClass, handlerClass)
+        .invoke(
+            null,
+            signalClass.getConstructor(String.class).newInstance(name),
+            MethodHandleProxies.asInterfaceInstance(handlerClass, adapted));
+  }
+}

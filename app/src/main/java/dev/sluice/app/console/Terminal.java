@@ -1,0 +1,26 @@
+package dev.sluice.app.console;
+
+import java.io.Console;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+
+/**
+ * The output streams of a command.
+ *
+ * @param out receives results
+ * @param err receives errors and progress
+ * @param interactive whether colors and cursor movement may be used
+ */
+public record Terminal(PrintWriter out, PrintWriter err, boolean interactive) {
+
+  /** Returns the standard output and standard error of this process. */
+  public static Terminal system() {
+    var onTerminal = Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
+    var interactive = onTerminal && System.getenv("NO_COLOR") == null;
+    return new Terminal(
+        new PrintWriter(System.out, true, StandardCharsets.UTF_8),
+        new PrintWriter(System.err, true, StandardCharsets.UTF_8),
+        interactive);
+  }
+}

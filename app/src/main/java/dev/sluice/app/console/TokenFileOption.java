@@ -1,0 +1,69 @@
+package dev.sluice.app.console;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The {@code --token-file} option of the commands that call or serve a management API. */
+public final class TokenFileOption {
+
+  @Option(
+      names = "--token-file",
+      paramLabel = "FILE",
+      description = "A file whose first line is the bearer token that the HTTP API requires.")
+  private @Nullable Path tokenFile;
+
+  /** Returns the file for a server, after checking that it contains a token. */
+  public Optional<Path> validatedFile() {
+    var file = Optional.ofNullable(tokenFile);
+    file.ifPresent(TokenFileOption::readToken);
+    return file;
+  }
+
+  /** Returns the token for a client, and warns if it would cross the network unencrypted. */
+  public Optional<String> tokenFor(URI url, Terminal terminal) {
+    if (tokenFile != null && isRemotePlaintext(url)) {
+      terminal
+          .err()
+          .println(
+              "warning: expected https:// with --token-file, found "
+                  + url
+                  + "; whoever listens on the way reads the token, and can use it");
+    }
+    return Optional.ofNullable(tokenFile).map(TokenFileOption::readToken);
+  }
+
+  /** Returns whether the URL uses plain HTTP to a non-loopback host. Does not resolve names. */
+  private static boolean isRemotePlaintext(URI url) {
+    var host = String.valueOf(url.getHost()).replace("[", "").replace("]", "");
+    if (!"http".equalsIgnoreCase(url.getScheme()) || host.equalsIgnoreCase("localhost")) {
+      return false;
+    }
+    try {
+      return !InetAddress.ofLiteral(host).isLoopbackAddress();
+    } catch (IllegalArgumentException _) {
+      return true;
+    }
+  }
+
+  private static String readToken(Path file) {
+    try (var lines = Files.lines(file)) {
+      return lines
+          .findFirst()
+          .map(String::strip)
+          .filter(token -> !token.isEmpty())
+          .orElseThrow(
+              () ->
+                  new CommandFailedException(
+                      "The first line of token file " + file + " is empty."));
+    } catch (IOException | UncheckedIOException e) {
+      throw new CommandFailedException("Cannot read token file " + file + ".", e);
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package dev.sluice.app.demo;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.app.cli.CommandLineFactory;
+import dev.sluice.app.cli.client.ManagementClient;
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.proxy.ProxyServer;
+import dev.sluice.app.proxy.config.ProxyServerConfig;
+import dev.sluice.localcluster.LocalCluster;
+import dev.sluice.protocol.Endpoint;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The proxy, Kafka cluster and terminal that demo steps use.
+ *
+ * @param config the proxy's initial configuration
+ */
+record DemoEnvironment(
+    ProxyServer server, ProxyServerConfig config, LocalCluster kafka, Terminal terminal) {
+
+  void println(String line) {
+    terminal.out().println(line);
+  }
+
+  String bootstrapServers(String cluster) {
+    return bootstrapAddress(cluster).toString();
+  }
+
+  int bootstrapPort(String cluster) {
+    return bootstrapAddress(cluster).port();
+  }
+
+  private Endpoint bootstrapAddress(String cluster) {
+    var status = server.proxy().virtualCluster(cluster).orElseThrow();
+    return status.config().gateways().getFirst().bootstrapAddress();
+  }
+
+  String managementUrl() {
+    return "http://127.0.0.1:" + server.managementPort();
+  }
+
+  /** Reloads the configuration file and returns the result. */
+  JsonNode reload() throws InterruptedException {
+    try (var client = new ManagementClient(URI.create(managementUrl()), Optional.empty())) {
+      return client.post("/api/v1/reload");
+    }
+  }
+
+  /**
+   * Echoes and runs a {@code sluice} command, and returns whether it exited with the expected
+   * status.
+   */
+  boolean runCommand(int expectedStatus, String... command) {
+    println("$ sluice " + String.join(" ", command));
+    var arguments = new ArrayList<>(List.of(command));
+    arguments.addAll(List.of("--management", managementUrl()));
+    int status = CommandLineFactory.create(terminal).execute(arguments.toArray(String[]::new));
+    if (status != expectedStatus) {
+      println("Expected exit status " + expectedStatus + ", found " + status + ".");
+    }
+    return status == expectedStatus;
+  }
+}

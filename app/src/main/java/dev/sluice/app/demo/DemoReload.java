@@ -1,0 +1,95 @@
+package dev.sluice.app.demo;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.app.cli.proxy.ReloadTable;
+import dev.sluice.app.proxy.config.ProxyServerConfig;
+import dev.sluice.proxy.config.DrainConfig;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.time.Duration;
+import java.util.Locale;
+
+/** Demo step that reloads the {@code orders} virtual cluster through the management API. */
+final class DemoReload {
+
+  private static final String CLUSTER = "orders";
+  private static final DrainConfig DRAIN = DrainConfig.ofTimeout(Duration.ofSeconds(5));
+  private static final LimitsConfig LIMITS =
+      new LimitsConfig(
+          LimitsConfig.DEFAULT_MAX_FRAME_SIZE, 1_000, LimitsConfig.DEFAULT_MAX_IN_FLIGHT_REQUESTS);
+
+  private DemoReload() {}
+
+  /** Returns whether the reload was applied in place without closing any connection. */
+  static boolean run(DemoEnvironment env) throws InterruptedException {
+    var previous = env.config();
+    var next = withChanges(previous);
+    printChange(env, clusterConfig(previous), clusterConfig(next));
+    UpCommand.writeConfig(env.kafka(), next);
+    env.println("$ sluice reload");
+    var result = env.reload();
+    ReloadTable.format(result).forEach(env::println);
+    var connections = clusterResult(result).path("connections");
+    int initialConnections = connections.path("before").asInt();
+    int switched = connections.path("switched").asInt();
+    int closedByClient = connections.path("client-left").asInt();
+    boolean succeeded =
+        result.path("outcome").asText().equals("applied")
+            && clusterResult(result).path("way").asText().equals("in-place")
+            && switched > 0
+            && switched + closedByClient == initialConnections;
+    env.println(
+        succeeded
+            ? "  %d of %d connections were switched, none was closed for it"
+                .formatted(switched, initialConnections)
+            : "Expected every connection to be switched in place, found: " + result);
+    return succeeded;
+  }
+
+  private static void printChange(
+      DemoEnvironment env, VirtualClusterConfig from, VirtualClusterConfig to) {
+    env.println(
+        String.format(
+            Locale.ROOT,
+            "  in sluice.yaml: drainTimeout %ds -> %ds, limits.maxConnections %d -> %d",
+            from.drainTimeout().toSeconds(),
+            to.drainTimeout().toSeconds(),
+            from.limits().maxConnections(),
+            to.limits().maxConnections()));
+  }
+
+  private static ProxyServerConfig withChanges(ProxyServerConfig current) {
+    var proxy = current.proxy();
+    var clusters =
+        proxy.virtualClusters().stream()
+            .map(cluster -> cluster.name().equals(CLUSTER) ? withChanges(cluster) : cluster)
+            .toList();
+    return new ProxyServerConfig(
+        current.management(),
+        new ProxyConfig(proxy.network(), proxy.onFailure(), proxy.closePortsFirst(), clusters),
+        current.escalation(),
+        current.reload());
+  }
+
+  private static VirtualClusterConfig withChanges(VirtualClusterConfig cluster) {
+    return new VirtualClusterConfig(
+        cluster.name(), DRAIN, cluster.bootstrapServers(), cluster.gateways(), LIMITS);
+  }
+
+  private static VirtualClusterConfig clusterConfig(ProxyServerConfig config) {
+    return config.proxy().virtualClusters().stream()
+        .filter(cluster -> cluster.name().equals(CLUSTER))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private static JsonNode clusterResult(JsonNode result) {
+    for (var cluster : result.path("virtualClusters")) {
+      if (cluster.path("name").asText().equals(CLUSTER)) {
+        return cluster;
+      }
+    }
+    return result.path("virtualClusters").path(0);
+  }
+}

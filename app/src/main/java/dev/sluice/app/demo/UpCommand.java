@@ -1,0 +1,117 @@
+package dev.sluice.app.demo;
+
+import dev.sluice.app.cli.proxy.ProxyCommand;
+import dev.sluice.app.cli.proxy.ProxyConfigOption;
+import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.proxy.ProxyServer;
+import dev.sluice.app.proxy.config.ProxyServerConfig;
+import dev.sluice.app.proxy.reload.ReloadableConfigFile;
+import dev.sluice.localcluster.LocalCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** Implements {@code sluice up}. */
+@Command(
+    name = "up",
+    description = {
+      "Start a real Kafka cluster of three servers, and a proxy with two virtual clusters.",
+      "Both are on this machine and stay until Ctrl-C, which ends all of it and removes what it"
+          + " wrote."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  sluice up",
+      "  sluice up --base-port 19192 --management-port 19190"
+    })
+public final class UpCommand implements Callable<Integer> {
+
+  private final Terminal terminal;
+  private final ProxyConfigOption.LoaderFactory loaderFactory;
+
+  @Mixin private final PlaygroundMixin playground = new PlaygroundMixin();
+
+  public UpCommand(Terminal terminal, ProxyConfigOption.LoaderFactory loaderFactory) {
+    this.terminal = terminal;
+    this.loaderFactory = loaderFactory;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    return playground.run(terminal, this::run);
+  }
+
+  private int run(LocalCluster kafka, ProxyServerConfig config) throws InterruptedException {
+    var file = writeConfig(kafka, config);
+    try (var server =
+        ProxyServer.start(
+            config, new ReloadableConfigFile(loaderFactory.create(), Optional.of(file)))) {
+      server.installSignalHandlers();
+      terminal.out().println(welcomeMessage(kafka, config, file, server.managementPort()));
+      var status = ProxyCommand.awaitExitStatus(server);
+      terminal.err().println("Stopping the Kafka cluster ...");
+      return status;
+    }
+  }
+
+  private String welcomeMessage(LocalCluster kafka, ProxyServerConfig config, Path file, int port) {
+    var managementUrl = "http://127.0.0.1:" + port;
+    var orders = bootstrapAddress(config, 0);
+    var payments = bootstrapAddress(config, 1);
+    var managementOption = port == 9190 ? "" : " --management " + managementUrl;
+    return """
+
+        Kafka        %s
+        orders       %s
+        payments     %s
+        management   %s   (in a browser, too)
+        config       %s   (edit it, then run sluice reload)
+
+        Try in another terminal:
+          %s status --watch%s
+          kcat -b %s -L
+          echo hello | kcat -b %s -P -t greetings
+          kcat -b %s -C -t greetings -e
+          curl -s %s/api/v1/virtual-clusters
+          curl -sN %s/api/v1/events
+          %s roll run -c %s --reason 'to see it roll'
+
+        Ctrl-C ends all of it."""
+        .formatted(
+            kafka.bootstrapServers(),
+            orders,
+            payments,
+            managementUrl,
+            file,
+            System.getProperty("sluice.command", "sluice"),
+            managementOption,
+            orders,
+            orders,
+            payments,
+            managementUrl,
+            managementUrl,
+            System.getProperty("sluice.command", "sluice"),
+            PlaygroundRollFile.write(kafka));
+  }
+
+  /** Writes the file that a reload reads to the cluster's directory and returns its path. */
+  static Path writeConfig(LocalCluster kafka, ProxyServerConfig config) {
+    var file = kafka.dir().resolve("sluice.yaml");
+    try {
+      return Files.writeString(file, PlaygroundFormatter.toYaml(config));
+    } catch (IOException e) {
+      throw new CommandFailedException("Cannot write " + file + ".", e);
+    }
+  }
+
+  private static String bootstrapAddress(ProxyServerConfig config, int clusterIndex) {
+    var gateways = config.proxy().virtualClusters().get(clusterIndex).gateways();
+    return gateways.getFirst().bootstrapAddress().toString();
+  }
+}

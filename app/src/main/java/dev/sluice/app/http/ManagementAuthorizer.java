@@ -1,0 +1,152 @@
+package dev.sluice.app.http;
+
+import io.javalin.http.Context;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Authorizes every request to the HTTP endpoints of the proxy and the roller.
+ *
+ * <p>A configured token is required for everything except the probes and the dashboard's static
+ * files. Without one, anyone who can connect may read, and only local callers may make changes.
+ */
+public final class ManagementAuthorizer {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ManagementAuthorizer.class);
+  private static final String BEARER = "bearer ";
+  private static final Set<String> READ_METHODS = Set.of("GET", "HEAD");
+  private static final Set<String> PROBES = Set.of("/livez", "/readyz");
+
+  private final Optional<Path> tokenFile;
+
+  public ManagementAuthorizer(Optional<Path> tokenFile) {
+    this.tokenFile = tokenFile;
+  }
+
+  /** Rejects the request with 401 or 403 unless it is allowed. Must run before every route. */
+  public void authorize(Context ctx) {
+    boolean readOnly = READ_METHODS.contains(ctx.method().name());
+    if (tokenFile.isEmpty()) {
+      checkAnonymous(ctx, readOnly);
+    }
+    if (readOnly && (PROBES.contains(ctx.path()) || Dashboard.serves(ctx.path()))) {
+      return;
+    }
+    checkOrigin(ctx);
+    if (!mayReadStatus(ctx)) {
+      ctx.header("WWW-Authenticate", "Bearer");
+      throw new ProblemException(
+          401,
+          "Unauthorized",
+          "The bearer token is missing or invalid. Send the first line of the server's token file; on the command line, use --token-file.");
+    }
+    if (!readOnly) {
+      LOG.atInfo()
+          .addKeyValue("method", ctx.method().name())
+          .addKeyValue("path", ctx.path())
+          .addKeyValue("remoteAddress", ctx.ip())
+          .log("Authorized management request");
+    }
+  }
+
+  /** Returns whether the caller sent the token or none is configured. */
+  public boolean mayReadStatus(Context ctx) {
+    return tokenFile.isEmpty() || hasValidToken(ctx);
+  }
+
+  /** A posted configuration can use the proxy's keys, so being a local caller is not enough. */
+  public void authorizePostedConfig(Context ctx) {
+    if (!hasValidToken(ctx)) {
+      throw forbidden(
+          "Posting a configuration requires a token. Start the proxy with management.tokenFile, or edit its configuration file and reload without a body.");
+    }
+  }
+
+  private static void checkAnonymous(Context ctx, boolean readOnly) {
+    if (!isLoopback(ctx.ip())) {
+      if (!readOnly) {
+        throw forbidden("Changes from another host require a token. Set management.tokenFile.");
+      }
+      return;
+    }
+    // DNS rebinding needs a host name. Probes and scrapers behind a sidecar use an IP address.
+    var host = stripPort(ctx.host());
+    if (!isLoopbackName(host) && !(readOnly && isIpAddress(host))) {
+      throw forbidden(
+          "Host '" + ctx.host() + "' is not allowed. Use 127.0.0.1 or configure a token.");
+    }
+  }
+
+  private static void checkOrigin(Context ctx) {
+    var origin = ctx.header("Origin");
+    if (origin != null && !origin.equalsIgnoreCase(ctx.scheme() + "://" + ctx.host())) {
+      throw forbidden("Cross-origin requests from '" + origin + "' are not allowed.");
+    }
+  }
+
+  private static ProblemException forbidden(String detail) {
+    return new ProblemException(403, "Forbidden", detail);
+  }
+
+  private boolean hasValidToken(Context ctx) {
+    var header = ctx.header("Authorization");
+    if (header == null || !header.toLowerCase(Locale.ROOT).startsWith(BEARER)) {
+      return false;
+    }
+    var token = header.substring(BEARER.length()).strip();
+    return readToken().filter(expected -> constantTimeEquals(expected, token)).isPresent();
+  }
+
+  private static boolean constantTimeEquals(String expected, String actual) {
+    return MessageDigest.isEqual(
+        expected.getBytes(StandardCharsets.UTF_8), actual.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Reads the file on every request, so that the token can be rotated without a restart. */
+  private Optional<String> readToken() {
+    return tokenFile.flatMap(ManagementAuthorizer::firstLine).filter(token -> !token.isEmpty());
+  }
+
+  private static Optional<String> firstLine(Path file) {
+    try (var lines = Files.lines(file)) {
+      return lines.findFirst().map(String::strip);
+    } catch (IOException | UncheckedIOException _) {
+      return Optional.empty();
+    }
+  }
+
+  private static String stripPort(@Nullable String hostAndPort) {
+    return hostAndPort == null ? "" : hostAndPort.replaceFirst(":[0-9]+$", "");
+  }
+
+  private static boolean isLoopbackName(String name) {
+    return name.equalsIgnoreCase("localhost") || isLoopback(name);
+  }
+
+  private static boolean isLoopback(String address) {
+    return parseIpAddress(address).filter(InetAddress::isLoopbackAddress).isPresent();
+  }
+
+  private static boolean isIpAddress(String name) {
+    return parseIpAddress(name).isPresent();
+  }
+
+  private static Optional<InetAddress> parseIpAddress(String address) {
+    try {
+      return Optional.of(InetAddress.ofLiteral(address.replace("[", "").replace("]", "")));
+    } catch (IllegalArgumentException _) {
+      return Optional.empty();
+    }
+  }
+}

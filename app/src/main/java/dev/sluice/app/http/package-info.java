@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.app.http;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,220 @@
+package dev.sluice.app.proxy;
+
+import dev.sluice.app.console.Signals;
+import dev.sluice.app.proxy.api.FailureWebhook;
+import dev.sluice.app.proxy.api.LifecycleMetrics;
+import dev.sluice.app.proxy.api.ManagementConnector;
+import dev.sluice.app.proxy.api.ManagementServer;
+import dev.sluice.app.proxy.config.ProxyServerConfig;
+import dev.sluice.app.proxy.reload.ConfigReloader;
+import dev.sluice.app.proxy.reload.FileWatcher;
+import dev.sluice.app.proxy.reload.ReloadMetrics;
+import dev.sluice.app.proxy.reload.ReloadableConfigFile;
+import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.cluster.LifecycleListener;
+import dev.sluice.proxy.cluster.ShutdownResult;
+import dev.sluice.proxy.metrics.MetricDefinition;
+import dev.sluice.proxy.metrics.MetricDefinition.Label;
+import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmInfoMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
+import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
+import io.micrometer.core.instrument.binder.system.UptimeMetrics;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Runs a proxy together with its management API, metrics, file watchers and failure webhook. */
+public final class ProxyServer implements AutoCloseable {
+
+  /** Time added to the shutdown timeout for closing event loops and sockets. */
+  private static final Duration SHUTDOWN_MARGIN = Duration.ofSeconds(10);
+
+  private static final MetricDefinition BUILD_INFO =
+      MetricDefinition.gauge(
+          "sluice.build.info",
+          "1.",
+          "Which version runs where.",
+          Label.dynamic("version", "of Sluice"));
+
+  private static final MetricDefinition CERTIFICATE_EXPIRATION =
+      MetricDefinition.gauge(
+              "sluice.management.certificate.expiration.timestamp",
+              "Until when the certificate is good that callers of the management API are shown, in"
+                  + " seconds since 1970; only where it speaks TLS.",
+              "Before it passes: `SluiceManagementCertificateExpires` fires a week earlier.")
+          .withUnit("seconds");
+
+  /** The metrics that this class registers. */
+  public static final List<MetricDefinition> METRICS = List.of(BUILD_INFO, CERTIFICATE_EXPIRATION);
+
+  private final ProxyServerConfig config;
+  private final Proxy proxy;
+  private final PrometheusMeterRegistry registry;
+  private final ManagementServer management;
+  private final JvmGcMetrics gcMetrics;
+  private final Optional<FailureWebhook> webhook;
+  private final ConfigReloader reloader;
+  private final List<FileWatcher> watchers = new ArrayList<>();
+
+  private ProxyServer(
+      ProxyServerConfig config, ReloadableConfigFile configFile, ManagementConnector connector) {
+    this.config = config;
+    this.registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    this.gcMetrics = new JvmGcMetrics();
+    registerJvmMetrics();
+    var clock = Clock.systemUTC();
+    var retriesEnabled = config.proxy().onFailure().retry().isPresent();
+    this.webhook =
+        config
+            .escalation()
+            .map(webhookConfig -> new FailureWebhook(webhookConfig, retriesEnabled, registry));
+    webhook.ifPresent(FailureWebhook::start);
+    var metrics = new LifecycleMetrics(registry);
+    var listeners = new ArrayList<LifecycleListener>(List.of(metrics));
+    webhook.ifPresent(listeners::add);
+    this.proxy =
+        Proxy.start(config.proxy(), registry, clock, new CompositeLifecycleListener(listeners));
+    metrics.bindTo(proxy, clock);
+    this.reloader = new ConfigReloader(proxy, configFile, config, clock, connector);
+    reloader.addListener(new ReloadMetrics(registry));
+    if (connector.notAfter().isPresent()) {
+      CERTIFICATE_EXPIRATION
+          .newGauge(
+              connector, current -> current.notAfter().map(Instant::getEpochSecond).orElse(0L))
+          .strongReference(true)
+          .register(registry);
+    }
+    this.management =
+        ManagementServer.start(
+            connector,
+            config.proxy().network().shutdownTimeout(),
+            proxy,
+            reloader,
+            registry::scrape);
+    configFile.path().ifPresent(file -> watchers.add(watchConfigFile(file, configFile, reloader)));
+    watchers.add(watchReferencedFiles(reloader));
+    watchers.forEach(FileWatcher::start);
+  }
+
+  /**
+   * Reloads only if content changed, because the watcher also fires when a reload changes the set
+   * of files.
+   */
+  private static FileWatcher watchReferencedFiles(ConfigReloader reloader) {
+    return new FileWatcher(
+        reloader::referencedFiles,
+        Collections.emptySortedMap(),
+        () -> {
+          if (reloader.isWatchEnabled() && reloader.isOutdated()) {
+            reloader.reloadWatchedConfig("a change of a file that the configuration names");
+          }
+        });
+  }
+
+  private static FileWatcher watchConfigFile(
+      Path file, ReloadableConfigFile configFile, ConfigReloader reloader) {
+    return new FileWatcher(
+        () -> List.of(file),
+        configFile.initialDigests(),
+        () -> {
+          if (reloader.isWatchEnabled()) {
+            reloader.reloadFile("a change of the file");
+          }
+        });
+  }
+
+  /**
+   * Starts the server without waiting for its virtual clusters to initialize. Nothing is started if
+   * one of the exceptions below is thrown.
+   *
+   * @param configFile the source for reloads
+   * @throws PortInUseException if the management port is unavailable
+   * @throws dev.sluice.app.proxy.api.ManagementTlsException if the management TLS keys are unusable
+   */
+  public static ProxyServer start(ProxyServerConfig config, ReloadableConfigFile configFile) {
+    var management = config.management();
+    PortInUseException.checkAvailable(
+        List.of(
+            new PortInUseException.RequiredPort(
+                management.bindAddress(), management.port(), "the management API")));
+    return new ProxyServer(config, configFile, ManagementConnector.create(management));
+  }
+
+  private void registerJvmMetrics() {
+    var version = ProxyServer.class.getPackage().getImplementationVersion();
+    BUILD_INFO
+        .newGauge(this, _ -> 1, Objects.requireNonNullElse(version, "unknown"))
+        .register(registry);
+    new JvmInfoMetrics().bindTo(registry);
+    new JvmMemoryMetrics().bindTo(registry);
+    new JvmThreadMetrics().bindTo(registry);
+    new ProcessorMetrics().bindTo(registry);
+    new UptimeMetrics().bindTo(registry);
+    gcMetrics.bindTo(registry);
+  }
+
+  public Proxy proxy() {
+    return proxy;
+  }
+
+  /** Returns the bound port of the management API. */
+  public int managementPort() {
+    return management.port();
+  }
+
+  /**
+   * Makes the first signal shut down gracefully and the second exit immediately. SIGHUP reloads
+   * instead if there is a configuration file.
+   */
+  public void installSignalHandlers() {
+    Signals.onTermination(name -> proxy.stop("the process received " + name));
+    if (reloader.path().isPresent()) {
+      Signals.onHangUp(() -> reloader.reloadFile("SIGHUP"));
+    }
+  }
+
+  /**
+   * Waits for the proxy to shut down, whether on request or because of its failure policy.
+   *
+   * @return the result, or empty if the shutdown timed out
+   */
+  public Optional<ShutdownResult> awaitShutdown() throws InterruptedException {
+    var shutdownFuture = proxy.terminationFuture().toCompletableFuture();
+    var timeout = config.proxy().network().shutdownTimeout().plus(SHUTDOWN_MARGIN);
+    while (true) {
+      var stopping = proxy.isStopping();
+      try {
+        return Optional.of(shutdownFuture.get(timeout.toMillis(), TimeUnit.MILLISECONDS));
+      } catch (TimeoutException _) {
+        if (stopping) {
+          return Optional.empty();
+        }
+      } catch (ExecutionException e) {
+        throw new IllegalStateException(e.getCause());
+      }
+    }
+  }
+
+  /** Stops the management API and the other services. Call after the proxy has shut down. */
+  @Override
+  public void close() {
+    watchers.forEach(FileWatcher::close);
+    webhook.ifPresent(FailureWebhook::close);
+    management.close();
+    gcMetrics.close();
+    registry.close();
+  }
+}

@@ -1,0 +1,198 @@
+package dev.sluice.app.proxy.api;
+
+import dev.sluice.app.proxy.config.EscalationConfig;
+import dev.sluice.app.proxy.config.EscalationConfig.Argument;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.proxy.cluster.LifecycleListener;
+import dev.sluice.proxy.metrics.MetricDefinition;
+import dev.sluice.proxy.metrics.MetricDefinition.Label;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Posts to a webhook when a virtual cluster fails, and again when its retries are exhausted.
+ *
+ * <p>Delivery is asynchronous and never delays a transition. Undeliverable messages are logged and
+ * counted.
+ */
+public final class FailureWebhook implements LifecycleListener, AutoCloseable {
+
+  /** Further messages are dropped while the endpoint is slow. */
+  static final int QUEUE_CAPACITY = 100;
+
+  static final int MAX_ATTEMPTS = 3;
+
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
+  private static final Duration INITIAL_BACKOFF = Duration.ofMillis(500);
+
+  /** Time allowed for delivering queued messages at shutdown. */
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final Logger LOG = LoggerFactory.getLogger(FailureWebhook.class);
+
+  private static final List<String> OUTCOMES = List.of("delivered", "failed", "dropped");
+
+  private static final MetricDefinition DELIVERIES =
+      MetricDefinition.counter(
+          "sluice.escalations",
+          "Messages about failed virtual clusters, by what became of them.",
+          "Nobody was told of a failure: `failed` and `dropped` ones never arrived.",
+          Label.of("outcome", "what became of it", OUTCOMES.stream()));
+
+  /** The metrics that this class registers. */
+  public static final List<MetricDefinition> METRICS = List.of(DELIVERIES);
+
+  private record Message(String virtualCluster, String body) {}
+
+  private final EscalationConfig config;
+  private final boolean retriesEnabled;
+  private final MeterRegistry registry;
+  private final HttpClient http = HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT).build();
+  private final BlockingQueue<Message> queue = new ArrayBlockingQueue<>(QUEUE_CAPACITY);
+  private final Thread sender;
+  private volatile boolean closing;
+
+  /**
+   * Creates the webhook.
+   *
+   * @param retriesEnabled whether failed virtual clusters are retried automatically
+   */
+  public FailureWebhook(EscalationConfig config, boolean retriesEnabled, MeterRegistry registry) {
+    this.config = config;
+    this.retriesEnabled = retriesEnabled;
+    this.registry = registry;
+    // Register at zero, because Prometheus does not count a series' first sample as an increase.
+    OUTCOMES.forEach(outcome -> DELIVERIES.newCounter(outcome).register(registry));
+    this.sender = Thread.ofVirtual().name("sluice-escalation").unstarted(this::sendLoop);
+  }
+
+  /** Starts the sender thread. */
+  public void start() {
+    sender.start();
+  }
+
+  @Override
+  public void onTransition(
+      LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result) {
+    // Not every transition to the failed state is escalated; only the failure callback sends.
+  }
+
+  @Override
+  public void onFailed(LifecycleSnapshot snapshot, Failed state) {
+    offer(createMessage("failed", snapshot.name(), state));
+    if (retriesEnabled && state.retryDecision().nextRetry().isEmpty()) {
+      offer(createMessage("retries-exhausted", snapshot.name(), state));
+    }
+  }
+
+  private Message createMessage(String event, String name, Failed failed) {
+    var arguments = config.args().stream().map(a -> argumentValue(a, name, failed)).toArray();
+    var node = VirtualClusterJson.object();
+    node.put("text", config.messageFormat().formatted(arguments));
+    node.put("event", event);
+    node.put("virtualCluster", name);
+    node.put("at", VirtualClusterJson.formatTime(failed.failure().at()));
+    node.put("attempts", failed.attempts());
+    node.put("code", failed.failure().code());
+    node.put("message", failed.failure().cause());
+    return new Message(name, VirtualClusterJson.serialize(node));
+  }
+
+  private static String argumentValue(Argument argument, String name, Failed failed) {
+    return switch (argument) {
+      case VIRTUAL_CLUSTER -> name;
+      case EXCEPTION_MESSAGE -> failed.failure().cause();
+    };
+  }
+
+  private void offer(Message message) {
+    if (!queue.offer(message)) {
+      recordOutcome("dropped");
+    }
+  }
+
+  private void sendLoop() {
+    try {
+      while (!closing || !queue.isEmpty()) {
+        var message = queue.poll(POLL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        if (message != null) {
+          sendWithRetries(message);
+        }
+      }
+    } catch (InterruptedException _) {
+      // Interrupted by close() after its timeout.
+    }
+  }
+
+  private void sendWithRetries(Message message) throws InterruptedException {
+    var backoff = INITIAL_BACKOFF;
+    var error = "";
+    for (int attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
+      error = trySend(message);
+      if (error.isEmpty()) {
+        recordOutcome("delivered");
+        return;
+      }
+      Thread.sleep(backoff);
+      backoff = backoff.multipliedBy(2);
+    }
+    recordOutcome("failed");
+    // Log only the host, because the path or query may contain a secret.
+    LOG.atWarn()
+        .addKeyValue("virtualCluster", message.virtualCluster())
+        .addKeyValue("host", config.url().getHost())
+        .addKeyValue("tries", MAX_ATTEMPTS)
+        .addKeyValue("found", error)
+        .log("An escalation could not be delivered");
+  }
+
+  /** Returns the error, or an empty string on success. */
+  private String trySend(Message message) throws InterruptedException {
+    var request =
+        HttpRequest.newBuilder(config.url())
+            .timeout(REQUEST_TIMEOUT)
+            .header("Content-Type", "application/json")
+            .POST(BodyPublishers.ofString(message.body()))
+            .build();
+    try {
+      var status = http.send(request, BodyHandlers.discarding()).statusCode();
+      return status / 100 == 2 ? "" : "HTTP status " + status;
+    } catch (IOException e) {
+      return e.getClass().getSimpleName();
+    }
+  }
+
+  private void recordOutcome(String outcome) {
+    DELIVERIES.newCounter(outcome).register(registry).increment();
+  }
+
+  /** Waits up to five seconds for queued messages, then stops the sender. */
+  @Override
+  public void close() {
+    closing = true;
+    try {
+      if (!sender.join(CLOSE_TIMEOUT)) {
+        sender.interrupt();
+      }
+    } catch (InterruptedException _) {
+      sender.interrupt();
+      Thread.currentThread().interrupt();
+    }
+    http.shutdownNow();
+  }
+}

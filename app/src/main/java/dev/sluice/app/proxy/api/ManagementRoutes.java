@@ -1,0 +1,162 @@
+package dev.sluice.app.proxy.api;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.app.http.EventBroadcaster;
+import dev.sluice.app.http.ManagementAuthorizer;
+import dev.sluice.app.http.ProblemException;
+import dev.sluice.app.proxy.config.ManagementConfig;
+import dev.sluice.app.proxy.reload.ConfigReloader;
+import dev.sluice.lifecycle.Readiness;
+import dev.sluice.proxy.Proxy;
+import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Objects;
+import java.util.function.Supplier;
+
+/** Defines the routes of the proxy's management API. */
+final class ManagementRoutes {
+
+  private static final String CLUSTERS_PATH = "/api/v1/virtual-clusters";
+  private static final String CLUSTER_PATH = CLUSTERS_PATH + "/{name}";
+
+  /** Maximum number of bytes to read from a rejected body before responding. */
+  private static final int MAX_DISCARDED_BYTES = 256 * 1024;
+
+  private static final int MAX_BODY_BYTES = 16 * 1024;
+  private static final String JSON = "application/json";
+  private static final String PROMETHEUS_TEXT = "text/plain; version=0.0.4; charset=utf-8";
+
+  private final Proxy proxy;
+  private final Readiness.Policy readinessPolicy;
+  private final Duration shutdownTimeout;
+  private final ManagementAuthorizer authorizer;
+  private final EventBroadcaster events;
+  private final ConfigReloader reloader;
+  private final Clock clock;
+
+  ManagementRoutes(
+      ManagementConfig config,
+      Duration shutdownTimeout,
+      Proxy proxy,
+      ConfigReloader reloader,
+      EventBroadcaster events) {
+    this.proxy = proxy;
+    this.readinessPolicy = config.readiness();
+    this.shutdownTimeout = shutdownTimeout;
+    this.authorizer = new ManagementAuthorizer(config.tokenFile());
+    this.events = events;
+    this.reloader = reloader;
+    this.clock = Clock.systemUTC();
+  }
+
+  void register(RoutesConfig routes) {
+    routes.before(authorizer::authorize);
+    routes.before(ManagementRoutes::checkBody);
+    routes.get("/livez", ctx -> respond(ctx, VirtualClusterJson.object().put("alive", true)));
+    routes.get("/readyz", this::readyz);
+    routes.get(CLUSTERS_PATH, ctx -> respond(ctx, snapshot()));
+    var clusterRoutes = new VirtualClusterRoutes(proxy);
+    routes.get(
+        CLUSTER_PATH,
+        ctx ->
+            respond(
+                ctx,
+                VirtualClusterJson.withHistory(
+                    clusterRoutes.requireCluster(ctx.pathParam("name")))));
+    clusterRoutes.register(routes, CLUSTER_PATH);
+    routes.post("/api/v1/stop", this::stop);
+    new ReloadRoutes(reloader, authorizer).register(routes);
+    routes.get("/api/v1/events", ctx -> events.serve(ctx, this::snapshot));
+    routes.get("/openapi.json", ctx -> ctx.contentType(JSON).result(openApi()));
+  }
+
+  /**
+   * Adds {@code GET /metrics}.
+   *
+   * @param scrape supplies the metrics in Prometheus text format
+   */
+  static void registerMetrics(RoutesConfig routes, Supplier<String> scrape) {
+    routes.get("/metrics", ctx -> ctx.contentType(PROMETHEUS_TEXT).result(scrape.get()));
+  }
+
+  /** Rejects chunked and oversized bodies. Only the reload route reads its body. */
+  private static void checkBody(Context ctx) {
+    int maxBytes =
+        ctx.path().equals(ReloadRoutes.RELOAD_PATH) ? ReloadRoutes.MAX_BODY_BYTES : MAX_BODY_BYTES;
+    if (ctx.header("Transfer-Encoding") != null) {
+      discardBody(ctx);
+      throw new ProblemException(
+          411,
+          "Length Required",
+          "Expected a body whose length is told before (Content-Length), found one that is sent in"
+              + " pieces.");
+    }
+    if (ctx.contentLength() > maxBytes) {
+      discardBody(ctx);
+      throw new ProblemException(
+          413,
+          "Content Too Large",
+          "Expected a body of at most " + maxBytes + " bytes, found " + ctx.contentLength() + ".");
+    }
+  }
+
+  /**
+   * Discards a bounded part of the body. Closing a socket with unread data resets the connection,
+   * which would lose the response.
+   */
+  private static void discardBody(Context ctx) {
+    try {
+      var _ = ctx.bodyInputStream().readNBytes(MAX_DISCARDED_BYTES);
+    } catch (IOException | RuntimeException _) {
+      // The body ended early, so nothing is left to discard.
+    }
+  }
+
+  private void readyz(Context ctx) {
+    var readiness = readiness();
+    var node = VirtualClusterJson.object().put("ready", readiness.ready());
+    if (authorizer.mayReadStatus(ctx)) {
+      node.set("reasons", VirtualClusterJson.array(readiness.reasons()));
+    }
+    ctx.status(readiness.ready() ? 200 : 503);
+    respond(ctx, node);
+  }
+
+  private Readiness readiness() {
+    var readiness = Readiness.of(readinessPolicy, proxy.lifecycles(), clock.instant());
+    if (!proxy.isStopping()) {
+      return readiness;
+    }
+    var reasons = new ArrayList<>(readiness.reasons());
+    reasons.addFirst("The proxy shuts down.");
+    return new Readiness(false, reasons);
+  }
+
+  private JsonNode snapshot() {
+    var node = VirtualClusterJson.of(proxy, readiness());
+    node.set("configuration", ReloadJson.of(reloader.activeSource()));
+    return node;
+  }
+
+  private void stop(Context ctx) {
+    proxy.stop("asked through the management API");
+    ctx.status(202);
+    respond(ctx, VirtualClusterJson.object().put("within", shutdownTimeout.toString()));
+  }
+
+  static void respond(Context ctx, JsonNode node) {
+    ctx.contentType(JSON).result(VirtualClusterJson.serialize(node));
+  }
+
+  private static String openApi() throws IOException {
+    try (var in = ManagementRoutes.class.getResourceAsStream("openapi.json")) {
+      return new String(
+          Objects.requireNonNull(in, "openapi.json").readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+}

@@ -1,0 +1,13 @@
+package dev.sluice.app.proxy.api;
+
+import dev.sluice.proxy.tls.TlsMaterialException;
+
+/** Thrown when the keys or certificates in {@code management.tls} are unusable. */
+public final class ManagementTlsException extends RuntimeException {
+
+  private static final long serialVersionUID = 1L;
+
+  ManagementTlsException(TlsMaterialException cause) {
+    super("management: " + cause.message() + ".", cause);
+  }
+}

@@ -1,0 +1,188 @@
+package dev.sluice.app.proxy.api;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.app.http.ManagementAuthorizer;
+import dev.sluice.app.http.ProblemException;
+import dev.sluice.app.http.QueryFlag;
+import dev.sluice.app.proxy.config.ProxyConfigLoader;
+import dev.sluice.app.proxy.reload.ConfigReloader;
+import dev.sluice.app.proxy.reload.ReloadResult;
+import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/** Routes that trigger reloads and return their results. */
+final class ReloadRoutes {
+
+  static final String RELOAD_PATH = "/api/v1/reload";
+  private static final String RELOADS_PATH = "/api/v1/reloads/";
+
+  static final int MAX_BODY_BYTES = ProxyConfigLoader.MAX_BYTES;
+
+  /** A slower reload gets a 202 response with a location to poll. */
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(20);
+
+  private static final QueryFlag DRY_RUN = new QueryFlag("dryRun");
+  private static final String TRIGGER = "management API";
+  private static final String JSON = "application/json";
+  private static final String YAML = "application/yaml";
+
+  private static final Set<String> SUPPORTED_MEDIA_TYPES =
+      Set.of(
+          YAML,
+          "application/x-yaml",
+          "text/yaml",
+          "text/x-yaml",
+          "text/plain",
+          JSON,
+          "application/octet-stream",
+          "application/x-www-form-urlencoded");
+
+  private final ConfigReloader reloader;
+  private final ManagementAuthorizer authorizer;
+
+  ReloadRoutes(ConfigReloader reloader, ManagementAuthorizer authorizer) {
+    this.reloader = reloader;
+    this.authorizer = authorizer;
+  }
+
+  void register(RoutesConfig routes) {
+    routes.post(RELOAD_PATH, this::reload);
+    routes.get(RELOADS_PATH + "last", this::getLast);
+    routes.get(RELOADS_PATH + "{number}", this::getByNumber);
+  }
+
+  private void reload(Context ctx) {
+    var submission = submit(ctx);
+    var result = await(submission.result());
+    if (result.isEmpty()) {
+      ctx.status(202).header("Location", RELOADS_PATH + submission.number());
+      respond(ctx, runningStatus(submission.number()));
+    } else if (result.get().succeeded()) {
+      respond(ctx, ReloadJson.of(result.get()));
+    } else {
+      throw ReloadJson.toProblem(result.get());
+    }
+  }
+
+  private static JsonNode runningStatus(long number) {
+    return VirtualClusterJson.object().put("number", number).put("outcome", "running");
+  }
+
+  private ConfigReloader.Submission submit(Context ctx) {
+    boolean dryRun = DRY_RUN.isSet(ctx);
+    if (ctx.contentLength() <= 0) {
+      return dryRun ? reloader.planFile(TRIGGER) : reloader.reloadFile(TRIGGER);
+    }
+    authorizer.authorizePostedConfig(ctx);
+    checkContentType(ctx);
+    var text = readBody(ctx);
+    return dryRun ? reloader.planText(TRIGGER, text) : reloader.reloadText(TRIGGER, text);
+  }
+
+  /**
+   * Also accepts JSON, a subset of YAML, and the form type that {@code curl -d} sends by default.
+   */
+  private static void checkContentType(Context ctx) {
+    var encoding = ctx.header("Content-Encoding");
+    var type = mediaType(ctx.contentType());
+    if (encoding != null || !SUPPORTED_MEDIA_TYPES.contains(type)) {
+      throw new ProblemException(
+          415,
+          "Unsupported Media Type",
+          "Expected a configuration as application/yaml that is not compressed, found "
+              + (encoding == null ? type : "Content-Encoding " + encoding)
+              + ".");
+    }
+  }
+
+  /** Returns the media type without parameters, defaulting to YAML. */
+  private static String mediaType(@Nullable String contentType) {
+    return contentType == null
+        ? YAML
+        : contentType.replaceFirst(";.*$", "").strip().toLowerCase(Locale.ROOT);
+  }
+
+  private static String readBody(Context ctx) {
+    try {
+      var bytes = ctx.bodyInputStream().readNBytes(MAX_BODY_BYTES);
+      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+    } catch (CharacterCodingException _) {
+      throw new ProblemException(
+          400, "Bad Request", "Expected a configuration in UTF-8, found other bytes.");
+    } catch (IOException _) {
+      throw new ProblemException(400, "Bad Request", "Expected a body, found its early end.");
+    }
+  }
+
+  private void getLast(Context ctx) {
+    var last =
+        reloader
+            .lastResult()
+            .orElseThrow(
+                () ->
+                    new ProblemException(
+                        404, "Not Found", "Expected a reload that has ended, found none yet."));
+    respond(ctx, ReloadJson.of(last));
+  }
+
+  private void getByNumber(Context ctx) {
+    var parameter = ctx.pathParam("number");
+    var number = parseNumber(parameter);
+    if (reloader.isInProgress(number)) {
+      respond(ctx, runningStatus(number));
+      return;
+    }
+    var result =
+        reloader
+            .result(number)
+            .orElseThrow(
+                () ->
+                    new ProblemException(
+                        404,
+                        "Not Found",
+                        "Expected the number of one of the latest reloads, found '"
+                            + parameter
+                            + "'."));
+    respond(ctx, ReloadJson.of(result));
+  }
+
+  /** Returns 0, which matches no reload, for invalid input. */
+  private static long parseNumber(String parameter) {
+    try {
+      return Long.parseLong(parameter);
+    } catch (NumberFormatException _) {
+      return 0;
+    }
+  }
+
+  private static Optional<ReloadResult> await(CompletionStage<ReloadResult> future) {
+    try {
+      return Optional.of(
+          future.toCompletableFuture().get(RESPONSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+    } catch (TimeoutException _) {
+      return Optional.empty();
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(e.getCause());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static void respond(Context ctx, JsonNode node) {
+    ctx.contentType(JSON).result(VirtualClusterJson.serialize(node));
+  }
+}

@@ -1,0 +1,116 @@
+package dev.sluice.app.proxy.api;
+
+import dev.sluice.app.http.ProblemException;
+import dev.sluice.app.http.QueryFlag;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.cluster.RestartMode;
+import dev.sluice.proxy.cluster.VirtualClusterStatus;
+import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Routes that retry, drain, start and restart a virtual cluster. They respond once the operation
+ * has started.
+ */
+final class VirtualClusterRoutes {
+
+  /** Maximum wait for the first transition. A restart prepares a new generation before it. */
+  private static final Duration TRANSITION_TIMEOUT = Duration.ofSeconds(10);
+
+  private static final QueryFlag CLOSE_CONNECTIONS = new QueryFlag("closeConnections");
+
+  private final Proxy proxy;
+
+  VirtualClusterRoutes(Proxy proxy) {
+    this.proxy = proxy;
+  }
+
+  /** Submits an operation, returning empty if the virtual cluster does not exist. */
+  private interface Operation {
+    Optional<CompletionStage<TransitionResult>> submit(String name);
+  }
+
+  /**
+   * Adds the routes.
+   *
+   * @param clusterPath the path template of a virtual cluster, containing {@code {name}}
+   */
+  void register(RoutesConfig routes, String clusterPath) {
+    routes.post(clusterPath + "/retry", ctx -> execute(ctx, proxy::retry, "has failed"));
+    routes.post(clusterPath + "/drain", ctx -> execute(ctx, proxy::drain, "serves"));
+    routes.post(clusterPath + "/start", ctx -> execute(ctx, proxy::start, "is stopped"));
+    routes.post(clusterPath + "/restart", this::restart);
+  }
+
+  private void restart(Context ctx) {
+    var mode =
+        CLOSE_CONNECTIONS.isSet(ctx) ? RestartMode.CLOSE_CONNECTIONS : RestartMode.KEEP_CONNECTIONS;
+    execute(ctx, name -> proxy.restart(name, mode), "serves");
+  }
+
+  private void execute(Context ctx, Operation operation, String requiredState) {
+    var name = ctx.pathParam("name");
+    var result = await(operation.submit(name).orElseThrow(() -> notFound(name)));
+    switch (result) {
+      case TransitionResult.Rejected rejected ->
+          throw conflict(name, requiredState, rejected.reason().message());
+      case TransitionResult.Transitioned _,
+          TransitionResult.Updated _,
+          TransitionResult.Ignored _ ->
+          ManagementRoutes.respond(ctx, VirtualClusterJson.of(requireCluster(name)));
+    }
+  }
+
+  private ProblemException conflict(String name, String requiredState, String reason) {
+    return new ProblemException(
+        409,
+        "Conflict",
+        "Expected a virtual cluster that "
+            + requiredState
+            + ", found that "
+            + name
+            + " is "
+            + requireCluster(name).lifecycle().state().kind().label()
+            + ". "
+            + reason);
+  }
+
+  /** Returns the status of a virtual cluster, or fails with 404. */
+  VirtualClusterStatus requireCluster(String name) {
+    return proxy.virtualCluster(name).orElseThrow(() -> notFound(name));
+  }
+
+  private ProblemException notFound(String name) {
+    var knownNames =
+        proxy.virtualClusters().stream().map(status -> status.lifecycle().name()).toList();
+    return new ProblemException(
+        404,
+        "Not Found",
+        "Expected one of the virtual clusters "
+            + String.join(", ", knownNames)
+            + ", found '"
+            + name
+            + "'.");
+  }
+
+  private static TransitionResult await(CompletionStage<TransitionResult> future) {
+    try {
+      return future.toCompletableFuture().get(TRANSITION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(e.getCause());
+    } catch (TimeoutException e) {
+      throw new IllegalStateException(
+          "Expected a step within " + TRANSITION_TIMEOUT + ", found none", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(e);
+    }
+  }
+}

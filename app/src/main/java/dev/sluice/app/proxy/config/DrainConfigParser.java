@@ -1,0 +1,85 @@
+package dev.sluice.app.proxy.config;
+
+import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.ConfigValues;
+import dev.sluice.lifecycle.quiesce.QuiesceLimits;
+import dev.sluice.proxy.config.DrainConfig;
+import dev.sluice.proxy.config.DrainStrategy;
+import dev.sluice.proxy.config.NetworkConfig;
+import java.time.Duration;
+
+/** Parses {@code drainTimeout} and {@code drain} of a virtual cluster. */
+final class DrainConfigParser {
+
+  /** Selects another drain strategy for comparison in benchmarks. Not a supported setting. */
+  private static final String STRATEGY_PROPERTY = "sluice.development.drain";
+
+  private final NetworkConfig network;
+
+  DrainConfigParser(NetworkConfig network) {
+    this.network = network;
+  }
+
+  DrainConfig parse(ConfigNode cluster) {
+    var drain = cluster.child("drain");
+    return new DrainConfig(
+        timeout(cluster),
+        durationInRange(
+            drain,
+            "pause",
+            QuiesceLimits.MIN_THROTTLE_TIME,
+            QuiesceLimits.MAX_THROTTLE_TIME,
+            QuiesceLimits.DEFAULT_THROTTLE_TIME),
+        durationInRange(
+            drain,
+            "reconnectWait",
+            Duration.ZERO,
+            QuiesceLimits.MAX_RECONNECT_WAIT,
+            QuiesceLimits.DEFAULT_RECONNECT_WAIT),
+        strategy());
+  }
+
+  private static DrainStrategy strategy() {
+    var name = System.getProperty(STRATEGY_PROPERTY, "quiet");
+    return switch (name) {
+      case "quiet" -> DrainStrategy.QUIESCE;
+      case "unread" -> DrainStrategy.SUSPEND_READS;
+      case "at-once" -> DrainStrategy.FORCE_CLOSE;
+      default ->
+          throw new IllegalStateException(
+              "expected the system property %s to be quiet, unread or at-once, found '%s'"
+                  .formatted(STRATEGY_PROPERTY, name));
+    };
+  }
+
+  private Duration timeout(ConfigNode cluster) {
+    var timeout = cluster.getDuration("drainTimeout").orElse(DrainConfig.DEFAULT_TIMEOUT);
+    if (timeout.compareTo(network.shutdownTimeout()) > 0 && cluster.has("drainTimeout")) {
+      cluster.warning(
+          "drainTimeout",
+          "expected at most network.proxy.shutdownTimeout, which is "
+              + ConfigValues.formatDuration(network.shutdownTimeout())
+              + ", found "
+              + ConfigValues.formatDuration(timeout)
+              + "; a shutdown will cut this drain short");
+    }
+    return timeout;
+  }
+
+  private static Duration durationInRange(
+      ConfigNode drain, String key, Duration min, Duration max, Duration defaultValue) {
+    var value = drain.getDuration(key).orElse(defaultValue);
+    if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
+      drain.error(
+          key,
+          "expected "
+              + ConfigValues.formatDuration(min)
+              + " to "
+              + ConfigValues.formatDuration(max)
+              + ", found "
+              + drain.displayValue(key));
+      return defaultValue;
+    }
+    return value;
+  }
+}

@@ -1,0 +1,56 @@
+package dev.sluice.app.proxy.config;
+
+import dev.sluice.app.config.ConfigNode;
+import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.util.Collection;
+import java.util.Collections;
+
+/** Detects conflicting filters on virtual clusters that share a target cluster. */
+final class FilterConflictDetector {
+
+  private FilterConflictDetector() {}
+
+  /**
+   * Reports conflicts with previously parsed virtual clusters. Cluster IDs are not known yet, so a
+   * common bootstrap server is taken to mean the same target.
+   */
+  static void check(
+      ConfigNode section,
+      VirtualClusterConfig cluster,
+      Collection<VirtualClusterConfig> earlierClusters) {
+    if (cluster.filters().isEmpty()) {
+      return;
+    }
+    for (var other : earlierClusters) {
+      if (!Collections.disjoint(cluster.bootstrapServers(), other.bootstrapServers())) {
+        check(section, cluster, other);
+      }
+    }
+  }
+
+  private static void check(
+      ConfigNode section, VirtualClusterConfig cluster, VirtualClusterConfig other) {
+    for (var filter : cluster.filters()) {
+      for (var otherFilter : other.filters()) {
+        if (isSameType(filter, otherFilter) && !filter.name().equals(otherFilter.name())) {
+          filter
+              .factory()
+              .findConflict(filter.settings(), otherFilter.settings())
+              .ifPresent(
+                  reason ->
+                      section.error(
+                          "expected filters that go together before one Kafka cluster, found '%s' of"
+                                  .formatted(filter.name())
+                              + " virtual cluster %s and '%s' of virtual cluster %s: %s"
+                                  .formatted(
+                                      cluster.name(), otherFilter.name(), other.name(), reason)));
+        }
+      }
+    }
+  }
+
+  private static boolean isSameType(FilterConfig filter, FilterConfig other) {
+    return filter.factory().getClass() == other.factory().getClass();
+  }
+}

@@ -1,0 +1,131 @@
+package dev.sluice.app.proxy.config;
+
+import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.ConfigValues;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
+import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.config.SniHostPattern;
+import java.util.Locale;
+import java.util.Optional;
+
+/** Parses one element of {@code gateways}. */
+final class GatewayConfigParser {
+
+  private static final String SNI_KEY = "sniHostIdentifiesNode";
+  private static final String VIRTUAL_CLUSTER_NAME = "$(virtualClusterName)";
+
+  private final ConfigNode gateway;
+  private final String clusterName;
+  private final PortConflictDetector ports;
+  private final TlsConfigParser tlsParser;
+
+  GatewayConfigParser(
+      ConfigNode gateway,
+      String clusterName,
+      PortConflictDetector ports,
+      TlsConfigParser tlsParser) {
+    this.gateway = gateway;
+    this.clusterName = clusterName;
+    this.ports = ports;
+    this.tlsParser = tlsParser;
+  }
+
+  /** Returns the gateway, or empty if an error was reported for its name or address. */
+  Optional<GatewayConfig> parse() {
+    var name = gateway.getString("name");
+    if (name.isEmpty()) {
+      return Optional.empty();
+    }
+    var tlsConfig = tlsParser.parse(gateway);
+    if (tlsConfig.isPresent() && !gateway.child("tls").has("key")) {
+      gateway.error("tls", "expected the key 'key' with what the gateway shows, which is missing");
+    }
+    var owner = "virtual cluster " + clusterName + ", gateway " + name.get();
+    var config =
+        gateway.has(SNI_KEY)
+            ? parseSniGateway(name.get(), owner)
+            : parsePortGateway(name.get(), owner);
+    return config.map(parsed -> parsed.withTls(tlsConfig));
+  }
+
+  private ProxyProtocol proxyProtocol() {
+    return gateway
+        .getString("proxyProtocol")
+        .map(mode -> ProxyProtocol.valueOf(mode.toUpperCase(Locale.ROOT)))
+        .orElse(ProxyProtocol.DISABLED);
+  }
+
+  private Optional<GatewayConfig> parsePortGateway(String name, String owner) {
+    var section = gateway.child("portIdentifiesNode");
+    var bootstrap = section.getEndpoint("bootstrapAddress");
+    if (bootstrap.isEmpty()) {
+      return Optional.empty();
+    }
+    var nodes =
+        new NodeRouting.ByPort(
+            section.getInt("nodeStartPort").orElse(bootstrap.get().port() + 1),
+            NodeIdRangeParser.parse(section));
+    var config =
+        new GatewayConfig(
+            name,
+            section.getString("bindAddress"),
+            bootstrap.get(),
+            nodes,
+            section.getString("advertisedBrokerAddressPattern").orElse(bootstrap.get().host()),
+            Optional.empty(),
+            proxyProtocol());
+    ports.claimAll(section, config, owner);
+    return Optional.of(config);
+  }
+
+  private Optional<GatewayConfig> parseSniGateway(String name, String owner) {
+    var section = gateway.child(SNI_KEY);
+    if (!gateway.has("tls")) {
+      gateway.error(
+          "expected the key 'tls' beside sniHostIdentifiesNode, which is missing: only clients that"
+              + " speak TLS say which host they want");
+    }
+    var bootstrap =
+        section
+            .getEndpoint("bootstrapAddress")
+            .map(address -> new Endpoint(expandClusterName(address.host()), address.port()));
+    var pattern = section.getString("advertisedBrokerAddressPattern").map(this::expandClusterName);
+    if (bootstrap.isEmpty() || pattern.isEmpty()) {
+      return Optional.empty();
+    }
+    var colon = pattern.get().lastIndexOf(':');
+    var host = colon < 0 ? pattern.get() : pattern.get().substring(0, colon);
+    var config =
+        new GatewayConfig(
+            name,
+            section.getString("bindAddress"),
+            bootstrap.get(),
+            new NodeRouting.BySniHost(advertisedPort(section, pattern.get(), bootstrap.get())),
+            host,
+            Optional.empty(),
+            proxyProtocol());
+    ports.claimShared(section, config, SniHostPattern.of(config), owner);
+    return Optional.of(config);
+  }
+
+  private static int advertisedPort(ConfigNode section, String pattern, Endpoint bootstrap) {
+    var colon = pattern.lastIndexOf(':');
+    if (colon < 0) {
+      return bootstrap.port();
+    }
+    var port = ConfigValues.parseEndpoint("any" + pattern.substring(colon)).map(Endpoint::port);
+    if (port.isEmpty()) {
+      section.error(
+          "advertisedBrokerAddressPattern",
+          "expected a port of 1 to 65535, found "
+              + section.displayValue("advertisedBrokerAddressPattern"));
+    }
+    return port.orElse(bootstrap.port());
+  }
+
+  private String expandClusterName(String text) {
+    return text.replace(VIRTUAL_CLUSTER_NAME, clusterName);
+  }
+}

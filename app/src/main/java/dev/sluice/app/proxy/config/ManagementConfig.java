@@ -1,0 +1,61 @@
+package dev.sluice.app.proxy.config;
+
+import dev.sluice.lifecycle.Readiness;
+import dev.sluice.proxy.tls.TlsConfig;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * Configures the management API.
+ *
+ * @param port the port, or 0 for an ephemeral port
+ * @param tls the TLS settings, or empty for plain HTTP
+ * @param tokenFile a file whose first line is the required bearer token; if empty, only local
+ *     callers may make changes
+ * @param readiness determines when the proxy is ready
+ * @param prometheus whether {@code GET /metrics} is enabled
+ */
+public record ManagementConfig(
+    String bindAddress,
+    int port,
+    Optional<TlsConfig> tls,
+    Optional<Path> tokenFile,
+    Readiness.Policy readiness,
+    boolean prometheus) {
+
+  public static final String DEFAULT_BIND_ADDRESS = "127.0.0.1";
+  public static final int DEFAULT_PORT = 9190;
+
+  public static final ManagementConfig DEFAULT =
+      new ManagementConfig(
+          DEFAULT_BIND_ADDRESS,
+          DEFAULT_PORT,
+          Optional.empty(),
+          Optional.empty(),
+          Readiness.Policy.ALL,
+          true);
+
+  /** Returns the URL scheme of the API. */
+  public String scheme() {
+    return tls.isPresent() ? "https" : "http";
+  }
+
+  /**
+   * Returns whether the API serves plain HTTP on a non-loopback address. Does not resolve names.
+   */
+  public boolean isExposedWithoutTls() {
+    return tls.isEmpty() && !isLoopback();
+  }
+
+  boolean isLoopback() {
+    if (bindAddress.equals("localhost")) {
+      return true;
+    }
+    try {
+      return InetAddress.ofLiteral(bindAddress).isLoopbackAddress();
+    } catch (IllegalArgumentException _) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,62 @@
+package dev.sluice.app.proxy.config;
+
+import dev.sluice.app.config.ConfigNode;
+import dev.sluice.lifecycle.Readiness.Policy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** Parses the {@code management} section. */
+final class ManagementConfigParser {
+
+  private ManagementConfigParser() {}
+
+  static ManagementConfig parse(ConfigNode root, Path directory) {
+    var section = root.child("management");
+    var tls = new TlsConfigParser(directory, "the management API cannot be served").parse(section);
+    if (tls.isPresent() && !section.child("tls").has("key")) {
+      section.error("tls", "expected the key 'key' with what callers are shown, which is missing");
+    }
+    var readiness =
+        section
+            .getString("readiness")
+            .filter("any"::equals)
+            .map(_ -> Policy.ANY)
+            .orElse(Policy.ALL);
+    var prometheus = !section.has("endpoints") || section.child("endpoints").has("prometheus");
+    var config =
+        new ManagementConfig(
+            section.getString("bindAddress").orElse(ManagementConfig.DEFAULT_BIND_ADDRESS),
+            section.getInt("port").orElse(ManagementConfig.DEFAULT_PORT),
+            tls,
+            tokenFile(section, directory),
+            readiness,
+            prometheus);
+    warnIfInsecure(section, config);
+    return config;
+  }
+
+  private static void warnIfInsecure(ConfigNode section, ManagementConfig config) {
+    if (!config.isLoopback() && !section.has("tokenFile")) {
+      section.warning(
+          "bindAddress",
+          "expected tokenFile beside an address that is not loopback, found none; calls that change"
+              + " something are accepted from this machine only");
+    }
+    if (config.isExposedWithoutTls() && !section.has("tls")) {
+      section.warning(
+          "bindAddress",
+          "expected tls beside an address that is not loopback, found none; whoever listens on the"
+              + " way reads all that is said"
+              + (section.has("tokenFile") ? ", the token included, and can use it" : ""));
+    }
+  }
+
+  private static Optional<Path> tokenFile(ConfigNode section, Path directory) {
+    var file = section.getPath("tokenFile", directory);
+    if (file.isPresent() && !Files.isReadable(file.get())) {
+      section.error("tokenFile", "expected a file that can be read, found none at " + file.get());
+    }
+    return file;
+  }
+}

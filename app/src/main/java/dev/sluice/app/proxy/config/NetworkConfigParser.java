@@ -1,0 +1,29 @@
+package dev.sluice.app.proxy.config;
+
+import dev.sluice.app.config.ConfigNode;
+import dev.sluice.proxy.config.NetworkConfig;
+
+/** Parses {@code network.proxy}. */
+final class NetworkConfigParser {
+
+  private NetworkConfigParser() {}
+
+  static NetworkConfig parse(ConfigNode root) {
+    var section = root.child("network").child("proxy");
+    return new NetworkConfig(
+        section.getInt("workerThreadCount").orElse(NetworkConfig.DEFAULT_WORKER_THREADS),
+        section.getDuration("shutdownTimeout").orElse(NetworkConfig.DEFAULT_SHUTDOWN_TIMEOUT),
+        section.getDuration("idleTimeout").orElse(NetworkConfig.DEFAULT_IDLE_TIMEOUT),
+        section
+            .getDuration("unauthenticatedIdleTimeout")
+            .orElse(NetworkConfig.DEFAULT_UNAUTHENTICATED_IDLE_TIMEOUT),
+        section.getDuration("progressTimeout").orElse(NetworkConfig.DEFAULT_PARTIAL_FRAME_TIMEOUT),
+        section.getDuration("connectTimeout").orElse(NetworkConfig.DEFAULT_CONNECT_TIMEOUT),
+        section
+            .getDuration("tlsHandshakeTimeout")
+            .orElse(NetworkConfig.DEFAULT_TLS_HANDSHAKE_TIMEOUT),
+        section
+            .getDuration("repeatedLogInterval")
+            .orElse(NetworkConfig.DEFAULT_LOG_RATE_LIMIT_INTERVAL));
+  }
+}

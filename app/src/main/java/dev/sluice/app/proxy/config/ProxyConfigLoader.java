@@ -1,0 +1,111 @@
+package dev.sluice.app.proxy.config;
+
+import dev.sluice.app.config.ConfigIssue;
+import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.config.FileReadResult;
+import dev.sluice.app.config.YamlDocument;
+import dev.sluice.proxy.config.ProxyConfig;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** Loads and validates proxy configurations. */
+public final class ProxyConfigLoader {
+
+  /** Maximum size of a configuration file. */
+  public static final int MAX_BYTES = 4 * 1024 * 1024;
+
+  private final ConfigSchema schema;
+  private final Function<String, Optional<String>> environment;
+
+  /**
+   * Creates a loader.
+   *
+   * @param environment looks up an environment variable
+   */
+  public ProxyConfigLoader(ConfigSchema schema, Function<String, Optional<String>> environment) {
+    this.schema = schema;
+    this.environment = environment;
+  }
+
+  /** The result of loading a configuration. */
+  public sealed interface Result {
+
+    /** Returns the errors and warnings in document order. */
+    List<ConfigIssue> issues();
+
+    /** A valid configuration, possibly with warnings. */
+    record Accepted(ProxyServerConfig config, List<ConfigIssue> issues) implements Result {}
+
+    /** A configuration with at least one error. */
+    record Rejected(List<ConfigIssue> issues) implements Result {}
+  }
+
+  /**
+   * Loads a file, resolving relative paths against its directory. I/O errors are returned as
+   * issues.
+   */
+  public Result load(Path file) {
+    return switch (FileReadResult.read(file, MAX_BYTES)) {
+      case FileReadResult.Text(var text, var directory) -> load(text, directory);
+      case FileReadResult.Unreadable(var issue) -> new Result.Rejected(List.of(issue));
+    };
+  }
+
+  /**
+   * Loads a configuration from a string.
+   *
+   * @param directory the base for relative paths
+   */
+  public Result load(String text, Path directory) {
+    return validate(YamlDocument.parse(text, environment), directory);
+  }
+
+  /** Reads a configuration from an API caller, who must not learn this process's environment. */
+  public Result loadPosted(String text, Path directory) {
+    return validate(YamlDocument.parseWithoutEnvironment(text), directory);
+  }
+
+  private Result validate(YamlDocument document, Path directory) {
+    if (document.root().isMissingNode()) {
+      return new Result.Rejected(document.issues().sorted());
+    }
+    schema.validate(document);
+    var config = parse(document, directory);
+    var issues = document.issues().sorted();
+    return document.issues().hasErrors()
+        ? new Result.Rejected(issues)
+        : new Result.Accepted(config, issues);
+  }
+
+  private static ProxyServerConfig parse(YamlDocument document, Path directory) {
+    var root = ConfigNode.root(document);
+    var ports = new PortConflictDetector(document.issues());
+    var management = ManagementConfigParser.parse(root, directory);
+    if (management.port() != 0) {
+      ports.claim(
+          "management.port",
+          Optional.of(management.bindAddress()),
+          management.port(),
+          "the management API");
+    }
+    var network = NetworkConfigParser.parse(root);
+    var tls = new TlsConfigParser(directory);
+    var targets = new TargetConfigParser(root, tls);
+    var filters = new FilterConfigParser(root);
+    var clusters =
+        new VirtualClusterConfigParser(targets, network, ports, filters, tls).parse(root);
+    targets.warnAboutUnused();
+    filters.warnAboutUnused();
+    boolean closePortsFirst = root.child("shutdown").getBoolean("closePortsFirst").orElse(false);
+    var proxy =
+        new ProxyConfig(network, FailureConfigParser.parsePolicy(root), closePortsFirst, clusters);
+    return new ProxyServerConfig(
+        management,
+        proxy,
+        FailureConfigParser.parseEscalation(root),
+        ReloadConfigParser.parse(root));
+  }
+}

@@ -1,0 +1,106 @@
+package dev.sluice.app.proxy.config;
+
+import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.ConfigValues;
+import dev.sluice.app.config.DuplicateNameDetector;
+import dev.sluice.app.config.SpellingSuggester;
+import dev.sluice.protocol.Endpoint;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Parses target clusters, whether named in {@code clusterDefinitions} or given inline. */
+final class TargetConfigParser {
+
+  private final Map<String, TargetConfig> definitions = new LinkedHashMap<>();
+  private final Map<String, ConfigNode> definitionNodes = new LinkedHashMap<>();
+  private final Set<String> usedNames = new HashSet<>();
+
+  private final TlsConfigParser tlsParser;
+
+  TargetConfigParser(ConfigNode root, TlsConfigParser tlsParser) {
+    this.tlsParser = tlsParser;
+    var names = new DuplicateNameDetector("cluster definition", false);
+    for (var section : root.children("clusterDefinitions")) {
+      section
+          .getString("name")
+          .ifPresent(
+              name -> {
+                names.add(section, name);
+                definitionNodes.put(name, section);
+                definitions.put(name, parseTarget(section));
+              });
+    }
+  }
+
+  /** Returns the definition that {@code target} refers to. */
+  TargetConfig resolve(ConfigNode target) {
+    return target.getString("cluster").map(name -> resolve(target, name)).orElse(TargetConfig.NONE);
+  }
+
+  private TargetConfig resolve(ConfigNode target, String name) {
+    usedNames.add(name);
+    if (!definitions.containsKey(name)) {
+      var knownNames = definitions.keySet();
+      var hint =
+          SpellingSuggester.suggest(name, knownNames)
+              .map(suggestion -> "; did you mean '" + suggestion + "'?")
+              .orElse(
+                  knownNames.isEmpty()
+                      ? "; there are none"
+                      : "; there are " + String.join(", ", knownNames));
+      target.error(
+          "cluster",
+          "expected the name of one of clusterDefinitions, found "
+              + target.displayValue("cluster")
+              + hint);
+    }
+    return definitions.getOrDefault(name, TargetConfig.NONE);
+  }
+
+  /** Parses {@code targetCluster}. */
+  TargetConfig parseInline(ConfigNode virtualCluster) {
+    return parseTarget(virtualCluster.child("targetCluster"));
+  }
+
+  private TargetConfig parseTarget(ConfigNode section) {
+    return new TargetConfig(parseBootstrapServers(section), tlsParser.parse(section));
+  }
+
+  /** Warns about unused definitions. Call after all virtual clusters are parsed. */
+  void warnAboutUnused() {
+    definitionNodes.forEach(
+        (name, section) -> {
+          if (!usedNames.contains(name)) {
+            section.warning(
+                "name",
+                "expected a virtual cluster with target.cluster '" + name + "', found none");
+          }
+        });
+  }
+
+  private static List<Endpoint> parseBootstrapServers(ConfigNode section) {
+    var servers = new ArrayList<Endpoint>();
+    var text = section.getString("bootstrapServers");
+    if (text.isEmpty()) {
+      return servers;
+    }
+    for (var part : text.get().split(",", -1)) {
+      ConfigValues.parseEndpoint(part.strip())
+          .ifPresentOrElse(servers::add, () -> reportInvalidAddress(section, part.strip()));
+    }
+    return servers;
+  }
+
+  private static void reportInvalidAddress(ConfigNode section, String part) {
+    var displayValue = section.displayValue("bootstrapServers");
+    var actual = displayValue.contains("${env:") ? displayValue : "'" + part + "'";
+    section.error(
+        "bootstrapServers",
+        "expected HOST:PORT, or several separated by commas, with ports of 1 to 65535, found "
+            + actual);
+  }
+}

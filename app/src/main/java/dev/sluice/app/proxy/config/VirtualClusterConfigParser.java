@@ -1,0 +1,100 @@
+package dev.sluice.app.proxy.config;
+
+import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.DuplicateNameDetector;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Parses the {@code virtualClusters} section. */
+final class VirtualClusterConfigParser {
+
+  private static final long MAX_FRAME_SIZE = Integer.MAX_VALUE;
+
+  private final TargetConfigParser targetParser;
+  private final NetworkConfig network;
+  private final PortConflictDetector ports;
+  private final FilterConfigParser filterParser;
+  private final TlsConfigParser tlsParser;
+
+  VirtualClusterConfigParser(
+      TargetConfigParser targetParser,
+      NetworkConfig network,
+      PortConflictDetector ports,
+      FilterConfigParser filterParser,
+      TlsConfigParser tlsParser) {
+    this.tlsParser = tlsParser;
+    this.targetParser = targetParser;
+    this.network = network;
+    this.ports = ports;
+    this.filterParser = filterParser;
+  }
+
+  List<VirtualClusterConfig> parse(ConfigNode root) {
+    var names = new DuplicateNameDetector("virtual cluster", true);
+    var configs = new ArrayList<VirtualClusterConfig>();
+    for (var section : root.children("virtualClusters")) {
+      var name = section.getString("name");
+      name.ifPresent(n -> names.add(section, n));
+      var config = parse(section, name.orElse(section.path()));
+      FilterConflictDetector.check(section, config, configs);
+      configs.add(config);
+    }
+    return configs;
+  }
+
+  private VirtualClusterConfig parse(ConfigNode section, String name) {
+    var target = parseTarget(section);
+    return new VirtualClusterConfig(
+        name,
+        new DrainConfigParser(network).parse(section),
+        target.bootstrapServers(),
+        parseGateways(section, name),
+        parseLimits(section.child("limits")),
+        filterParser.filtersFor(section),
+        target.tls());
+  }
+
+  private TargetConfig parseTarget(ConfigNode section) {
+    return section.has("target")
+        ? targetParser.resolve(section.child("target"))
+        : targetParser.parseInline(section);
+  }
+
+  private List<GatewayConfig> parseGateways(ConfigNode section, String clusterName) {
+    var names = new DuplicateNameDetector("gateway of this virtual cluster", false);
+    var gateways = new ArrayList<GatewayConfig>();
+    for (var gateway : section.children("gateways")) {
+      gateway.getString("name").ifPresent(name -> names.add(gateway, name));
+      new GatewayConfigParser(gateway, clusterName, ports, tlsParser)
+          .parse()
+          .ifPresent(gateways::add);
+    }
+    return gateways;
+  }
+
+  private static LimitsConfig parseLimits(ConfigNode section) {
+    return new LimitsConfig(
+        maxFrameSize(section).orElse(LimitsConfig.DEFAULT_MAX_FRAME_SIZE),
+        section.getInt("maxConnections").orElse(LimitsConfig.DEFAULT_MAX_CONNECTIONS),
+        section.getInt("maxInFlight").orElse(LimitsConfig.DEFAULT_MAX_IN_FLIGHT_REQUESTS));
+  }
+
+  private static Optional<Integer> maxFrameSize(ConfigNode section) {
+    var size = section.getSize("maxFrameSize");
+    if (size.isPresent() && size.get() > MAX_FRAME_SIZE) {
+      section.error(
+          "maxFrameSize",
+          "expected at most "
+              + MAX_FRAME_SIZE
+              + " bytes, found "
+              + section.displayValue("maxFrameSize"));
+      return Optional.empty();
+    }
+    return size.map(Long::intValue);
+  }
+}

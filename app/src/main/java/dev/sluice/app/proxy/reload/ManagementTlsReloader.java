@@ -1,0 +1,28 @@
+package dev.sluice.app.proxy.reload;
+
+import dev.sluice.app.proxy.config.ManagementConfig;
+import java.util.Optional;
+
+/**
+ * Replaces the management API's TLS settings during a reload. Implementations must be thread-safe.
+ */
+public interface ManagementTlsReloader {
+
+  /** Accepts every configuration and does nothing. */
+  ManagementTlsReloader NONE =
+      new ManagementTlsReloader() {
+        @Override
+        public Optional<String> validate(ManagementConfig next) {
+          return Optional.empty();
+        }
+
+        @Override
+        public void reconfigure(ManagementConfig next) {}
+      };
+
+  /** Returns an error message if the new TLS settings are unusable. Blocks on file I/O. */
+  Optional<String> validate(ManagementConfig next);
+
+  /** Applies the new TLS settings. Blocks on file I/O. */
+  void reconfigure(ManagementConfig next);
+}

@@ -1,0 +1,24 @@
+package dev.sluice.app.proxy.reload;
+
+import dev.sluice.app.proxy.reload.ReloadResult.Disposition;
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * A reload that has been requested but has not completed.
+ *
+ * @param number the sequence number, or 0 for a dry run
+ * @param startNanos the request time according to {@link System#nanoTime}
+ */
+record PendingReload(
+    long number, String trigger, String source, Instant requestedAt, long startNanos) {
+
+  boolean isDryRun() {
+    return number == 0;
+  }
+
+  ReloadResult toResult(Disposition disposition) {
+    var duration = Duration.ofNanos(System.nanoTime() - startNanos);
+    return new ReloadResult(number, trigger, source, requestedAt, duration, disposition);
+  }
+}

@@ -1,0 +1,45 @@
+package dev.sluice.app.proxy.reload;
+
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Tracks running reloads and retains the most recent results. Thread-safe. */
+final class ReloadHistory {
+
+  private static final int MAX_RESULTS = 100;
+
+  private final NavigableMap<Long, ReloadResult> results = new TreeMap<>();
+  private final Set<Long> inProgress = new TreeSet<>();
+  private @Nullable ReloadResult last;
+
+  synchronized void recordStart(long number) {
+    inProgress.add(number);
+  }
+
+  synchronized void recordResult(ReloadResult result) {
+    inProgress.remove(result.number());
+    results.put(result.number(), result);
+    if (results.size() > MAX_RESULTS) {
+      results.pollFirstEntry();
+    }
+    last = result;
+  }
+
+  /** Returns the most recently completed reload. */
+  synchronized Optional<ReloadResult> last() {
+    return Optional.ofNullable(last);
+  }
+
+  /** Returns the result, or empty if the reload is running, unknown or no longer retained. */
+  synchronized Optional<ReloadResult> find(long number) {
+    return Optional.ofNullable(results.get(number));
+  }
+
+  synchronized boolean isInProgress(long number) {
+    return inProgress.contains(number);
+  }
+}

@@ -1,0 +1,93 @@
+package dev.sluice.app.proxy.reload;
+
+import dev.sluice.app.config.ConfigIssue;
+import dev.sluice.proxy.reload.ReloadReport;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * The result of a reload request.
+ *
+ * @param number the sequence number, starting at 1; 0 for a dry run
+ * @param trigger the trigger, such as {@code SIGHUP} or {@code management API}
+ * @param source a file path or {@code request body}
+ * @param duration the time from request to completion
+ */
+public record ReloadResult(
+    long number,
+    String trigger,
+    String source,
+    Instant requestedAt,
+    Duration duration,
+    Disposition disposition) {
+
+  /** Indicates whether the configuration was passed to the proxy or rejected. */
+  public sealed interface Disposition {
+
+    /**
+     * The proxy ran or planned the reload; the report says whether it succeeded.
+     *
+     * @param warnings the warnings from loading the configuration
+     */
+    record Completed(ReloadReport report, List<ConfigIssue> warnings) implements Disposition {
+      public Completed {
+        warnings = List.copyOf(warnings);
+      }
+    }
+
+    /** The configuration has errors. Nothing was changed. */
+    record Invalid(List<ConfigIssue> issues) implements Disposition {
+      public Invalid {
+        issues = List.copyOf(issues);
+      }
+    }
+
+    /** The configuration changes non-reloadable settings. Nothing was changed. */
+    record RestartRequired(List<String> sections) implements Disposition {
+      public RestartRequired {
+        sections = List.copyOf(sections);
+      }
+    }
+  }
+
+  /** Returns the label used in the API and metrics, such as {@code applied}. */
+  public String outcome() {
+    return switch (disposition) {
+      case Disposition.Completed(var report, _) ->
+          switch (report.outcome()) {
+            case UNCHANGED -> "unchanged";
+            case APPLIED -> "applied";
+            case PARTLY -> "partly";
+            case FAILED -> "failed";
+            case SUPERSEDED -> "superseded";
+            case CUT_SHORT -> "cut-short";
+            case PLANNED -> "planned";
+          };
+      case Disposition.Invalid _ -> "invalid";
+      case Disposition.RestartRequired _ -> "unchangeable";
+    };
+  }
+
+  /** Returns whether the requested configuration is fully active or was planned successfully. */
+  public boolean succeeded() {
+    return disposition instanceof Disposition.Completed(var report, _)
+        && switch (report.outcome()) {
+          case UNCHANGED, APPLIED, PLANNED -> true;
+          case PARTLY, FAILED, SUPERSEDED, CUT_SHORT -> false;
+        };
+  }
+
+  /** Returns all values of {@link #outcome} except the one for dry runs. */
+  static List<String> outcomes() {
+    return List.of(
+        "unchanged",
+        "applied",
+        "partly",
+        "failed",
+        "superseded",
+        "cut-short",
+        "invalid",
+        "unchangeable");
+  }
+}

@@ -1,0 +1,57 @@
+package dev.sluice.app.proxy.reload;
+
+import dev.sluice.app.config.ConfigIssue.Severity;
+import dev.sluice.app.proxy.reload.ReloadResult.Disposition;
+import dev.sluice.proxy.reload.ReloadReport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs the results of reloads. */
+final class ReloadResultLogger {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ConfigReloader.class);
+
+  private ReloadResultLogger() {}
+
+  static void log(ReloadResult result) {
+    switch (result.disposition()) {
+      case Disposition.Completed(var report, _) ->
+          (result.succeeded() ? LOG.atInfo() : LOG.atWarn())
+              .addKeyValue("reload", result.number())
+              .addKeyValue("askedBy", result.trigger())
+              .addKeyValue("source", result.source())
+              .addKeyValue("outcome", result.outcome())
+              .addKeyValue("millis", result.duration().toMillis())
+              .addKeyValue("unchanged", countUnchanged(report))
+              .log("Reload ended");
+      case Disposition.Invalid(var issues) -> {
+        for (var issue : issues) {
+          if (issue.severity() == Severity.ERROR) {
+            LOG.atError()
+                .addKeyValue("reload", result.number())
+                .log("{}", issue.format(result.source()));
+          }
+        }
+        logRejection(result, "Reload refused: errors were found; what runs goes on as it is");
+      }
+      case Disposition.RestartRequired(var sections) ->
+          logRejection(
+              result,
+              "Reload refused: "
+                  + String.join(", ", sections)
+                  + " cannot change while the process runs; start it again for that");
+    }
+  }
+
+  private static void logRejection(ReloadResult result, String reason) {
+    LOG.atError()
+        .addKeyValue("reload", result.number())
+        .addKeyValue("askedBy", result.trigger())
+        .addKeyValue("source", result.source())
+        .log("{}", reason);
+  }
+
+  private static long countUnchanged(ReloadReport report) {
+    return report.clusters().stream().filter(cluster -> cluster.outcome().isEmpty()).count();
+  }
+}

@@ -1,0 +1,55 @@
+package dev.sluice.app.roller;
+
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollPlan;
+import dev.sluice.roller.Observation;
+import dev.sluice.roller.RollExecutor;
+import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollOutcome;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** Forwards roll events to several listeners in order. */
+public record CompositeRollListener(List<RollListener> listeners) implements RollListener {
+
+  public CompositeRollListener {
+    listeners = List.copyOf(listeners);
+  }
+
+  @Override
+  public void onObservation(Duration duration) {
+    listeners.forEach(listener -> listener.onObservation(duration));
+  }
+
+  @Override
+  public void onPlan(Supplier<RollPlan> planSupplier) {
+    listeners.forEach(listener -> listener.onPlan(planSupplier));
+  }
+
+  @Override
+  public void onDecision(Observation observation, RollDecision decision) {
+    listeners.forEach(listener -> listener.onDecision(observation, decision));
+  }
+
+  @Override
+  public void onBatchDropped(RollDecision.Execute act, List<BlockedNode> blockedNodes) {
+    listeners.forEach(listener -> listener.onBatchDropped(act, blockedNodes));
+  }
+
+  @Override
+  public void onBatchStarted(RollDecision.Execute act) {
+    listeners.forEach(listener -> listener.onBatchStarted(act));
+  }
+
+  @Override
+  public void onBatchExecuted(RollDecision.Execute act, List<RollExecutor.ActionResult> results) {
+    listeners.forEach(listener -> listener.onBatchExecuted(act, results));
+  }
+
+  @Override
+  public void onRollEnded(RollOutcome outcome) {
+    listeners.forEach(listener -> listener.onRollEnded(outcome));
+  }
+}

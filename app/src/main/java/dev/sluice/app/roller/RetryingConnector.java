@@ -1,0 +1,66 @@
+package dev.sluice.app.roller;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.sluice.app.roller.api.ControllerHealth;
+import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.function.Consumer;
+
+/**
+ * Connects to a Kafka cluster, retrying indefinitely.
+ *
+ * <p>The roll controller may start before the cluster does, and exiting would cause a crash loop.
+ * It reports itself alive but not ready while it waits. Not thread-safe.
+ */
+public final class RetryingConnector {
+
+  /** Delay between attempts, each of which can take up to 30 seconds. */
+  static final Duration RETRY_BACKOFF = Duration.ofSeconds(2);
+
+  private final RollConfig config;
+  private final ControllerHealth health;
+  private final Consumer<String> progress;
+  private String lastReason = "";
+
+  /**
+   * Creates a connector.
+   *
+   * @param progress receives a message whenever the reason for waiting changes
+   */
+  public RetryingConnector(RollConfig config, ControllerHealth health, Consumer<String> progress) {
+    this.config = config;
+    this.health = health;
+    this.progress = progress;
+  }
+
+  /**
+   * Blocks until the cluster is reachable.
+   *
+   * @throws IOException if the platform is not Kubernetes
+   */
+  public RollRunner connect() throws IOException, InterruptedException {
+    if (!(config.platform() instanceof PlatformConfig.Kubernetes)) {
+      throw RollController.unsupportedPlatform("servers that are no pods");
+    }
+    health.reportFailure("waits for the cluster: asks who it is");
+    while (true) {
+      try {
+        return RollRunner.open(config);
+      } catch (IOException e) {
+        reportWaiting(requireNonNull(String.valueOf(e.getMessage())));
+      }
+      Thread.sleep(RETRY_BACKOFF);
+    }
+  }
+
+  private void reportWaiting(String reason) {
+    health.reportFailure("waits for the cluster: " + reason);
+    if (!reason.equals(lastReason)) {
+      progress.accept("Waits for the cluster: " + reason);
+      lastReason = reason;
+    }
+  }
+}

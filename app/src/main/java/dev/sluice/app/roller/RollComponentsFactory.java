@@ -1,0 +1,169 @@
+package dev.sluice.app.roller;
+
+import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.app.roller.config.RollConfig.ComparisonConfig;
+import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
+import dev.sluice.app.roller.config.RollConfig.RecoveryConfig;
+import dev.sluice.kubernetes.KubernetesCluster;
+import dev.sluice.planner.config.DesiredConfig;
+import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.Platform;
+import dev.sluice.roller.RecoveryProbe;
+import dev.sluice.roller.cluster.AdminClients;
+import dev.sluice.roller.cluster.ClusterObserver;
+import dev.sluice.roller.cluster.ConfigKeyCatalogLoader;
+import dev.sluice.roller.cluster.DesiredConfigSource;
+import dev.sluice.roller.platform.CommandPlatform;
+import dev.sluice.roller.platform.ProcessPlatform;
+import dev.sluice.roller.recovery.HttpAgentProbe;
+import dev.sluice.roller.recovery.JmxProbe;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.TreeMap;
+import javax.management.remote.JMXServiceURL;
+
+/**
+ * Creates the platform, recovery probe and desired config source that a roll configuration selects.
+ */
+final class RollComponentsFactory {
+
+  private final RollConfig config;
+  private final String clusterId;
+  private final Optional<KubernetesCluster> kubernetes;
+
+  RollComponentsFactory(
+      RollConfig config, String clusterId, Optional<KubernetesCluster> kubernetes) {
+    this.config = config;
+    this.clusterId = clusterId;
+    this.kubernetes = kubernetes;
+  }
+
+  ClusterObserver.Context create(AdminClients adminClients)
+      throws IOException, InterruptedException {
+    return switch (config.platform()) {
+      case PlatformConfig.LocalProcess(var dir, var shutdownTimeout) -> {
+        var catalog = ConfigKeyCatalogLoader.load();
+        var comparisonEnabled = config.comparison().enabled();
+        var platform =
+            new ProcessPlatform(
+                dir,
+                shutdownTimeout,
+                key ->
+                    comparisonEnabled
+                        && ConfigKeyCatalogLoader.isDynamicallyUpdatable(catalog, key));
+        yield create(
+            adminClients,
+            platform,
+            platform.listNodes(),
+            localAgentProbe(dir),
+            localConfigSource(dir));
+      }
+      case PlatformConfig.Command(var commands) ->
+          create(
+              adminClients,
+              new CommandPlatform(commands, config.variables()),
+              config.nodes(),
+              RecoveryProbe.NONE,
+              DesiredConfigSource.NONE);
+      case PlatformConfig.Kubernetes _ -> {
+        var cluster = kubernetes.orElseThrow();
+        yield create(
+            adminClients,
+            cluster.platform(),
+            cluster.listNodes(),
+            RecoveryProbe.NONE,
+            cluster.desiredConfigSource(config.comparison().ignoredKeys()));
+      }
+    };
+  }
+
+  /**
+   * Uses the platform's default probe and config source unless the configuration overrides them.
+   */
+  private ClusterObserver.Context create(
+      AdminClients adminClients,
+      Platform platform,
+      List<NodeConfig> nodes,
+      RecoveryProbe defaultProbe,
+      DesiredConfigSource defaultSource) {
+    return new ClusterObserver.Context(
+        clusterId,
+        adminClients,
+        platform,
+        recoveryProbe(defaultProbe),
+        desiredConfigSource(defaultSource),
+        nodes,
+        Optional.empty(),
+        config.observationTimeout());
+  }
+
+  private RecoveryProbe recoveryProbe(RecoveryProbe defaultProbe) {
+    return switch (config.recovery()) {
+      case RecoveryConfig.Agent(var address, var timeout) ->
+          new HttpAgentProbe(node -> URI.create(expandVariables(address, node)), timeout);
+      case RecoveryConfig.Jmx(var address, var timeout) ->
+          new JmxProbe(node -> new JMXServiceURL(expandVariables(address, node)), timeout);
+      case RecoveryConfig.PlatformDefault _ -> defaultProbe;
+    };
+  }
+
+  /** Reads the agent's port from the file that each local node writes next to its properties. */
+  private RecoveryProbe localAgentProbe(Path dir) {
+    return new HttpAgentProbe(
+        node -> {
+          var file = ProcessPlatform.propertiesFile(dir, node.id()).resolveSibling("agent.port");
+          try {
+            return URI.create("http://127.0.0.1:" + Files.readString(file).strip());
+          } catch (NoSuchFileException e) {
+            throw new IOException("its agent does not listen yet", e);
+          }
+        },
+        config.recovery().timeout());
+  }
+
+  private DesiredConfigSource desiredConfigSource(DesiredConfigSource defaultSource) {
+    ComparisonConfig comparison = config.comparison();
+    if (!comparison.enabled()) {
+      return DesiredConfigSource.NONE;
+    }
+    return comparison
+        .file()
+        .<DesiredConfigSource>map(
+            name -> node -> readDesiredConfig(Path.of(expandVariables(name, node))))
+        .orElse(defaultSource);
+  }
+
+  private DesiredConfigSource localConfigSource(Path dir) {
+    return node -> readDesiredConfig(ProcessPlatform.propertiesFile(dir, node.id()));
+  }
+
+  private Optional<DesiredConfig> readDesiredConfig(Path file) throws IOException {
+    var properties = new Properties();
+    try (var reader = Files.newBufferedReader(file)) {
+      properties.load(reader);
+    }
+    var values = new TreeMap<String, String>();
+    properties.forEach((key, value) -> values.put(key.toString(), value.toString()));
+    return Optional.of(new DesiredConfig(values, config.comparison().ignoredKeys()));
+  }
+
+  private String expandVariables(String template, NodeConfig node) throws IOException {
+    var expanded = template.replace("{id}", Integer.toString(node.id()));
+    for (var value : config.variables().getOrDefault(node.id(), Map.of()).entrySet()) {
+      expanded = expanded.replace("{" + value.getKey() + "}", value.getValue());
+    }
+    if (kubernetes.isPresent() && expanded.contains("{")) {
+      for (var variable : kubernetes.get().templateVariables(node).entrySet()) {
+        expanded = expanded.replace("{" + variable.getKey() + "}", variable.getValue());
+      }
+    }
+    return expanded;
+  }
+}

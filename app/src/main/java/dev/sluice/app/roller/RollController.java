@@ -1,0 +1,216 @@
+package dev.sluice.app.roller;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.sluice.app.console.Signals;
+import dev.sluice.app.roller.api.ControllerHealth;
+import dev.sluice.kubernetes.KubernetesCluster;
+import dev.sluice.kubernetes.coordination.ConfigMapJournal;
+import dev.sluice.kubernetes.coordination.LeaseAcquirer;
+import dev.sluice.kubernetes.coordination.RollLease;
+import dev.sluice.planner.history.HaltSnapshot;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollOutcome;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reconciles a Kafka cluster on Kubernetes while holding its lease, and stands by otherwise.
+ *
+ * <p>After a halt, a new roll starts only when the cause is resolved or the desired state changes.
+ * Runs on one thread and can be stopped from any thread.
+ */
+public final class RollController {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RollController.class);
+
+  private final RollRunner runner;
+  private final KubernetesCluster kubernetes;
+  private final RollListener listener;
+  private final ControllerHealth health;
+  private final Duration pollInterval;
+  private final Semaphore wakeups = new Semaphore(0);
+  private volatile RollCancellation cancellation = new RollCancellation();
+  private volatile String stopReason = "";
+  private volatile boolean stopped;
+
+  /**
+   * Creates a controller.
+   *
+   * @param pollInterval the time between reconciliations when no pod changes
+   * @throws IOException if the platform is not Kubernetes
+   */
+  public RollController(
+      RollRunner runner, RollListener listener, ControllerHealth health, Duration pollInterval)
+      throws IOException {
+    this.runner = runner;
+    this.kubernetes =
+        runner.kubernetes().orElseThrow(() -> unsupportedPlatform(runner.platformName()));
+    this.listener = listener;
+    this.health = health;
+    this.pollInterval = pollInterval;
+  }
+
+  static IOException unsupportedPlatform(String platform) {
+    return new IOException(
+        "Expected platform.kubernetes, whose lease says who acts, found "
+            + platform
+            + "; use 'roll run'.");
+  }
+
+  /** Stops the controller after the current batch. */
+  public void stop(String reason) {
+    stopReason = reason;
+    stopped = true;
+    cancellation.cancel(reason);
+    wakeups.release();
+  }
+
+  /** Makes the first signal stop the controller and the second exit immediately. */
+  public void installSignalHandlers() {
+    Signals.onTermination(name -> stop("the process received " + name));
+  }
+
+  /** Runs until the controller is stopped. */
+  public void run() throws InterruptedException {
+    try (var _ = kubernetes.watch(wakeups::release)) {
+      while (!stopped) {
+        try (var lease = acquireLease()) {
+          kubernetes.setLease(lease);
+          runAsLeader(lease);
+        } catch (IOException e) {
+          handleFailure(e);
+          backOff(LeaseAcquirer.RETRY_INTERVAL);
+        }
+      }
+    } catch (InterruptedException e) {
+      throw e;
+    } catch (Exception e) {
+      throw new IllegalStateException("expected the watch to end, found that it failed", e);
+    }
+  }
+
+  /** Blocks until the lease is acquired, without preempting a live holder. */
+  private RollLease acquireLease() throws IOException, InterruptedException {
+    var acquirer = kubernetes.leaseAcquirer(runner.clusterId(), RollRunner.newHolderIdentity());
+    while (!stopped) {
+      try {
+        var newCancellation = new RollCancellation();
+        var lease = acquirer.tryAcquire(newCancellation::cancel);
+        if (lease.isPresent()) {
+          resetCancellation(newCancellation);
+          return lease.get();
+        }
+      } catch (LeaseAcquirer.LeaseHeldException _) {
+        // The holder is still renewing the lease; keep waiting.
+      }
+      health.reportStandby("waits for the lease that " + acquirer.holder() + " holds");
+      backOff(LeaseAcquirer.RETRY_INTERVAL);
+    }
+    throw new IOException("stopped");
+  }
+
+  /**
+   * Uses a new cancellation per lease, so that losing an earlier lease cannot stop a later roll.
+   */
+  private void resetCancellation(RollCancellation newCancellation) {
+    cancellation = newCancellation;
+    if (stopped) {
+      newCancellation.cancel(stopReason);
+    }
+  }
+
+  private void runAsLeader(RollLease lease) throws InterruptedException {
+    while (!stopped && lease.isHeld()) {
+      wakeups.drainPermits();
+      try {
+        runner.refreshNodes();
+        reconcile();
+      } catch (IOException | UncheckedIOException e) {
+        handleFailure(e);
+      }
+      if (!stopped) {
+        awaitChange();
+      }
+    }
+  }
+
+  private void reconcile() throws IOException, InterruptedException {
+    var blockedReason = kubernetes.restartForbiddenReason();
+    if (blockedReason.isPresent()) {
+      health.reportLeading("waits: " + blockedReason.get());
+      return;
+    }
+    var journal = kubernetes.openJournal(runner.clusterId());
+    var decision = runner.nextDecision(listener, journal.managedConfigs());
+    if (journal.isHalted()) {
+      var haltSnapshot =
+          journal.haltSnapshot().orElseGet(() -> recordHaltSnapshot(journal, decision));
+      if (!haltSnapshot.isResolved(decision)) {
+        health.reportLeading("halted; waits until that is over, or something else is wanted");
+        return;
+      }
+    }
+    var unfinished = journal.unfinishedRoll();
+    if (decision instanceof RollDecision.Done && (unfinished.isEmpty() || journal.isHalted())) {
+      health.reportLeading("nothing is to be done");
+      return;
+    }
+    var options =
+        unfinished
+            .filter(_ -> !journal.isHalted())
+            .map(roll -> options(roll.request().reason(), roll.request().nodeIds()))
+            .orElseGet(() -> options(Optional.empty(), Set.of()));
+    health.reportLeading("rolls");
+    var outcome = runner.roll(options, listener, (_, _, _) -> {}, journal, cancellation);
+    LOG.atInfo().addKeyValue("outcome", outcome.message()).log("A roll ended");
+    health.reportLeading(outcome.message());
+    if (outcome instanceof RollOutcome.Halted halted) {
+      journal.appendHaltSnapshot(
+          HaltSnapshot.of(
+              halted.halt().reason(), runner.nextDecision(listener, journal.managedConfigs())));
+    }
+  }
+
+  /**
+   * Approximates the snapshot from the current state when the previous process exited before
+   * recording one.
+   */
+  private static HaltSnapshot recordHaltSnapshot(ConfigMapJournal journal, RollDecision decision) {
+    SortedMap<Integer, String> requiredActions =
+        new TreeMap<>(HaltSnapshot.requiredActions(decision));
+    var haltSnapshot = new HaltSnapshot(Optional.empty(), false, requiredActions);
+    journal.appendHaltSnapshot(haltSnapshot);
+    return haltSnapshot;
+  }
+
+  private static RollRunner.RollOptions options(Optional<String> reason, Set<Integer> nodeIds) {
+    return new RollRunner.RollOptions(reason, nodeIds, Optional.empty(), Optional.empty(), false);
+  }
+
+  private void handleFailure(Exception e) {
+    var reason = requireNonNull(String.valueOf(e.getMessage()));
+    LOG.atWarn().addKeyValue("why", reason).log("A look or a roll failed; it is tried again");
+    health.reportFailure(reason);
+  }
+
+  private void awaitChange() throws InterruptedException {
+    boolean _ = wakeups.tryAcquire(pollInterval.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  private void backOff(Duration delay) throws InterruptedException {
+    if (!stopped) {
+      Thread.sleep(delay);
+    }
+  }
+}

@@ -1,0 +1,164 @@
+package dev.sluice.app.roller.api;
+
+import dev.sluice.planner.model.BlockReason;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollState;
+import dev.sluice.proxy.metrics.MetricDefinition;
+import dev.sluice.proxy.metrics.MetricDefinition.Label;
+import dev.sluice.roller.Observation;
+import dev.sluice.roller.RollExecutor;
+import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollOutcome;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+
+/** Exposes the state and progress of a roll as metrics. */
+public final class RollMetrics implements RollListener {
+
+  private static final List<String> NODE_STATES =
+      List.of(
+          "Unknown", "NotRunning", "Starting", "Recovering", "NotReady", "CatchingUp", "Steady");
+
+  private static final List<String> ROLL_STATES =
+      List.of("Idle", "Rolling", "Waiting", "Halted", "OutOfWindow");
+
+  private static final List<String> OUTCOMES = List.of("finished", "halted", "stopped");
+
+  private static final MetricDefinition STATE =
+      MetricDefinition.gauge(
+          "sluice.roll.state",
+          "1 for the state that the roll as a whole is in, 0 for the others.",
+          "First of all. `Waiting` for long and `Halted` want somebody.",
+          Label.of("state", "of the roll", ROLL_STATES.stream()));
+  private static final MetricDefinition OUTCOME =
+      MetricDefinition.gauge(
+          "sluice.roll.ended",
+          "1 for how the roll has ended; 0 for all as long as it lasts.",
+          "In the file that `--metrics-file` leaves: `halted` wants somebody.",
+          Label.of("outcome", "of the roll", OUTCOMES.stream()));
+  private static final MetricDefinition NODE_STATE =
+      MetricDefinition.gauge(
+          "sluice.roll.server.state",
+          "1 for the condition that a server is in, 0 for the others.",
+          "A server does not come back; `sluice roll plan` says why.",
+          Label.dynamic("server", "the id of one"),
+          Label.of("state", "its condition", NODE_STATES.stream()));
+  private static final MetricDefinition ACTIONS =
+      MetricDefinition.counter(
+          "sluice.roll.actions",
+          "Restarts and reconfigurations of servers.",
+          "How far a roll is; `failed` ones could not even begin.",
+          Label.of("action", "what was done", Stream.of("restart", "reconfigure")),
+          Label.of("outcome", "whether it could be begun", Stream.of("begun", "failed")));
+  private static final MetricDefinition BLOCKED_PARTITIONS =
+      MetricDefinition.gauge(
+          "sluice.roll.blocked.partitions",
+          "Partitions that forbid an action now.",
+          "A roll waits: some of their replicas are out of sync.");
+  private static final MetricDefinition BATCH_SIZE =
+      MetricDefinition.gauge(
+          "sluice.roll.batch.size",
+          "Servers of the last batch.",
+          "How much the partitions allow at once, against `policy.maxParallel`.");
+
+  /** The metrics that this class registers. */
+  public static final List<MetricDefinition> METRICS =
+      List.of(STATE, OUTCOME, NODE_STATE, ACTIONS, BLOCKED_PARTITIONS, BATCH_SIZE);
+
+  private final MeterRegistry registry;
+  private final Map<Integer, String> nodeStates = new ConcurrentHashMap<>();
+  private final AtomicInteger blockedPartitions = new AtomicInteger();
+  private final AtomicInteger batchSize = new AtomicInteger();
+  private final AtomicReference<String> rollState = new AtomicReference<>("");
+  private final AtomicReference<String> rollOutcome = new AtomicReference<>("");
+
+  public RollMetrics(MeterRegistry registry) {
+    this.registry = registry;
+    BLOCKED_PARTITIONS.newGauge(blockedPartitions, AtomicInteger::get).register(registry);
+    BATCH_SIZE.newGauge(batchSize, AtomicInteger::get).register(registry);
+    for (var label : ROLL_STATES) {
+      STATE
+          .newGauge(rollState, current -> label.equals(current.get()) ? 1 : 0, label)
+          .register(registry);
+    }
+    for (var label : OUTCOMES) {
+      OUTCOME
+          .newGauge(rollOutcome, current -> label.equals(current.get()) ? 1 : 0, label)
+          .register(registry);
+    }
+  }
+
+  @Override
+  public void onDecision(Observation observation, RollDecision decision) {
+    for (var node : decision.nodes()) {
+      var id = node.nodeId();
+      if (nodeStates.put(id, node.state().label()) == null) {
+        registerNode(id);
+      }
+    }
+    rollState.set(RollState.of(decision).label());
+    blockedPartitions.set(
+        RollJson.blockedNodes(decision).stream()
+            .mapToInt(RollMetrics::blockingPartitionCount)
+            .sum());
+  }
+
+  @Override
+  public void onBatchStarted(RollDecision.Execute act) {
+    batchSize.set(act.targets().size());
+  }
+
+  @Override
+  public void onBatchExecuted(RollDecision.Execute act, List<RollExecutor.ActionResult> results) {
+    for (var result : results) {
+      var action =
+          act.targets().get(result.nodeId()) instanceof RequiredAction.Reconfigure
+              ? "reconfigure"
+              : "restart";
+      ACTIONS
+          .newCounter(action, result.failure().isEmpty() ? "begun" : "failed")
+          .register(registry)
+          .increment();
+    }
+  }
+
+  /**
+   * Records the outcome. Clears the state of a stopped roll so that it does not appear to be
+   * waiting.
+   */
+  @Override
+  public void onRollEnded(RollOutcome outcome) {
+    rollOutcome.set(outcome.label());
+    if (outcome instanceof RollOutcome.Stopped) {
+      rollState.set("");
+      blockedPartitions.set(0);
+    }
+  }
+
+  private void registerNode(int nodeId) {
+    for (var label : NODE_STATES) {
+      NODE_STATE
+          .newGauge(
+              nodeStates,
+              current -> label.equals(current.get(nodeId)) ? 1 : 0,
+              Integer.toString(nodeId),
+              label)
+          .register(registry);
+    }
+  }
+
+  private static int blockingPartitionCount(BlockedNode blocked) {
+    return switch (blocked.reason()) {
+      case BlockReason.InsufficientIsr(_, int count) -> count;
+      case BlockReason.EligibleLeaderReplica(_, int count) -> count;
+      default -> 0;
+    };
+  }
+}

@@ -1,0 +1,197 @@
+package dev.sluice.app.roller.api;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.sluice.app.http.Dashboard;
+import dev.sluice.app.http.EventBroadcaster;
+import dev.sluice.app.http.ManagementAuthorizer;
+import dev.sluice.app.http.ProblemException;
+import dev.sluice.app.proxy.api.ManagementServer;
+import dev.sluice.app.proxy.api.VirtualClusterJson;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.roller.Observation;
+import dev.sluice.roller.RollExecutor.ActionResult;
+import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollOutcome;
+import dev.sluice.roller.RollStatusTracker;
+import io.javalin.Javalin;
+import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Read-only HTTP server for a roll's status, events, metrics and dashboard.
+ *
+ * <p>Register it as a listener after the status tracker, so that events never precede the status.
+ */
+public final class RollStatusServer implements RollListener, AutoCloseable {
+
+  private static final String LOOPBACK = "127.0.0.1";
+  private static final int OK = 200;
+  private static final int UNAVAILABLE = 503;
+  private static final String JSON = "application/json";
+  private static final String PROMETHEUS_TEXT = "text/plain; version=0.0.4; charset=utf-8";
+
+  private final Javalin javalin;
+  private final EventBroadcaster events;
+  private final RollStatusTracker tracker;
+
+  private RollStatusServer(Javalin javalin, EventBroadcaster events, RollStatusTracker tracker) {
+    this.javalin = javalin;
+    this.tracker = tracker;
+    this.events = events;
+  }
+
+  /**
+   * Starts a server on the loopback address.
+   *
+   * @param port the port, or 0 for an ephemeral port
+   * @param tokenFile holds the bearer token that callers must send
+   * @param scrape supplies the metrics in Prometheus text format
+   * @throws io.javalin.util.JavalinBindException if the port is in use
+   */
+  public static RollStatusServer start(
+      int port, Optional<Path> tokenFile, RollStatusTracker tracker, Supplier<String> scrape) {
+    return start(
+        LOOPBACK,
+        port,
+        new ManagementAuthorizer(tokenFile),
+        tracker,
+        scrape,
+        routes -> routes.get("/livez", ctx -> ctx.contentType(JSON).result("{\"alive\":true}")));
+  }
+
+  /**
+   * Starts a server with health probes. {@code /livez} fails when the controller thread is stuck;
+   * {@code /readyz} also fails when its last operation failed.
+   *
+   * @param tokenFile holds the bearer token that callers must send
+   */
+  public static RollStatusServer start(
+      String bindAddress,
+      int port,
+      Optional<Path> tokenFile,
+      RollStatusTracker tracker,
+      Supplier<String> scrape,
+      ControllerHealth health) {
+    var authorizer = new ManagementAuthorizer(tokenFile);
+    return start(
+        bindAddress,
+        port,
+        authorizer,
+        tracker,
+        scrape,
+        routes -> {
+          routes.get("/livez", ctx -> respondWithHealth(ctx, authorizer, health, health.isAlive()));
+          routes.get(
+              "/readyz",
+              ctx ->
+                  respondWithHealth(
+                      ctx, authorizer, health, health.isAlive() && health.status().healthy()));
+        });
+  }
+
+  private static void respondWithHealth(
+      Context ctx, ManagementAuthorizer authorizer, ControllerHealth health, boolean healthy) {
+    var status = health.status();
+    var node =
+        JsonNodeFactory.instance
+            .objectNode()
+            .put("alive", health.isAlive())
+            .put("acts", status.leader())
+            .put("well", status.healthy())
+            .put("at", status.updatedAt().toString())
+            .put("what", status.message());
+    if (!authorizer.mayReadStatus(ctx)) {
+      node.retain("alive", "well");
+    }
+    ctx.status(healthy ? OK : UNAVAILABLE)
+        .contentType(JSON)
+        .result(VirtualClusterJson.serialize(node));
+  }
+
+  private static RollStatusServer start(
+      String bindAddress,
+      int port,
+      ManagementAuthorizer authorizer,
+      RollStatusTracker tracker,
+      Supplier<String> scrape,
+      Consumer<RoutesConfig> probeRoutes) {
+    var events = new EventBroadcaster();
+    var javalin =
+        Javalin.create(
+            config -> {
+              ManagementServer.configureDefaults(config);
+              ManagementServer.registerExceptionHandlers(config.routes);
+              config.routes.before(authorizer::authorize);
+              Dashboard.register(config.routes);
+              probeRoutes.accept(config.routes);
+              config.routes.get("/api/v1/rolls/current", ctx -> respondWithStatus(ctx, tracker));
+              config.routes.get(
+                  "/api/v1/events", ctx -> events.serve(ctx, RollStatusServer::initialEvent));
+              config.routes.get(
+                  "/metrics", ctx -> ctx.contentType(PROMETHEUS_TEXT).result(scrape.get()));
+            });
+    javalin.start(bindAddress, port);
+    return new RollStatusServer(javalin, events, tracker);
+  }
+
+  /** Returns the bound port. */
+  public int port() {
+    return javalin.port();
+  }
+
+  private static void respondWithStatus(Context ctx, RollStatusTracker tracker) {
+    var current = tracker.status();
+    if (current.isEmpty()) {
+      throw new ProblemException(
+          404, "Not Found", "Expected a roll under way, found none that has looked yet.");
+    }
+    ctx.contentType(JSON).result(VirtualClusterJson.serialize(RollJson.of(current.get())));
+  }
+
+  /** Identifies this server as a roller. Clients fetch the status separately. */
+  private static ObjectNode initialEvent() {
+    return JsonNodeFactory.instance.objectNode().put("rolls", true);
+  }
+
+  @Override
+  public void onDecision(Observation observation, RollDecision decision) {
+    publish(decision);
+  }
+
+  @Override
+  public void onBatchStarted(RollDecision.Execute act) {
+    publish(act);
+  }
+
+  @Override
+  public void onBatchExecuted(RollDecision.Execute act, List<ActionResult> results) {
+    publish(act);
+  }
+
+  /** Publishes the full status, because the process may exit before clients can fetch it. */
+  @Override
+  public void onRollEnded(RollOutcome outcome) {
+    tracker.status().ifPresent(current -> events.publish("roll", RollJson.of(current)));
+  }
+
+  private void publish(RollDecision decision) {
+    events.publish(
+        "roll",
+        JsonNodeFactory.instance
+            .objectNode()
+            .put("at", decision.time().toString())
+            .put("plan", decision.message()));
+  }
+
+  @Override
+  public void close() {
+    events.flushAndClose();
+    javalin.stop();
+  }
+}

@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.app.roller.api;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,111 @@
+package dev.sluice.app.roller.config;
+
+import dev.sluice.kubernetes.model.KubernetesSettings;
+import dev.sluice.planner.config.ConfigApprovals;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.RollLoopConfig;
+import dev.sluice.roller.platform.CommandPlatform;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+
+/**
+ * The validated configuration of a roll.
+ *
+ * @param nodes the configured nodes; empty if the platform discovers them
+ * @param variables the values of placeholders in commands and addresses, by node ID
+ * @param observationTimeout the timeout for one observation of the cluster
+ * @param stateDir holds one directory per cluster with its journal and lock
+ */
+public record RollConfig(
+    PlatformConfig platform,
+    AdminConfig kafka,
+    List<NodeConfig> nodes,
+    SortedMap<Integer, Map<String, String>> variables,
+    RecoveryConfig recovery,
+    ComparisonConfig comparison,
+    RollPolicy policy,
+    RollLoopConfig loop,
+    Duration observationTimeout,
+    Path stateDir) {
+
+  public RollConfig withConfigApprovals(ConfigApprovals approvals) {
+    return new RollConfig(
+        platform,
+        kafka,
+        nodes,
+        variables,
+        recovery,
+        comparison,
+        policy.withConfigApprovals(approvals),
+        loop,
+        observationTimeout,
+        stateDir);
+  }
+
+  /** Selects the platform that runs the Kafka processes. */
+  public sealed interface PlatformConfig {
+
+    /**
+     * Local processes under a supervisor.
+     *
+     * @param dir the cluster's directory
+     * @param shutdownTimeout the timeout for a controlled shutdown
+     */
+    record LocalProcess(Path dir, Duration shutdownTimeout) implements PlatformConfig {}
+
+    /** Nodes that are managed through user-defined commands. */
+    record Command(CommandPlatform.Commands commands) implements PlatformConfig {}
+
+    /** Nodes that run as Kubernetes pods. */
+    record Kubernetes(KubernetesSettings settings) implements PlatformConfig {}
+  }
+
+  /**
+   * Connection settings for the admin clients.
+   *
+   * @param bootstrapControllers the controller addresses, or empty if controllers are not reachable
+   *     directly
+   * @param properties client properties for brokers, including secrets
+   * @param controllerProperties client properties for controllers, including secrets
+   */
+  public record AdminConfig(
+      String bootstrapServers,
+      Optional<String> bootstrapControllers,
+      Map<String, String> properties,
+      Map<String, String> controllerProperties) {
+
+    /** Omits property values, which may be secrets. */
+    @Override
+    public String toString() {
+      return "Kafka[" + bootstrapServers + ", " + properties.keySet() + "]";
+    }
+  }
+
+  /** Selects the source of log recovery progress. Addresses may contain placeholders. */
+  public sealed interface RecoveryConfig {
+
+    Duration timeout();
+
+    record Agent(String address, Duration timeout) implements RecoveryConfig {}
+
+    record Jmx(String address, Duration timeout) implements RecoveryConfig {}
+
+    /** Uses the built-in agent for local processes and no probe on other platforms. */
+    record PlatformDefault(Duration timeout) implements RecoveryConfig {}
+  }
+
+  /**
+   * Controls how a node's current config is compared with its desired config.
+   *
+   * @param file the desired properties file, whose path may contain placeholders; empty to use the
+   *     platform's
+   * @param ignoredKeys the keys to exclude, in addition to the node's identity keys
+   */
+  public record ComparisonConfig(Optional<String> file, Set<String> ignoredKeys, boolean enabled) {}
+}

@@ -1,0 +1,71 @@
+package dev.sluice.app.roller.config;
+
+import dev.sluice.app.config.ConfigIssue;
+import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.config.FileReadResult;
+import dev.sluice.app.config.YamlDocument;
+import dev.sluice.app.proxy.config.ProxyConfigLoader;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** Loads and validates roll configurations. */
+public final class RollConfigLoader {
+
+  private final ConfigSchema schema;
+  private final Function<String, Optional<String>> environment;
+
+  /**
+   * Creates a loader.
+   *
+   * @param environment looks up an environment variable
+   */
+  public RollConfigLoader(ConfigSchema schema, Function<String, Optional<String>> environment) {
+    this.schema = schema;
+    this.environment = environment;
+  }
+
+  /** The result of loading a configuration. */
+  public sealed interface Result {
+
+    /** Returns the errors and warnings in document order. */
+    List<ConfigIssue> issues();
+
+    /** A valid configuration, possibly with warnings. */
+    record Accepted(RollConfig config, List<ConfigIssue> issues) implements Result {}
+
+    /** A configuration with at least one error. */
+    record Rejected(List<ConfigIssue> issues) implements Result {}
+  }
+
+  /**
+   * Loads a file, resolving relative paths against its directory. I/O errors are returned as
+   * issues.
+   */
+  public Result load(Path file) {
+    return switch (FileReadResult.read(file, ProxyConfigLoader.MAX_BYTES)) {
+      case FileReadResult.Text(var text, var directory) -> load(text, directory);
+      case FileReadResult.Unreadable(var issue) -> new Result.Rejected(List.of(issue));
+    };
+  }
+
+  /**
+   * Loads a configuration from a string.
+   *
+   * @param directory the base for relative paths
+   */
+  public Result load(String text, Path directory) {
+    var document = YamlDocument.parse(text, environment);
+    if (document.root().isMissingNode()) {
+      return new Result.Rejected(document.issues().sorted());
+    }
+    schema.validate(document);
+    var config = new RollConfigParser(ConfigNode.root(document), directory, environment).parse();
+    var issues = document.issues().sorted();
+    return document.issues().hasErrors() || config.isEmpty()
+        ? new Result.Rejected(issues)
+        : new Result.Accepted(config.get(), issues);
+  }
+}

@@ -1,0 +1,247 @@
+package dev.sluice.app.roller.config;
+
+import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.roller.config.RollConfig.AdminConfig;
+import dev.sluice.app.roller.config.RollConfig.ComparisonConfig;
+import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
+import dev.sluice.app.roller.config.RollConfig.RecoveryConfig;
+import dev.sluice.planner.config.DesiredConfig;
+import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.RollLoopConfig;
+import dev.sluice.roller.platform.CommandPlatform;
+import dev.sluice.roller.platform.CommandPlatform.Commands;
+import dev.sluice.roller.platform.CommandTemplate;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Parses the root of a roll configuration. */
+final class RollConfigParser {
+
+  private static final Duration DEFAULT_SHUTDOWN_TIMEOUT = Duration.ofMinutes(10);
+  private static final Duration DEFAULT_STATUS_TIMEOUT = Duration.ofSeconds(8);
+  private static final Duration DEFAULT_OBSERVATION_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration DEFAULT_PROBE_TIMEOUT = Duration.ofSeconds(3);
+
+  private final ConfigNode root;
+  private final Path directory;
+  private final Function<String, Optional<String>> environment;
+
+  RollConfigParser(
+      ConfigNode root, Path directory, Function<String, Optional<String>> environment) {
+    this.root = root;
+    this.directory = directory;
+    this.environment = environment;
+  }
+
+  /** Returns the configuration, or empty if an error was reported for a required value. */
+  Optional<RollConfig> parse() {
+    var variables = new TreeMap<Integer, Map<String, String>>();
+    var skippedNodeIds = new TreeSet<Integer>();
+    var nodes = parseNodes(variables, skippedNodeIds);
+    var platform = parsePlatform();
+    var kafka = parseKafka();
+    var policy = new RollPolicyConfigParser(root.child("policy")).parse(skippedNodeIds);
+    if (platform.isEmpty() || kafka.isEmpty()) {
+      return Optional.empty();
+    }
+    if (platform.get() instanceof PlatformConfig.Command
+        && (nodes.isEmpty() || nodes.size() < root.children("servers").size())) {
+      root.error(
+          root.has("servers") ? "servers" : "platform",
+          "expected a list of all servers with their roles, which commands do not tell");
+    }
+    if (platform.get() instanceof PlatformConfig.Command(var commands)) {
+      CommandPlatform.findSharedCommand(commands, nodes, variables)
+          .ifPresent(
+              reason ->
+                  root.error(
+                      "platform",
+                      "expected a command of its own for each server, with {id} or one of its values, found that "
+                          + reason));
+    }
+    var policySection = root.child("policy");
+    return Optional.of(
+        new RollConfig(
+            platform.get(),
+            kafka.get(),
+            nodes,
+            variables,
+            parseRecovery(),
+            parseComparison(),
+            policy,
+            new RollLoopConfig(
+                policySection.getDuration("pause").orElse(RollLoopConfig.DEFAULT.pollInterval()),
+                policySection
+                    .getDuration("quiet")
+                    .orElse(RollLoopConfig.DEFAULT.externalRestartCooldown()),
+                Optional.empty()),
+            policySection.getDuration("observationTimeout").orElse(DEFAULT_OBSERVATION_TIMEOUT),
+            root.getPath("stateFolder", directory).orElseGet(this::defaultStateDir)));
+  }
+
+  private Path defaultStateDir() {
+    var base =
+        environment
+            .apply("XDG_STATE_HOME")
+            .filter(home -> home.startsWith("/"))
+            .map(Path::of)
+            .orElseGet(() -> Path.of(System.getProperty("user.home"), ".local", "state"));
+    return base.resolve("sluice").resolve("rolls");
+  }
+
+  private Optional<PlatformConfig> parsePlatform() {
+    var platform = root.child("platform");
+    if (platform.has("process")) {
+      var process = platform.child("process");
+      return process
+          .getPath("folder", directory)
+          .map(
+              dir ->
+                  new PlatformConfig.LocalProcess(
+                      dir,
+                      process.getDuration("shutdownTimeout").orElse(DEFAULT_SHUTDOWN_TIMEOUT)));
+    }
+    if (platform.has("kubernetes")) {
+      return new KubernetesConfigParser(platform.child("kubernetes"))
+          .parse()
+          .map(PlatformConfig.Kubernetes::new);
+    }
+    var command = platform.child("command");
+    var restart = parseTemplate(command, "restart");
+    var status = parseTemplate(command, "status");
+    if (restart.isEmpty() || status.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new PlatformConfig.Command(
+            new Commands(
+                restart.get(),
+                status.get(),
+                parseTemplate(command, "revision"),
+                parseTemplate(command, "log"),
+                command.getDuration("statusTimeout").orElse(DEFAULT_STATUS_TIMEOUT),
+                command.getDuration("restartTimeout").orElse(DEFAULT_SHUTDOWN_TIMEOUT))));
+  }
+
+  private static Optional<CommandTemplate> parseTemplate(ConfigNode command, String key) {
+    return command
+        .getStringList(key)
+        .filter(words -> !words.isEmpty() && !words.getFirst().isBlank())
+        .map(CommandTemplate::new);
+  }
+
+  private Optional<AdminConfig> parseKafka() {
+    var kafka = root.child("kafka");
+    var properties = clientProperties(kafka, "properties", "propertiesFile");
+    var controllerProperties =
+        kafka.has("controllerProperties") || kafka.has("controllerPropertiesFile")
+            ? clientProperties(kafka, "controllerProperties", "controllerPropertiesFile")
+            : properties;
+    return kafka
+        .getString("bootstrapServers")
+        .map(
+            brokers ->
+                new AdminConfig(
+                    brokers,
+                    kafka.getString("bootstrapControllers"),
+                    properties,
+                    controllerProperties));
+  }
+
+  private Map<String, String> clientProperties(ConfigNode kafka, String inlineKey, String fileKey) {
+    var properties = new TreeMap<String, String>();
+    kafka
+        .getPath(fileKey, directory)
+        .ifPresent(file -> properties.putAll(loadProperties(kafka, fileKey, file)));
+    properties.putAll(kafka.getStringMap(inlineKey));
+    return properties;
+  }
+
+  private static Map<String, String> loadProperties(ConfigNode kafka, String key, Path file) {
+    var properties = new Properties();
+    try (var reader = Files.newBufferedReader(file)) {
+      properties.load(reader);
+    } catch (IOException | IllegalArgumentException _) {
+      kafka.error(key, "expected a readable file, found " + kafka.displayValue(key));
+    }
+    return properties.entrySet().stream()
+        .collect(Collectors.toMap(e -> e.getKey().toString(), e -> e.getValue().toString()));
+  }
+
+  private List<NodeConfig> parseNodes(
+      SortedMap<Integer, Map<String, String>> variables, Set<Integer> skippedNodeIds) {
+    var nodes = new ArrayList<NodeConfig>();
+    for (var node : root.children("servers")) {
+      var id = node.getInt("id");
+      if (id.isEmpty()) {
+        continue;
+      }
+      if (variables.put(id.get(), node.getStringMap("values")) != null) {
+        node.error("id", "expected an id that no other server has, found " + id.get());
+      }
+      if (node.bool("hold").orElse(false)) {
+        skippedNodeIds.add(id.get());
+      }
+      node.getStringList("roles")
+          .map(RollConfigParser::parseRoles)
+          .filter(roles -> !roles.isEmpty())
+          .ifPresent(
+              roles ->
+                  nodes.add(
+                      new NodeConfig(
+                          id.get(),
+                          roles,
+                          node.getEndpoint("address")
+                              .map(address -> address.host() + ":" + address.port()))));
+    }
+    return nodes;
+  }
+
+  static Set<NodeRole> parseRoles(List<String> names) {
+    var roles = new HashSet<NodeRole>();
+    for (var role : NodeRole.values()) {
+      if (names.contains(role.name().toLowerCase(Locale.ROOT))) {
+        roles.add(role);
+      }
+    }
+    return roles;
+  }
+
+  private RecoveryConfig parseRecovery() {
+    var recovery = root.child("recovery");
+    var timeout = recovery.getDuration("timeout").orElse(DEFAULT_PROBE_TIMEOUT);
+    return recovery
+        .getString("agent")
+        .<RecoveryConfig>map(address -> new RecoveryConfig.Agent(address, timeout))
+        .or(
+            () ->
+                recovery.getString("jmx").map(address -> new RecoveryConfig.Jmx(address, timeout)))
+        .orElseGet(() -> new RecoveryConfig.PlatformDefault(timeout));
+  }
+
+  private ComparisonConfig parseComparison() {
+    var section = root.child("configuration");
+    var ignored = new TreeSet<>(DesiredConfig.IDENTITY_KEYS);
+    section.getStringList("ignored").ifPresent(ignored::addAll);
+    return new ComparisonConfig(
+        section.getPath("file", directory).map(Path::toString),
+        ignored,
+        section.bool("compare").orElse(true));
+  }
+}

@@ -1,0 +1,34 @@
+package dev.sluice.app;
+
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.proxy.config.ManagementConfig;
+import dev.sluice.app.proxy.config.ProxyConfigLoader;
+import dev.sluice.app.proxy.config.ProxyServerConfig;
+import dev.sluice.app.proxy.config.ReloadConfig;
+import dev.sluice.app.proxy.reload.ConfigReloader;
+import dev.sluice.app.proxy.reload.ReloadableConfigFile;
+import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.ProxyConfig;
+import java.time.Clock;
+import java.util.List;
+import java.util.Optional;
+
+/** Creates reloaders for tests that need a management server but never reload. */
+public final class TestReloaders {
+
+  private TestReloaders() {}
+
+  public static ConfigReloader withoutFile(Proxy proxy) {
+    var loader = new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty());
+    var config =
+        new ProxyServerConfig(
+            ManagementConfig.DEFAULT,
+            new ProxyConfig(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of()),
+            Optional.empty(),
+            ReloadConfig.DEFAULT);
+    var configFile = new ReloadableConfigFile(loader, Optional.empty());
+    return new ConfigReloader(proxy, configFile, config, Clock.systemUTC());
+  }
+}

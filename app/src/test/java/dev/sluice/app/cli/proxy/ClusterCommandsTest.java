@@ -1,0 +1,203 @@
+package dev.sluice.app.cli.proxy;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import dev.sluice.app.cli.CommandLineFactory;
+import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.console.Terminal;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the virtual cluster commands against a management API with scripted responses. */
+class ClusterCommandsTest {
+
+  private static final String INITIALIZING =
+      cluster("initializing", "It is tried again, as asked.");
+
+  /** Shorter than the JDK client's 30-second keep-alive timeout. */
+  private static final int SOCKET_TIMEOUT_MS = 20_000;
+
+  private static final String FAILED = cluster("failed", "port 9192 is taken");
+
+  private final StringWriter out = new StringWriter();
+  private final StringWriter err = new StringWriter();
+  private final Queue<String> responses = new ArrayDeque<>();
+  private HttpServer server;
+
+  @BeforeEach
+  void setUp() throws IOException {
+    server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext(
+        "/api/v1/virtual-clusters/orders",
+        exchange -> {
+          var body = responses.remove().getBytes(StandardCharsets.UTF_8);
+          exchange.sendResponseHeaders(200, body.length);
+          exchange.getResponseBody().write(body);
+          exchange.close();
+        });
+    server.start();
+  }
+
+  @AfterEach
+  void tearDown() {
+    server.stop(0);
+  }
+
+  @Test
+  void shouldWaitUntilServingAfterRetry() {
+    responses.addAll(
+        List.of(FAILED, INITIALIZING, INITIALIZING, cluster("serving", "It is set up.")));
+
+    assertThat(run("retry")).isEqualTo(ExitStatus.SUCCESS);
+    assertThat(out.toString()).contains("orders is serving: It is set up.");
+    assertThat(responses).isEmpty();
+  }
+
+  @Test
+  void shouldFailWithReasonWhenRetryFails() {
+    responses.addAll(List.of(FAILED, INITIALIZING, cluster("failed", "port 9192 is taken")));
+
+    assertThat(run("retry")).isEqualTo(ExitStatus.FAILURE);
+    assertThat(err.toString()).contains("orders is failed: port 9192 is taken");
+  }
+
+  @Test
+  void shouldPrintDrainProgressAndReport() {
+    responses.addAll(
+        List.of(
+            cluster("serving", "It is set up."),
+            withDrainProgress("draining", 3),
+            withDrainProgress("draining", 1),
+            cluster("stopped", "No connection is left."),
+            withDrainReport("stopped")));
+
+    assertThat(run("drain")).isEqualTo(ExitStatus.SUCCESS);
+    assertThat(err.toString())
+        .as("no line for every change without a terminal")
+        .contains("orders: 3 of 3 connections left")
+        .doesNotContain("orders: 1 of 3 connections left");
+    assertThat(out.toString().lines())
+        .containsExactly(
+            "orders is stopped: It is told.",
+            "  3 connections in 0.3 s: 2 quiesced, 1 forced",
+            "  requests answered early 4, refused 0, unanswered 2 (2 FETCH)");
+    assertThat(responses).isEmpty();
+  }
+
+  @Test
+  void shouldWaitForPreviousGenerationOnRestart() {
+    responses.addAll(
+        List.of(
+            cluster("serving", "It is set up."),
+            withDrainProgress("serving", 2),
+            withDrainReport("serving")));
+
+    assertThat(run("restart")).isEqualTo(ExitStatus.SUCCESS);
+    assertThat(out.toString()).startsWith("orders is serving: It is told.");
+  }
+
+  @Test
+  void shouldWaitUntilServingAfterStart() {
+    responses.addAll(
+        List.of(
+            cluster("stopped", "No connection is left."), INITIALIZING, cluster("serving", "Up.")));
+
+    assertThat(run("start")).isEqualTo(ExitStatus.SUCCESS);
+  }
+
+  @Test
+  void shouldCloseHttpConnectionWhenCommandCompletes() throws Exception {
+    var sockets = new ArrayBlockingQueue<Socket>(1);
+    try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      var serverThread = Thread.ofVirtual().start(() -> sockets.add(acceptAndRespond(listener)));
+
+      assertThat(run(listener.getLocalPort(), "status")).isEqualTo(ExitStatus.SUCCESS);
+
+      serverThread.join();
+      try (var socket = sockets.remove()) {
+        assertThat(socket.getInputStream().readAllBytes())
+            .as("a connection kept for further requests would make the end of the JVM wait")
+            .isEmpty();
+      }
+    }
+  }
+
+  @Test
+  void shouldPrintFinalStatusAsJson() {
+    responses.addAll(List.of(cluster("serving", "It is set up."), withDrainReport("stopped")));
+
+    assertThat(run("drain", "-o", "json")).isEqualTo(ExitStatus.SUCCESS);
+    assertThat(out.toString()).startsWith("{").contains("\"tookMillis\" : 310");
+  }
+
+  /** Responds to one request and returns the connection, still open. */
+  private static Socket acceptAndRespond(ServerSocket listener) {
+    try {
+      var socket = listener.accept();
+      socket.setSoTimeout(SOCKET_TIMEOUT_MS);
+      var lines = new BufferedReader(new InputStreamReader(socket.getInputStream(), US_ASCII));
+      while (!lines.readLine().isEmpty()) {
+        // Skip the request headers.
+      }
+      var body = cluster("serving", "It is set up.");
+      var head = "HTTP/1.1 200 OK\r\nContent-Length: " + body.length() + "\r\n\r\n";
+      socket.getOutputStream().write((head + body).getBytes(US_ASCII));
+      return socket;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private int run(String command, String... extraArguments) {
+    return run(server.getAddress().getPort(), command, extraArguments);
+  }
+
+  private int run(int port, String command, String... extraArguments) {
+    var terminal = new Terminal(new PrintWriter(out, true), new PrintWriter(err, true), false);
+    var url = "http://127.0.0.1:" + port;
+    var arguments = new ArrayList<>(List.of(command, "orders", "--management", url));
+    arguments.addAll(List.of(extraArguments));
+    return CommandLineFactory.create(terminal).execute(arguments.toArray(String[]::new));
+  }
+
+  private static String withDrainProgress(String state, int remaining) {
+    return withFields(
+        cluster(state, "It goes."),
+        "\"drain\":{\"connectionsAtFirst\":3,\"connectionsLeft\":%d}".formatted(remaining));
+  }
+
+  private static String withDrainReport(String state) {
+    return withFields(
+        cluster(state, "It is told."),
+        """
+        "lastDrain":{"connections":3,"tookMillis":310,"outcomes":{"quiesced":2,"forced":1},
+        "answeredEarly":4,"refused":{},"unanswered":{"FETCH":2}}""");
+  }
+
+  private static String withFields(String cluster, String fields) {
+    return cluster.substring(0, cluster.length() - 1) + "," + fields + "}";
+  }
+
+  private static String cluster(String state, String reason) {
+    return "{\"state\":\"%s\",\"reason\":{\"message\":\"%s\"}}".formatted(state, reason);
+  }
+}

@@ -1,0 +1,208 @@
+package dev.sluice.app.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.app.HeadlessBrowser;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.StreamSupport;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the dashboard's keyboard and screen reader support. */
+class DashboardAccessibilityTest {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final int MAX_TABS = 40;
+
+  /** Evaluates to the accessible name of the focused element. */
+  private static final String FOCUSED_NAME_SCRIPT =
+      "(at => at.getAttribute('aria-label') ?? at.innerText)(document.activeElement)";
+
+  /** Makes GET requests for {@code orders} fail with a given status. */
+  private static final String STUB_STATUS_SCRIPT =
+      """
+      window.asked ??= window.fetch;
+      window.fetch = (path, how) => how.method === 'GET' && String(path).includes('/orders')
+          ? Promise.resolve(new Response('{"detail":"It is busy."}',
+              { status: %d, headers: { 'content-type': 'application/problem+json' } }))
+          : window.asked.call(window, path, how);
+      """;
+
+  /** Rejects POST requests that carry no token. */
+  private static final String REQUIRE_TOKEN_SCRIPT =
+      """
+      const plain = window.fetch;
+      window.fetch = (path, how) => {
+        if (how.method === 'POST') {
+          window.shown = how.headers.Authorization;
+          if (!window.shown) {
+            return Promise.resolve(new Response('{"detail":"It wants a token."}',
+                { status: 401, headers: { 'content-type': 'application/problem+json' } }));
+          }
+        }
+        return plain.call(window, path, { ...how, headers: {} });
+      };
+      """;
+
+  @TempDir private Path dir;
+  private DashboardFixture fixture;
+  private HeadlessBrowser browser;
+
+  @BeforeEach
+  void setUp() throws Exception {
+    fixture = DashboardFixture.startFor(DashboardAccessibilityTest.class, dir);
+    browser = fixture.browser();
+  }
+
+  @AfterEach
+  void tearDown() throws Exception {
+    if (fixture != null) {
+      fixture.close();
+    }
+  }
+
+  @Test
+  void shouldOperateClustersByKeyboardAndRestoreFocus() throws Exception {
+    assertThat(tabTo("Plan a reload…"))
+        .as("in the order in which they are seen")
+        .containsSubsequence(
+            "Skip to what is going on",
+            "2 serving",
+            "orders",
+            "restart orders",
+            "drain orders",
+            "payments",
+            "drain payments");
+
+    tabTo("drain orders");
+    browser.press(HeadlessBrowser.Key.ENTER);
+    awaitFocus("Cancel");
+    browser.press(HeadlessBrowser.Key.TAB);
+    awaitFocus("drain");
+    browser.press(HeadlessBrowser.Key.ENTER);
+    browser.awaitText("[data-cluster=orders] .badge", "stopped");
+    browser.awaitText("#heard", "orders is stopped.");
+    awaitFocus("orders");
+
+    browser.press(HeadlessBrowser.Key.ENTER);
+    awaitFocus("Close");
+    tabTo("start orders");
+    browser.press(HeadlessBrowser.Key.ENTER);
+    awaitFocus("Cancel");
+    browser.press(HeadlessBrowser.Key.ESCAPE);
+    awaitFocus("start orders");
+    browser.press(HeadlessBrowser.Key.ENTER);
+    tabTo("start");
+    browser.press(HeadlessBrowser.Key.ENTER);
+    browser.awaitText("#details-body .badge", "serving");
+    browser.awaitText("#details .heard", "orders is serving.");
+    assertThat(browser.evaluate("document.activeElement.closest('dialog').id").asText())
+        .isEqualTo("details");
+    browser.press(HeadlessBrowser.Key.ESCAPE);
+    awaitFocus("orders");
+  }
+
+  @Test
+  @Tag("acceptance")
+  void shouldReloadAndEnterTokenByKeyboard() throws Exception {
+    browser.evaluate(REQUIRE_TOKEN_SCRIPT);
+    fixture.writeConfig("7s", fixture.basePort());
+    tabTo("Plan a reload…");
+    browser.press(HeadlessBrowser.Key.ENTER);
+    browser.awaitText("#ask[open]", "It wants a token.");
+    awaitFocus("token");
+    browser.type("let me in");
+    browser.press(HeadlessBrowser.Key.ENTER);
+    browser.awaitText("#ask[open]", "Nothing is done yet.");
+    tabTo("Reload");
+    browser.press(HeadlessBrowser.Key.ENTER);
+    browser.awaitText("#reload-body strong", "applied");
+    assertThat(browser.evaluate("window.shown").asText()).isEqualTo("Bearer let me in");
+    awaitFocus("Plan a reload…");
+  }
+
+  @Test
+  @Tag("acceptance")
+  void shouldKeepDetailsOnRefreshErrorAndCloseWhenClusterIsRemoved() throws Exception {
+    browser.click("[data-cluster=orders] h3 button");
+    browser.awaitText("#details[open] #details-body", "History");
+    browser.evaluate(STUB_STATUS_SCRIPT.formatted(503));
+    browser.awaitText("#details[open] .said", "Not renewed: It is busy.");
+    assertThat(browser.text("#details-body")).contains("History");
+    browser.evaluate(STUB_STATUS_SCRIPT.formatted(404));
+    browser.awaitText("#said", "There is no virtual cluster orders any more.");
+    assertThat(browser.evaluate("document.getElementById('details').open").asBoolean()).isFalse();
+    awaitFocus("orders");
+  }
+
+  @Test
+  void shouldExposeRolesAndNamesToScreenReaders() throws Exception {
+    var page = accessibleNodes();
+    assertThat(page)
+        .contains(
+            "heading Virtual clusters",
+            "heading Reloads",
+            "heading orders",
+            "group Show only those in a state",
+            "searchbox Name contains",
+            "button restart payments",
+            "list ",
+            "alert ",
+            "status ",
+            "StaticText live")
+        .noneMatch(node -> node.matches("(button|searchbox|link|textbox|summary) "));
+
+    browser.click("[data-cluster=orders] [data-action=drain]");
+    browser.awaitText("#ask[open] #ask-title", "drain orders?");
+    assertThat(accessibleNodes())
+        .contains("dialog drain orders?", "button Cancel", "button drain")
+        .as("what lies beneath is out of reach")
+        .doesNotContain("button restart payments");
+    browser.click("#ask-no");
+
+    browser.click("[data-cluster=orders] h3 button");
+    browser.awaitText("#details[open] #details-title", "orders");
+    assertThat(accessibleNodes())
+        .contains("dialog orders", "button Close", "image The states; it is serving.");
+  }
+
+  private List<String> accessibleNodes() throws Exception {
+    return StreamSupport.stream(browser.accessibilityTree().spliterator(), false)
+        .filter(node -> !node.path("ignored").asBoolean())
+        .map(node -> value(node, "role") + " " + value(node, "name"))
+        .toList();
+  }
+
+  private static String value(JsonNode node, String property) {
+    return node.path(property).path("value").asText();
+  }
+
+  /** Presses Tab until the element has focus, and returns the names visited. */
+  private List<String> tabTo(String name) throws Exception {
+    var visited = new ArrayList<String>();
+    while (!focusedName().equals(name)) {
+      assertThat(visited).as("on the way to " + name).hasSizeLessThan(MAX_TABS);
+      browser.press(HeadlessBrowser.Key.TAB);
+      visited.add(focusedName());
+    }
+    return visited;
+  }
+
+  private String focusedName() throws Exception {
+    return browser.evaluate(FOCUSED_NAME_SCRIPT).asText();
+  }
+
+  private void awaitFocus(String name) {
+    await(name + " has the focus")
+        .atMost(TIMEOUT)
+        .untilAsserted(() -> assertThat(focusedName()).isEqualTo(name));
+  }
+}

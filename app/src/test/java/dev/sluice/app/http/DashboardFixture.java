@@ -1,0 +1,111 @@
+package dev.sluice.app.http;
+
+import dev.sluice.app.HeadlessBrowser;
+import dev.sluice.app.LoopbackPorts;
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.proxy.api.ManagementConnector;
+import dev.sluice.app.proxy.api.ManagementServer;
+import dev.sluice.app.proxy.config.ProxyConfigLoader;
+import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
+import dev.sluice.app.proxy.reload.ConfigReloader;
+import dev.sluice.app.proxy.reload.ReloadableConfigFile;
+import dev.sluice.proxy.Proxy;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A proxy with the virtual clusters {@code orders} and {@code payments}, and a browser showing its
+ * dashboard.
+ */
+final class DashboardFixture {
+
+  private final Path file;
+  private final int basePort;
+  private final HeadlessBrowser browser;
+  private final Proxy proxy;
+  private final ManagementServer server;
+
+  private DashboardFixture(HeadlessBrowser browser, Path dir) throws Exception {
+    this.browser = browser;
+    this.file = dir.resolve("proxy.yaml");
+    this.basePort = LoopbackPorts.consecutive(6);
+    writeConfig("10s", basePort);
+    var loader = new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty());
+    var config = ((Accepted) loader.load(file)).config();
+    var registry = new SimpleMeterRegistry();
+    proxy = Proxy.start(config.proxy(), registry, Clock.systemUTC(), (_, _, _) -> {});
+    server =
+        ManagementServer.start(
+            ManagementConnector.create(config.management()),
+            Duration.ofSeconds(15),
+            proxy,
+            new ConfigReloader(
+                proxy,
+                new ReloadableConfigFile(loader, Optional.of(file)),
+                config,
+                Clock.systemUTC()),
+            () -> "");
+  }
+
+  static DashboardFixture startFor(Class<?> test, Path dir) throws Exception {
+    var browser = HeadlessBrowser.startFor(test, dir);
+    DashboardFixture fixture;
+    try {
+      fixture = new DashboardFixture(browser, dir);
+    } catch (Exception e) {
+      browser.close();
+      throw e;
+    }
+    browser.open("http://127.0.0.1:" + fixture.server.port() + "/");
+    browser.awaitText("#counts", "2 serving");
+    browser.awaitText("#live[data-live=yes]", "live");
+    return fixture;
+  }
+
+  HeadlessBrowser browser() {
+    return browser;
+  }
+
+  /** Returns the first of six ports: two per virtual cluster and two spare. */
+  int basePort() {
+    return basePort;
+  }
+
+  /** Rewrites the configuration file without triggering a reload. */
+  void writeConfig(String drainTimeout, int port) throws IOException {
+    Files.writeString(
+        file,
+        """
+        management: { port: 0 }
+        virtualClusters:
+          - name: orders
+            drainTimeout: %s
+            targetCluster: { bootstrapServers: "127.0.0.1:1" }
+            gateways: [ { name: local, portIdentifiesNode: %s } ]
+          - name: payments
+            targetCluster: { bootstrapServers: "127.0.0.1:1" }
+            gateways: [ { name: local, portIdentifiesNode: %s } ]
+        """
+            .formatted(drainTimeout, gateway(port), gateway(basePort + 2)));
+  }
+
+  private static String gateway(int port) {
+    return "{ bootstrapAddress: '127.0.0.1:%d', bindAddress: 127.0.0.1, nodeIdRanges: [ { name: all, start: 0, end: 0 } ] }"
+        .formatted(port);
+  }
+
+  void close() throws Exception {
+    try {
+      server.close();
+      proxy.stop("the test is over").toCompletableFuture().get(60, TimeUnit.SECONDS);
+    } finally {
+      browser.close();
+    }
+  }
+}

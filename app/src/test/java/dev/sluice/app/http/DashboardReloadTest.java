@@ -1,0 +1,79 @@
+package dev.sluice.app.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.app.HeadlessBrowser;
+import dev.sluice.app.LoopbackPorts;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests reloads from the dashboard. Saves screenshots in {@code target/screenshots}. */
+class DashboardReloadTest {
+
+  private static final Path SCREENSHOT_DIR = Path.of("target", "screenshots");
+
+  @TempDir private Path directory;
+  private DashboardFixture fixture;
+  private HeadlessBrowser browser;
+
+  @BeforeEach
+  void setUp() throws Exception {
+    fixture = DashboardFixture.startFor(DashboardReloadTest.class, directory);
+    browser = fixture.browser();
+  }
+
+  @AfterEach
+  void tearDown() throws Exception {
+    if (fixture != null) {
+      fixture.close();
+    }
+  }
+
+  @Test
+  void shouldShowPlannedAppliedRejectedAndFailedReloads() throws Exception {
+    browser.awaitText("#reload-body", "None since this proxy was started.");
+    fixture.writeConfig("7s", fixture.basePort());
+    planReload("Reload the configuration?");
+    assertThat(browser.text("#ask-body tbody")).contains("orders", "drainTimeout", "in-place");
+    assertThat(browser.text("#ask-body")).contains("One is left as it is.");
+    assertThat(generation()).as("nothing is done yet").isEqualTo("1");
+    browser.screenshot(SCREENSHOT_DIR.resolve("reload-plan.png"));
+    browser.click("#ask-yes");
+    browser.awaitText("#reload-body strong", "applied");
+    browser.awaitText("[data-cluster=orders] .numbers dd", "2");
+
+    fixture.writeConfig("soon", fixture.basePort());
+    planReload("This would not be taken");
+    assertThat(browser.text("#ask-body tbody")).contains("virtualClusters[0].drainTimeout", "4:");
+    assertThat(browser.evaluate("document.getElementById('ask-yes').hidden").asBoolean()).isTrue();
+    browser.screenshot(SCREENSHOT_DIR.resolve("reload-refused.png"));
+    browser.click("#ask-no");
+
+    try (var _ = LoopbackPorts.occupy(fixture.basePort() + 4)) {
+      fixture.writeConfig("7s", fixture.basePort() + 4);
+      planReload("Reload the configuration?");
+      browser.click("#ask-yes");
+      browser.awaitText("#reload-body strong", "failed");
+    }
+    assertThat(browser.text("#reload-body tbody")).contains("kept", "" + (fixture.basePort() + 4));
+    assertThat(generation()).as("what ran runs on").isEqualTo("2");
+    browser.awaitText("#reload-body summary", "applied");
+    browser.click("#reload-body summary");
+    browser.resize(1280, 1100);
+    browser.screenshot(SCREENSHOT_DIR.resolve("reloads.png"));
+    browser.setColorScheme("dark");
+    browser.screenshot(SCREENSHOT_DIR.resolve("reloads-dark.png"));
+  }
+
+  private void planReload(String title) throws Exception {
+    browser.click("#reload-plan");
+    browser.awaitText("#ask[open] #ask-title", title);
+  }
+
+  private String generation() throws Exception {
+    return browser.text("[data-cluster=orders] .numbers dd");
+  }
+}

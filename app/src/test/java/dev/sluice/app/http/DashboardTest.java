@@ -1,0 +1,217 @@
+package dev.sluice.app.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.app.HeadlessBrowser;
+import dev.sluice.app.LoopbackPorts;
+import dev.sluice.app.TestReloaders;
+import dev.sluice.app.proxy.api.ManagementConnector;
+import dev.sluice.app.proxy.api.ManagementServer;
+import dev.sluice.app.proxy.config.ManagementConfig;
+import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.FailurePolicy.Serve;
+import dev.sluice.lifecycle.Readiness;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the dashboard in a real browser. Saves screenshots in {@code target/screenshots}. */
+class DashboardTest {
+
+  /** Reserved for documentation by RFC 5737. */
+  private static final String UNBINDABLE_ADDRESS = "192.0.2.1";
+
+  private static final int MOBILE_WIDTH = 390;
+  private static final int MOBILE_HEIGHT = 844;
+  private static final Path SCREENSHOT_DIR = Path.of("target", "screenshots");
+
+  @TempDir private Path directory;
+  private final List<AutoCloseable> resources = new ArrayList<>();
+
+  private HeadlessBrowser browser;
+
+  @BeforeEach
+  void startBrowser() throws Exception {
+    browser = HeadlessBrowser.startFor(DashboardTest.class, directory);
+  }
+
+  @AfterEach
+  void tearDown() throws Exception {
+    for (var resource : resources.reversed()) {
+      resource.close();
+    }
+    if (browser != null) {
+      browser.close();
+    }
+  }
+
+  @Test
+  void shouldShowFailureReasonAndRetryCluster() throws Exception {
+    var basePort = LoopbackPorts.consecutive(4);
+    var conflictingSocket = LoopbackPorts.occupy(basePort + 2);
+    resources.add(conflictingSocket);
+    browser.open(
+        startProxy(List.of(cluster("orders", basePort), cluster("payments", basePort + 2))));
+
+    browser.awaitText("[data-cluster=payments]", "failed");
+    browser.awaitText("[data-cluster=payments] .failure", Integer.toString(basePort + 2));
+    browser.awaitText("#proxy", "partial");
+    browser.awaitText("#live[data-live=yes]", "live");
+    assertThat(browser.text("#cards li")).as("trouble comes first").contains("payments");
+    browser.screenshot(SCREENSHOT_DIR.resolve("failed.png"));
+
+    conflictingSocket.close();
+    browser.click("[data-cluster=payments] [data-action=retry]");
+    browser.awaitText("#ask-title", "retry payments?");
+    browser.click("#ask button[value=yes]");
+
+    browser.awaitText("[data-cluster=payments] .badge", "serving");
+    browser.awaitText("#proxy", "serving");
+    browser.click("[data-cluster=payments] h3 button");
+    browser.awaitText("#details-body .timeline", "failed → initializing");
+    assertThat(browser.text(".diagram .now")).isEqualTo("serving");
+    assertThat(diagramTransitions()).containsExactlyInAnyOrderElementsOf(documentedTransitions());
+    assertThat(browser.text("#live")).isEqualTo("live");
+    browser.screenshot(SCREENSHOT_DIR.resolve("details.png"));
+    browser.setColorScheme("dark");
+    browser.screenshot(SCREENSHOT_DIR.resolve("details-dark.png"));
+  }
+
+  @Test
+  void shouldLoadOnlySameOriginResourcesAndLabelAllControls() throws Exception {
+    var port = LoopbackPorts.consecutive(2);
+    browser.open(startProxy(List.of(cluster("orders", port))));
+    browser.awaitText("#cards", "orders");
+
+    var sameOrigin =
+        browser.evaluate(
+            "performance.getEntriesByType('resource').every("
+                + "each => new URL(each.name).origin === location.origin)");
+    assertThat(sameOrigin.asBoolean()).isTrue();
+    // Every control must have an accessible name.
+    var unlabeled =
+        browser.evaluate(
+            "[...document.querySelectorAll('button, input')].filter(each => !("
+                + "each.innerText || each.getAttribute('aria-label') || each.labels?.length))"
+                + ".length");
+    assertThat(unlabeled.asInt()).isZero();
+  }
+
+  @Test
+  void shouldShowAndFilterFiveHundredClusters() throws Exception {
+    var port = LoopbackPorts.consecutive(2);
+    var clusters = new ArrayList<VirtualClusterConfig>();
+    for (int i = 0; i < 500; i++) {
+      clusters.add(cluster("tenant-%03d".formatted(i), UNBINDABLE_ADDRESS, port));
+    }
+    browser.open(startProxy(clusters));
+
+    browser.awaitText("#counts", "500 failed");
+    var filtered =
+        browser.evaluate(
+            """
+            new Promise(done => {
+              const field = document.getElementById('filter');
+              field.value = 'tenant-42';
+              const begin = performance.now();
+              field.dispatchEvent(new Event('input'));
+              requestAnimationFrame(() => done(
+                  [document.querySelectorAll('.card').length, performance.now() - begin]));
+            })""");
+    assertThat(filtered.get(0).asInt()).isEqualTo(10);
+    browser.screenshot(SCREENSHOT_DIR.resolve("many.png"));
+    browser.resize(MOBILE_WIDTH, MOBILE_HEIGHT);
+    browser.screenshot(SCREENSHOT_DIR.resolve("many-narrow.png"));
+  }
+
+  private List<String> diagramTransitions() throws Exception {
+    var transitions = new ArrayList<String>();
+    browser
+        .evaluate("[...document.querySelectorAll('[data-way]')].map(each => each.dataset.way)")
+        .forEach(transition -> transitions.add(transition.asText()));
+    transitions.remove("serving serving");
+    return transitions;
+  }
+
+  private static List<String> documentedTransitions() throws IOException {
+    var page = Files.readString(Path.of("..", "docs", "generated", "lifecycle.md"));
+    return Pattern.compile("^    (\\w+) --> (\\w+):", Pattern.MULTILINE)
+        .matcher(page)
+        .results()
+        .filter(transition -> !transition.group(1).equals(transition.group(2)))
+        .map(transition -> transition.group(1) + " " + transition.group(2))
+        .toList();
+  }
+
+  private String startProxy(List<VirtualClusterConfig> clusters) throws Exception {
+    var registry = new SimpleMeterRegistry();
+    var proxy =
+        Proxy.start(
+            new ProxyConfig(
+                NetworkConfig.DEFAULT,
+                new FailurePolicy(Serve.REMAINING, Optional.empty()),
+                clusters),
+            registry,
+            Clock.systemUTC(),
+            (_, _, _) -> {});
+    resources.add(
+        () -> proxy.stop("the test is over").toCompletableFuture().get(60, TimeUnit.SECONDS));
+    var server =
+        ManagementServer.start(
+            ManagementConnector.create(
+                new ManagementConfig(
+                    "127.0.0.1",
+                    0,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Readiness.Policy.ALL,
+                    false)),
+            Duration.ofSeconds(15),
+            proxy,
+            TestReloaders.withoutFile(proxy),
+            () -> "");
+    resources.add(server);
+    return "http://127.0.0.1:" + server.port() + "/";
+  }
+
+  private static VirtualClusterConfig cluster(String name, int port) {
+    return cluster(name, "127.0.0.1", port);
+  }
+
+  private static VirtualClusterConfig cluster(String name, String bindAddress, int port) {
+    var gateway =
+        new GatewayConfig(
+            "local",
+            Optional.of(bindAddress),
+            new Endpoint("localhost", port),
+            port + 1,
+            List.of(new NodeIdRange("default", 0, 0)),
+            "localhost");
+    return new VirtualClusterConfig(
+        name,
+        Duration.ofSeconds(1),
+        List.of(new Endpoint("127.0.0.1", 1)),
+        List.of(gateway),
+        LimitsConfig.DEFAULT);
+  }
+}

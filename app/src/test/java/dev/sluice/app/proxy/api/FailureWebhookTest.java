@@ -1,0 +1,126 @@
+package dev.sluice.app.proxy.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpServer;
+import dev.sluice.app.proxy.config.EscalationConfig;
+import dev.sluice.app.proxy.config.EscalationConfig.Argument;
+import dev.sluice.lifecycle.InitializationFailure;
+import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.RetryDecision;
+import dev.sluice.lifecycle.VirtualClusterState.Barrier;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class FailureWebhookTest {
+
+  private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
+
+  private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+  private final List<String> received = new CopyOnWriteArrayList<>();
+  private final AtomicInteger remainingFailures = new AtomicInteger();
+  private HttpServer webhookServer;
+
+  @BeforeEach
+  void setUp() throws IOException {
+    webhookServer =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    webhookServer.createContext(
+        "/",
+        exchange -> {
+          var body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
+          var fail = remainingFailures.getAndUpdate(remaining -> Math.max(0, remaining - 1)) > 0;
+          if (!fail) {
+            received.add(body);
+          }
+          exchange.sendResponseHeaders(fail ? 500 : 204, -1);
+          exchange.close();
+        });
+    webhookServer.start();
+  }
+
+  @AfterEach
+  void tearDown() {
+    webhookServer.stop(0);
+  }
+
+  @Test
+  void shouldSendConfiguredMessageOnFailure() {
+    reportFailure(false, new RetryDecision.RetryAt(NOW));
+
+    assertThat(received)
+        .singleElement()
+        .asString()
+        .contains("\"text\":\"orders failed with the port is busy\"", "\"event\":\"failed\"");
+  }
+
+  @Test
+  void shouldSendSeparateEventWhenRetriesAreExhausted() {
+    reportFailure(true, new RetryDecision.Exhausted());
+
+    assertThat(received).hasSize(2);
+    assertThat(received.get(1)).contains("\"event\":\"retries-exhausted\"");
+  }
+
+  @Test
+  void shouldRetryFailedDelivery() {
+    remainingFailures.set(1);
+
+    reportFailure(false, new RetryDecision.Exhausted());
+
+    assertThat(received).hasSize(1);
+    assertThat(count("delivered")).isEqualTo(1);
+  }
+
+  @Test
+  void shouldCountFailureWhenEndpointIsDown() {
+    webhookServer.stop(0);
+
+    reportFailure(false, new RetryDecision.Exhausted());
+
+    assertThat(count("failed")).isEqualTo(1);
+  }
+
+  private void reportFailure(boolean retriesEnabled, RetryDecision retryDecision) {
+    var url = URI.create("http://127.0.0.1:" + webhookServer.getAddress().getPort() + "/hook");
+    var args = List.of(Argument.VIRTUAL_CLUSTER, Argument.EXCEPTION_MESSAGE);
+    try (var webhook =
+        new FailureWebhook(
+            new EscalationConfig(url, "%s failed with %s", args), retriesEnabled, registry)) {
+      webhook.start();
+      var before = LifecycleSnapshot.start("orders", Barrier.OPEN, NOW).snapshot();
+      var failure = new InitializationFailure(NOW, 1, 1, "port-busy", "the port is busy");
+      var failed = before.handle(new PrepareFailed(failure, retryDecision), NOW);
+      webhook.onFailed(failed.snapshot(), (Failed) failed.snapshot().state());
+      await("everything was delivered or given up")
+          .atMost(Duration.ofSeconds(60))
+          .until(
+              () ->
+                  count("delivered") + count("failed")
+                      >= expectedMessages(retriesEnabled, retryDecision));
+    }
+  }
+
+  private static int expectedMessages(boolean retriesEnabled, RetryDecision retryDecision) {
+    return retriesEnabled && retryDecision instanceof RetryDecision.Exhausted ? 2 : 1;
+  }
+
+  private double count(String outcome) {
+    return registry.counter("sluice.escalations", "outcome", outcome).count();
+  }
+}

@@ -1,0 +1,451 @@
+package dev.sluice.app.proxy.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.app.LoopbackPorts;
+import dev.sluice.app.TestReloaders;
+import dev.sluice.app.proxy.config.ManagementConfig;
+import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.FailurePolicy.Serve;
+import dev.sluice.lifecycle.Readiness;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublisher;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the management API with one serving virtual cluster and one whose port is in use. */
+class ManagementServerTest {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private final PrometheusMeterRegistry registry =
+      new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+  private final ObjectMapper mapper = new ObjectMapper();
+  private final HttpClient http = HttpClient.newHttpClient();
+
+  private ServerSocket conflictingSocket;
+  private Proxy proxy;
+  private ManagementServer server;
+
+  @BeforeEach
+  void setUp() throws IOException {
+    var basePort = LoopbackPorts.consecutive(4);
+    conflictingSocket = LoopbackPorts.occupy(basePort + 2);
+    var metrics = new LifecycleMetrics(registry);
+    proxy =
+        Proxy.start(
+            new ProxyConfig(
+                NetworkConfig.DEFAULT,
+                new FailurePolicy(Serve.REMAINING, Optional.empty()),
+                List.of(cluster("orders", basePort), cluster("payments", basePort + 2))),
+            registry,
+            Clock.systemUTC(),
+            metrics);
+    metrics.bindTo(proxy, Clock.systemUTC());
+    server =
+        ManagementServer.start(
+            ManagementConnector.create(
+                new ManagementConfig(
+                    "127.0.0.1",
+                    0,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Readiness.Policy.ALL,
+                    true)),
+            Duration.ofSeconds(15),
+            proxy,
+            TestReloaders.withoutFile(proxy),
+            registry::scrape);
+    await("orders serves, payments has failed")
+        .atMost(TIMEOUT)
+        .until(() -> states().equals(List.of("serving", "failed")));
+  }
+
+  @AfterEach
+  void tearDown() throws Exception {
+    server.close();
+    conflictingSocket.close();
+    proxy.stop("the test is over").toCompletableFuture().get(60, TimeUnit.SECONDS);
+    http.close();
+  }
+
+  @Test
+  void shouldListClustersInConfigOrder() throws Exception {
+    var body = json(get("/api/v1/virtual-clusters"));
+
+    assertThat(body.at("/state").asText()).isEqualTo("partial");
+    assertThat(body.at("/ready").asBoolean()).isFalse();
+    assertThat(body.at("/virtualClusters/0/name").asText()).isEqualTo("orders");
+    assertThat(body.at("/virtualClusters/1/lastFailure/message").asText()).isNotEmpty();
+    assertThat(body.at("/virtualClusters/1/retry/exhausted").asBoolean()).isTrue();
+  }
+
+  @Test
+  void shouldIncludeHistoryInClusterList() throws Exception {
+    var body = json(get("/api/v1/virtual-clusters"));
+
+    assertThat(body.at("/virtualClusters/0/history/0/from").asText()).isEqualTo("initializing");
+    assertThat(body.at("/virtualClusters/0/transitions").asInt()).isPositive();
+  }
+
+  @Test
+  void shouldDrainAndStartCluster() throws Exception {
+    var drained = json(post("/api/v1/virtual-clusters/orders/drain"));
+    assertThat(drained.at("/state").asText()).isIn("draining", "stopped");
+    await("it is stopped, and what it came to is told")
+        .atMost(TIMEOUT)
+        .until(() -> !clusterStatus("orders").at("/lastDrain/way").isMissingNode());
+    assertThat(clusterStatus("orders").at("/state").asText()).isEqualTo("stopped");
+    assertThat(clusterStatus("orders").at("/lastDrain/connections").asInt()).isZero();
+
+    var started = json(post("/api/v1/virtual-clusters/orders/start"));
+    assertThat(started.at("/state").asText()).isIn("initializing", "serving");
+    await("it serves again").atMost(TIMEOUT).until(() -> states().getFirst().equals("serving"));
+    assertThat(clusterStatus("orders").at("/former/ending").asText()).isEqualTo("drained");
+  }
+
+  @Test
+  void shouldKeepServingWithNewGenerationOnRestart() throws Exception {
+    var restarted = json(post("/api/v1/virtual-clusters/orders/restart"));
+
+    assertThat(restarted.at("/state").asText()).isEqualTo("serving");
+    assertThat(restarted.at("/generation").asInt()).isEqualTo(2);
+    await("the former generation is left")
+        .atMost(TIMEOUT)
+        .until(() -> clusterStatus("orders").at("/lastDrain/way").asText().equals("in-place"));
+    assertThat(clusterStatus("orders").at("/drain").isMissingNode()).isTrue();
+  }
+
+  @Test
+  void shouldUseHandoverWhenRestartClosesConnections() throws Exception {
+    var restart = "/api/v1/virtual-clusters/orders/restart";
+    assertThat(post(restart + "?closeConnection=true").statusCode()).isEqualTo(400);
+    assertThat(post(restart + "?closeConnections=1").statusCode()).isEqualTo(400);
+    assertThat(clusterStatus("orders").at("/generation").asInt()).isEqualTo(1);
+
+    assertThat(json(post(restart + "?closeConnections=true")).at("/generation").asInt())
+        .isEqualTo(2);
+    await("the former generation is left")
+        .atMost(TIMEOUT)
+        .until(() -> clusterStatus("orders").at("/lastDrain/way").asText().equals("handover"));
+  }
+
+  @Test
+  void shouldReturnConflictWhenStateIsInvalid() throws Exception {
+    for (var operation : List.of("payments/drain", "payments/restart", "orders/start")) {
+      var response = post("/api/v1/virtual-clusters/" + operation);
+
+      assertThat(response.statusCode()).as(operation).isEqualTo(409);
+      assertThat(response.headers().firstValue("Content-Type"))
+          .contains("application/problem+json");
+      assertThat(json(response).at("/detail").asText())
+          .startsWith("Expected a virtual cluster that ");
+    }
+  }
+
+  @Test
+  void shouldReturnNotFoundForOperationOnUnknownCluster() throws Exception {
+    for (var operation : List.of("retry", "drain", "start", "restart")) {
+      assertThat(post("/api/v1/virtual-clusters/oders/" + operation).statusCode()).isEqualTo(404);
+    }
+  }
+
+  @Test
+  void shouldReturnClusterWithHistory() throws Exception {
+    var body = json(get("/api/v1/virtual-clusters/orders"));
+
+    assertThat(body.at("/history/0/from").asText()).isEqualTo("initializing");
+    assertThat(body.at("/history/0/to").asText()).isEqualTo("serving");
+  }
+
+  @Test
+  void shouldListKnownClustersWhenNameIsUnknown() throws Exception {
+    var response = get("/api/v1/virtual-clusters/nobody");
+
+    assertThat(response.statusCode()).isEqualTo(404);
+    assertThat(response.headers().firstValue("content-type")).contains("application/problem+json");
+    assertThat(json(response).at("/detail").asText()).contains("orders, payments", "'nobody'");
+  }
+
+  @Test
+  void shouldBeLiveButNotReadyWhenClusterHasFailed() throws Exception {
+    assertThat(get("/livez").statusCode()).isEqualTo(200);
+
+    var ready = get("/readyz");
+    assertThat(ready.statusCode()).isEqualTo(503);
+    assertThat(json(ready).at("/reasons/0").asText()).startsWith("payments is failed: ");
+  }
+
+  @Test
+  void shouldExposeSeriesForEveryState() throws Exception {
+    assertThat(get("/metrics").body())
+        .contains("sluice_virtual_cluster_state{state=\"serving\",virtual_cluster=\"orders\"} 1.0")
+        .contains("sluice_virtual_cluster_state{state=\"failed\",virtual_cluster=\"payments\"} 1.0")
+        .contains("sluice_virtual_cluster_state{state=\"draining\",virtual_cluster=\"orders\"} 0.0")
+        .contains("sluice_virtual_cluster_state_duration_seconds")
+        .contains("sluice_virtual_cluster_transitions_total")
+        .contains("sluice_virtual_cluster_generation")
+        .contains("sluice_proxy_state{state=\"partial\"} 1.0");
+  }
+
+  @Test
+  void shouldRecoverFailedClusterOnRetry() throws Exception {
+    conflictingSocket.close();
+
+    assertThat(post("/api/v1/virtual-clusters/payments/retry").statusCode()).isEqualTo(200);
+    await("payments serves").atMost(TIMEOUT).until(() -> states().get(1).equals("serving"));
+  }
+
+  @Test
+  void shouldReturnConflictWhenRetryingServingCluster() throws Exception {
+    var response = post("/api/v1/virtual-clusters/orders/retry");
+
+    assertThat(response.statusCode()).isEqualTo(409);
+    assertThat(json(response).at("/detail").asText()).contains("orders is serving");
+  }
+
+  @Test
+  void shouldRejectChangesWithForeignOriginOrHost() throws Exception {
+    assertThat(post("/api/v1/stop", "Origin", "https://evil.example").statusCode()).isEqualTo(403);
+    assertThat(sendRaw("POST /api/v1/stop HTTP/1.1", "Host: evil.example")).contains(" 403 ");
+    assertThat(proxy.isStopping()).isFalse();
+  }
+
+  @Test
+  void shouldRejectReadsThroughDnsRebinding() throws Exception {
+    var requestLine = "GET /api/v1/virtual-clusters HTTP/1.1";
+    assertThat(sendRaw(requestLine, "Host: evil.example"))
+        .contains(" 403 ", "application/problem+json", "Host 'evil.example'");
+    assertThat(sendRaw(requestLine, "Host: evil.example", "Authorization: Bearer guess"))
+        .contains(" 403 ");
+    assertThat(sendRaw(requestLine, "Host: 10.1.2.3:9190")).contains(" 200 ");
+    assertThat(sendRaw(requestLine, "Host: localhost")).contains(" 200 ");
+  }
+
+  @Test
+  void shouldAcceptLocalStopWhenNoTokenIsConfigured() throws Exception {
+    assertThat(post("/api/v1/stop").statusCode()).isEqualTo(202);
+    await("it stops").atMost(TIMEOUT).until(proxy::isStopping);
+  }
+
+  @Test
+  void shouldStreamSnapshotThenTransitions() throws Exception {
+    var request = HttpRequest.newBuilder(uri("/api/v1/events")).build();
+    try (var lines = http.send(request, BodyHandlers.ofLines()).body()) {
+      var events = lines.iterator();
+      assertThat(nextLine(events, "event: ")).isEqualTo("event: snapshot");
+      assertThat(nextLine(events, "data: ")).contains("\"orders\"");
+
+      conflictingSocket.close();
+      post("/api/v1/virtual-clusters/payments/retry");
+
+      assertThat(nextLine(events, "event: ")).isEqualTo("event: transition");
+      assertThat(mapper.readTree(nextLine(events, "data: ").substring(6)).at("/to").asText())
+          .isEqualTo("initializing");
+    }
+  }
+
+  @Test
+  void shouldStreamDrainReport() throws Exception {
+    var request = HttpRequest.newBuilder(uri("/api/v1/events")).build();
+    try (var lines = http.send(request, BodyHandlers.ofLines()).body()) {
+      var events = lines.iterator();
+      assertThat(nextLine(events, "event: ")).isEqualTo("event: snapshot");
+      post("/api/v1/virtual-clusters/orders/drain");
+
+      var event = nextLine(events, "event: ");
+      while (!event.equals("event: drained")) {
+        event = nextLine(events, "event: ");
+      }
+      assertThat(nextLine(events, "data: "))
+          .contains("\"virtualCluster\":\"orders\"", "tookMillis");
+    }
+  }
+
+  @Test
+  void shouldRejectOversizedBody() throws Exception {
+    var request =
+        HttpRequest.newBuilder(uri("/api/v1/stop"))
+            .POST(BodyPublishers.ofString("x".repeat(100_000)))
+            .build();
+
+    var response = http.send(request, BodyHandlers.ofString());
+    assertThat(response.statusCode()).isEqualTo(413);
+    assertThat(json(response).at("/detail").asText()).contains("16384 bytes, found 100000");
+    assertThat(proxy.isStopping()).isFalse();
+  }
+
+  @Test
+  void shouldReturnProblemForUnknownPath() throws Exception {
+    var response = get("/nowhere");
+
+    assertThat(response.statusCode()).isEqualTo(404);
+    assertThat(response.headers().firstValue("content-type")).contains("application/problem+json");
+  }
+
+  @Test
+  void shouldReturnProblemForMalformedRequest() throws Exception {
+    var host = "Host: localhost";
+    assertProblem(400, sendRaw("GET /%zz HTTP/1.1", host));
+    assertProblem(400, sendRaw("GET /%2e%2e/secret HTTP/1.1", host));
+    assertProblem(400, sendRaw("GET /a%00b HTTP/1.1", host));
+    assertProblem(400, sendRaw("GET /livez HTTP/1.1"));
+    assertProblem(400, sendRaw("nonsense", host));
+    assertProblem(400, sendRaw("POST /api/v1/stop HTTP/1.1", host, "Content-Length: many"));
+    assertProblem(431, sendRaw("GET /livez HTTP/1.1", host, "X: " + "x".repeat(10_000)));
+    assertProblem(505, sendRaw("GET /livez HTTP/7.0", host));
+  }
+
+  @Test
+  void shouldReturnProblemForRejectedRequest() throws Exception {
+    var host = "Host: localhost";
+    var post = "POST /api/v1/reload HTTP/1.1";
+    assertProblem(404, sendRaw("GET /nowhere HTTP/1.1", host));
+    assertProblem(405, sendRaw("DELETE /api/v1/reload HTTP/1.1", host));
+    assertProblem(405, sendRaw("PUT /livez HTTP/1.1", host));
+    assertProblem(400, sendRaw("POST /api/v1/reload?dryRun=perhaps HTTP/1.1", host));
+    assertProblem(411, postStop(BodyPublishers.ofInputStream(InputStream::nullInputStream)));
+    assertProblem(413, postStop(BodyPublishers.ofString("x".repeat(100_000))));
+    assertProblem(403, sendRaw(post, host, "Content-Length: 1"));
+  }
+
+  private String postStop(BodyPublisher body) throws Exception {
+    var response =
+        http.send(
+            HttpRequest.newBuilder(uri("/api/v1/stop"))
+                .version(HttpClient.Version.HTTP_1_1)
+                .POST(body)
+                .build(),
+            BodyHandlers.ofString());
+    return "HTTP/1.1 %d \r\n%s\r\n\r\n%s"
+        .formatted(
+            response.statusCode(),
+            response.headers().firstValue("Content-Type").orElse(""),
+            response.body());
+  }
+
+  /** Asserts that the response is an RFC 9457 problem with the given status. */
+  private void assertProblem(int status, String response) throws IOException {
+    assertThat(response)
+        .startsWith("HTTP/1.1 " + status + " ")
+        .contains("application/problem+json");
+    var problem = mapper.readTree(response.substring(response.indexOf("\r\n\r\n")));
+    assertThat(problem.at("/status").asInt()).as(response).isEqualTo(status);
+    assertThat(problem.at("/title").asText()).as(response).isNotEmpty();
+    assertThat(problem.at("/detail").asText()).as(response).isNotEmpty();
+  }
+
+  @Test
+  void shouldMatchOpenApiDocument() throws Exception {
+    var documented = json(get("/openapi.json")).get("paths");
+    for (var path : documented.properties()) {
+      for (var method : path.getValue().properties()) {
+        var name = method.getKey().toUpperCase(Locale.ROOT);
+        assertThat(server.routes()).contains(name + " " + path.getKey());
+      }
+    }
+    var operationCount =
+        documented.properties().stream().mapToInt(path -> path.getValue().size()).sum();
+    assertThat(server.routes()).hasSize(operationCount);
+  }
+
+  private JsonNode clusterStatus(String name) throws Exception {
+    return json(get("/api/v1/virtual-clusters/" + name));
+  }
+
+  private List<String> states() {
+    return proxy.lifecycles().stream().map(snapshot -> snapshot.state().kind().label()).toList();
+  }
+
+  private static VirtualClusterConfig cluster(String name, int port) {
+    var gateway =
+        new GatewayConfig(
+            "local",
+            Optional.of("127.0.0.1"),
+            new Endpoint("localhost", port),
+            port + 1,
+            List.of(new NodeIdRange("default", 0, 0)),
+            "localhost");
+    return new VirtualClusterConfig(
+        name,
+        Duration.ofSeconds(1),
+        List.of(new Endpoint("127.0.0.1", 1)),
+        List.of(gateway),
+        LimitsConfig.DEFAULT);
+  }
+
+  private static String nextLine(Iterator<String> lines, String prefix) {
+    while (lines.hasNext()) {
+      var line = lines.next();
+      if (line.startsWith(prefix)) {
+        return line;
+      }
+    }
+    throw new AssertionError("Expected a line that starts with '" + prefix + "', found the end");
+  }
+
+  private HttpResponse<String> get(String path) throws Exception {
+    return http.send(HttpRequest.newBuilder(uri(path)).build(), BodyHandlers.ofString());
+  }
+
+  private HttpResponse<String> post(String path, String... headers) throws Exception {
+    var request = HttpRequest.newBuilder(uri(path)).POST(BodyPublishers.noBody());
+    for (int i = 0; i < headers.length; i += 2) {
+      request.header(headers[i], headers[i + 1]);
+    }
+    return http.send(request.build(), BodyHandlers.ofString());
+  }
+
+  /** Uses a plain socket, because {@code HttpClient} does not allow setting the Host header. */
+  private String sendRaw(String... lines) throws IOException {
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+      var request =
+          String.join(
+              "\r\n",
+              Stream.concat(Stream.of(lines), Stream.of("Connection: close", "", "")).toList());
+      socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+
+  private URI uri(String path) {
+    return URI.create("http://127.0.0.1:" + server.port() + path);
+  }
+
+  private JsonNode json(HttpResponse<String> response) throws IOException {
+    return mapper.readTree(response.body());
+  }
+}

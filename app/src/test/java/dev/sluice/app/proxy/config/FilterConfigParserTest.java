@@ -1,0 +1,176 @@
+package dev.sluice.app.proxy.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.proxy.config.ProxyConfigLoader.Result;
+import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
+import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Tests the parsing and validation of filter definitions. */
+class FilterConfigParserTest {
+
+  private static final String TWO_CLUSTERS =
+      """
+      virtualClusters:
+        - name: orders
+          targetCluster: { bootstrapServers: "kafka-0:9092" }
+          gateways: [ { name: l, portIdentifiesNode: { bootstrapAddress: "localhost:9192" } } ]
+        - name: payments
+          targetCluster: { bootstrapServers: "kafka-0:9092" }
+          gateways: [ { name: l, portIdentifiesNode: { bootstrapAddress: "localhost:9292" } } ]
+          filters: FILTERS
+      """;
+
+  @Test
+  void shouldUseDefaultFiltersUnlessOverridden() {
+    var clusters =
+        loadValid(
+            """
+            filterDefinitions:
+              - { name: a, type: TopicPrefix, config: { prefix: "team-a." }, timeLimit: 2s }
+              - { name: b, type: TopicPrefix, config: { prefix: "${env:PREFIX}" } }
+            defaultFilters: [ a ]
+            """,
+            "[ b ]");
+    assertThat(clusters.getFirst().filters()).extracting(FilterConfig::name).containsExactly("a");
+    assertThat(clusters.getFirst().filters().getFirst().timeout()).isEqualTo(Duration.ofSeconds(2));
+    assertThat(clusters.getLast().filters()).extracting(FilterConfig::name).containsExactly("b");
+    assertThat(clusters.getLast().filters().getFirst().timeout())
+        .isEqualTo(FilterConfig.DEFAULT_TIMEOUT);
+  }
+
+  @Test
+  void shouldAllowEmptyFilterList() {
+    var clusters =
+        loadValid(
+            """
+            filterDefinitions: [ { name: a, type: TopicPrefix, config: { prefix: "team-a." } } ]
+            defaultFilters: [ a ]
+            """,
+            "[]");
+    assertThat(clusters.getLast().filters()).isEmpty();
+  }
+
+  @Test
+  void shouldCompareFiltersBySettings() {
+    var definition =
+        "filterDefinitions: [ { name: a, type: TopicPrefix, config: { prefix: \"%s\" } } ]\n";
+    var first = loadValid(definition.formatted("team-a."), "[ a ]").getLast();
+    var second = loadValid(definition.formatted("team-a."), "[ a ]").getLast();
+    var other = loadValid(definition.formatted("team-b."), "[ a ]").getLast();
+    assertThat(first).isEqualTo(second).isNotEqualTo(other);
+  }
+
+  @Test
+  void shouldSuggestClosestTypeForUnknownFilter() {
+    assertThat(issues("filterDefinitions: [ { name: a, type: TopicPrefx } ]\n", "[ a ]"))
+        .containsExactly(
+            "f:1:39: filterDefinitions[0].type: expected the type of a filter that is on the class"
+                + " path, found 'TopicPrefx'; did you mean 'TopicPrefix'?");
+  }
+
+  @Test
+  void shouldRejectInvalidSettings() {
+    assertThat(
+            issues(
+                """
+                filterDefinitions:
+                  - { name: a, type: TopicPrefix, config: { prefixx: "team-a." } }
+                  - { name: b, type: TopicPrefix, config: { prefix: "team a" } }
+                  - { name: c, type: TopicPrefix, config: { prefix: 7 } }
+                  - { name: d, type: TopicPrefix }
+                """,
+                "[ a, b, c, d ]"))
+        .containsExactly(
+            "f:2:43: filterDefinitions[0].config: expected the key 'prefix', which is missing",
+            "f:2:54: filterDefinitions[0].config.prefixx: unknown key 'prefixx'; did you mean"
+                + " 'prefix'?",
+            "f:3:53: filterDefinitions[1].config.prefix: expected 1 to 200 of the characters that a"
+                + " topic's name may have: letters, digits, '.', '_' and '-', found 'team a'",
+            "f:4:53: filterDefinitions[2].config.prefix: expected a text, found 7",
+            "f:5:5: filterDefinitions[3]: expected the key 'config' with 'prefix', which is"
+                + " missing");
+  }
+
+  @Test
+  void shouldReportUnknownDuplicateAndUnusedFilters() {
+    assertThat(
+            issues(
+                """
+                filterDefinitions:
+                  - { name: prefix, type: TopicPrefix, config: { prefix: "team-a." } }
+                """,
+                "[ prefxi, prefxi ]"))
+        .anyMatch(
+            line ->
+                line.endsWith(
+                    "virtualClusters[1].filters[0]: expected the name of one of filterDefinitions,"
+                        + " found 'prefxi'; did you mean 'prefix'?"))
+        .anyMatch(line -> line.contains("filters[1]: expected each filter once"))
+        .anyMatch(
+            line ->
+                line.endsWith(
+                    "warning: filterDefinitions[0].name: expected a virtual cluster with a filter"
+                        + " 'prefix', found none"));
+  }
+
+  @Test
+  void shouldRejectOverlappingTenantPrefixes() {
+    assertThat(issues(tenants("team-a.", "team-a.b."), "[ b ]"))
+        .singleElement()
+        .asString()
+        .endsWith(
+            "virtualClusters[1]: expected filters that go together before one Kafka cluster, found"
+                + " 'b' of virtual cluster payments and 'a' of virtual cluster orders: the prefix"
+                + " 'team-a.b.' begins with 'team-a.': one tenant would see what the other has; end"
+                + " each with a separator");
+    assertThat(issues(tenants("team-a.", "team-a."), "[ b ]"))
+        .singleElement()
+        .asString()
+        .endsWith("both have the prefix 'team-a.'; use one definition for both");
+  }
+
+  @Test
+  void shouldAllowSharedDefinitionOrSeparateTargetClusters() {
+    var conflicting = tenants("team-a.", "team-a.b.");
+    var separateTargets = TWO_CLUSTERS.replaceFirst("kafka-0", "kafka-1");
+    assertThat(load(conflicting, separateTargets, "[ b ]").issues()).isEmpty();
+    assertThat(issues(conflicting, "[ a ]")).noneMatch(line -> line.contains("go together"));
+  }
+
+  private static String tenants(String firstPrefix, String secondPrefix) {
+    return """
+        filterDefinitions:
+          - { name: a, type: TopicPrefix, config: { prefix: "%s" } }
+          - { name: b, type: TopicPrefix, config: { prefix: "%s" } }
+        defaultFilters: [ a ]
+        """
+        .formatted(firstPrefix, secondPrefix);
+  }
+
+  private static List<VirtualClusterConfig> loadValid(String definitions, String filters) {
+    var result = load(definitions, filters);
+    assertThat(result.issues()).isEmpty();
+    return ((Accepted) result).config().proxy().virtualClusters();
+  }
+
+  private static List<String> issues(String definitions, String filters) {
+    return load(definitions, filters).issues().stream().map(issue -> issue.format("f")).toList();
+  }
+
+  private static Result load(String definitions, String filters) {
+    return load(definitions, TWO_CLUSTERS, filters);
+  }
+
+  private static Result load(String definitions, String clusters, String filters) {
+    return new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.of("env."))
+        .load(definitions + clusters.replace("FILTERS", filters), Path.of("."));
+  }
+}

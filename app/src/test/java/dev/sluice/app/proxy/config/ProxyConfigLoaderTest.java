@@ -1,0 +1,446 @@
+package dev.sluice.app.proxy.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.app.config.ConfigIssue;
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.proxy.config.EscalationConfig.Argument;
+import dev.sluice.app.proxy.config.ProxyConfigLoader.Result;
+import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
+import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.FailurePolicy.Retry;
+import dev.sluice.lifecycle.FailurePolicy.Serve;
+import dev.sluice.lifecycle.Readiness.Policy;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.config.DrainConfig;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ProxyConfigLoaderTest {
+
+  private static final String MINIMAL_CONFIG =
+      """
+      virtualClusters:
+        - name: orders
+          targetCluster: { bootstrapServers: "kafka-0:9092" }
+          gateways:
+            - name: local
+              portIdentifiesNode: { bootstrapAddress: "localhost:9192" }
+      """;
+
+  @TempDir private Path directory;
+
+  @Test
+  void shouldApplyDocumentedDefaults() {
+    var config = loadValid(MINIMAL_CONFIG);
+
+    assertThat(config.management()).isEqualTo(ManagementConfig.DEFAULT);
+    assertThat(config.proxy().network()).isEqualTo(NetworkConfig.DEFAULT);
+    assertThat(config.proxy().onFailure()).isEqualTo(FailurePolicy.DEFAULT);
+    assertThat(config.escalation()).isEmpty();
+    assertThat(config.proxy().virtualClusters())
+        .containsExactly(
+            new VirtualClusterConfig(
+                "orders",
+                DrainConfig.DEFAULT,
+                List.of(new Endpoint("kafka-0", 9092)),
+                List.of(
+                    new GatewayConfig(
+                        "local",
+                        Optional.empty(),
+                        new Endpoint("localhost", 9192),
+                        9193,
+                        List.of(new NodeIdRange("default", 0, 2)),
+                        "localhost")),
+                LimitsConfig.DEFAULT));
+  }
+
+  @Test
+  void shouldParseAllKeys() throws IOException {
+    Files.writeString(directory.resolve("token"), "secret\n");
+    var config =
+        loadValid(
+            """
+            management:
+              bindAddress: 127.0.0.2
+              port: 9200
+              tokenFile: token
+              readiness: any
+              endpoints: { prometheus: {} }
+            proxy:
+              onVirtualClusterFailure:
+                serve: remaining
+                retry: { maxRetries: -1, backoff: 500ms, maxBackoff: 1m30s }
+                escalate:
+                  url: http://localhost:9000/hook
+                  messageFormat: "%s: %s, 100%% down"
+                  args: [VIRTUAL_CLUSTER, EXCEPTION_MESSAGE]
+            network:
+              proxy:
+                workerThreadCount: 4
+                shutdownTimeout: 20s
+                idleTimeout: 1h
+                unauthenticatedIdleTimeout: 5s
+                progressTimeout: 1m30s
+                connectTimeout: 3s
+                tlsHandshakeTimeout: 4s
+                repeatedLogInterval: 500ms
+            clusterDefinitions:
+              - { name: east, bootstrapServers: " kafka-0:9092 , [::1]:9093 " }
+            virtualClusters:
+              - name: orders
+                drainTimeout: 0s
+                drain: { pause: 60ms, reconnectWait: 1s }
+                target: { cluster: east }
+                limits: { maxFrameSize: 64KiB, maxConnections: 7, maxInFlight: 3 }
+                gateways:
+                  - name: local
+                    portIdentifiesNode:
+                      bootstrapAddress: kafka.example:9192
+                      bindAddress: 127.0.0.1
+                      nodeStartPort: 9300
+                      nodeIdRanges: [ { name: a, start: 0, end: 1 }, { name: b, start: 5, end: 5 } ]
+                      advertisedBrokerAddressPattern: broker-$(nodeId).kafka.example
+            """);
+
+    assertThat(config.management())
+        .isEqualTo(
+            new ManagementConfig(
+                "127.0.0.2",
+                9200,
+                Optional.empty(),
+                Optional.of(directory.resolve("token")),
+                Policy.ANY,
+                true));
+    assertThat(config.proxy().onFailure())
+        .isEqualTo(
+            new FailurePolicy(
+                Serve.REMAINING,
+                Optional.of(
+                    new Retry(Retry.UNLIMITED, Duration.ofMillis(500), Duration.ofSeconds(90)))));
+    assertThat(config.escalation())
+        .contains(
+            new EscalationConfig(
+                URI.create("http://localhost:9000/hook"),
+                "%s: %s, 100%% down",
+                List.of(Argument.VIRTUAL_CLUSTER, Argument.EXCEPTION_MESSAGE)));
+    assertThat(config.proxy().network())
+        .isEqualTo(
+            new NetworkConfig(
+                4,
+                Duration.ofSeconds(20),
+                Duration.ofHours(1),
+                Duration.ofSeconds(5),
+                Duration.ofSeconds(90),
+                Duration.ofSeconds(3),
+                Duration.ofSeconds(4),
+                Duration.ofMillis(500)));
+    assertThat(config.proxy().virtualClusters())
+        .containsExactly(
+            new VirtualClusterConfig(
+                "orders",
+                new DrainConfig(Duration.ZERO, Duration.ofMillis(60), Duration.ofSeconds(1)),
+                List.of(new Endpoint("kafka-0", 9092), new Endpoint("::1", 9093)),
+                List.of(
+                    new GatewayConfig(
+                        "local",
+                        Optional.of("127.0.0.1"),
+                        new Endpoint("kafka.example", 9192),
+                        9300,
+                        List.of(new NodeIdRange("a", 0, 1), new NodeIdRange("b", 5, 5)),
+                        "broker-$(nodeId).kafka.example")),
+                new LimitsConfig(65_536, 7, 3)));
+  }
+
+  @Test
+  void shouldReportAllErrorsWithPositions() {
+    assertThat(
+            issues(
+                """
+                management: { prot: 9190 }
+                virtualClusters:
+                  - name: _orders
+                    drainTimeout: ten
+                    targetCluster: { bootstrapServers: "kafka-0:9092, nowhere, kafka-1:0" }
+                    gateways:
+                      - name: local
+                        portIdentifiesNode: { bootstrapAddress: "localhost:9192", nodeStartPort: "9193" }
+                """))
+        .containsExactly(
+            "f:1:15: management.prot: unknown key 'prot'; did you mean 'port'?",
+            "f:3:11: virtualClusters[0].name: expected a DNS label: 1 to 63 letters, digits and"
+                + " inner hyphens, found '_orders'",
+            "f:4:19: virtualClusters[0].drainTimeout: expected a duration such as 10s, 1m30s, 500ms"
+                + " or 0s, found 'ten'",
+            "f:5:40: virtualClusters[0].targetCluster.bootstrapServers: expected HOST:PORT, or"
+                + " several separated by commas, with ports of 1 to 65535, found 'nowhere'",
+            "f:5:40: virtualClusters[0].targetCluster.bootstrapServers: expected HOST:PORT, or"
+                + " several separated by commas, with ports of 1 to 65535, found 'kafka-1:0'",
+            "f:8:82: virtualClusters[0].gateways[0].portIdentifiesNode.nodeStartPort: expected a"
+                + " port of 1 to 65535, found '9193'");
+  }
+
+  @Test
+  void shouldReportMissingKeys() {
+    assertThat(issues("virtualClusters: [ { name: orders, targetCluster: {} } ]"))
+        .containsExactlyInAnyOrder(
+            "f:1:20: virtualClusters[0]: expected the key 'gateways', which is missing",
+            "f:1:51: virtualClusters[0].targetCluster: expected the key 'bootstrapServers', which"
+                + " is missing");
+  }
+
+  @Test
+  void shouldRejectEmptyFile() {
+    assertThat(issues(""))
+        .containsExactly("f:1:1: expected the configuration of a Sluice proxy, found nothing");
+  }
+
+  @Test
+  void shouldReportBothLinesOfDuplicateKey() {
+    assertThat(issues("management: { port: 1 }\n" + MINIMAL_CONFIG + "management: { port: 2 }\n"))
+        .containsExactly(
+            "f:8:1: management: expected each key once, found it again; it first stands in line 1");
+  }
+
+  @Test
+  void shouldReportPositionOfSyntaxError() {
+    assertThat(issues("virtualClusters:\n  - name: [orders\n"))
+        .singleElement()
+        .asString()
+        .startsWith("f:3:1: expected YAML, found: ");
+  }
+
+  @Test
+  void shouldRejectRecursiveAlias() {
+    assertThat(issues("virtualClusters: &a [ *a ]"))
+        .singleElement()
+        .asString()
+        .contains("an alias that contains itself?");
+  }
+
+  @Test
+  void shouldRequireExactlyOneOfTargetAndTargetCluster() {
+    assertThat(
+            issues(
+                MINIMAL_CONFIG.replace(
+                    "targetCluster:", "target: { cluster: east }\n    targetCluster:")))
+        .first()
+        .asString()
+        .contains("expected exactly one of target")
+        .endsWith("found target and targetCluster");
+    assertThat(issues(MINIMAL_CONFIG.replaceFirst("    targetCluster:.*\n", "")))
+        .singleElement()
+        .asString()
+        .endsWith("found neither");
+  }
+
+  @Test
+  void shouldSuggestClosestClusterDefinition() {
+    assertThat(
+            issues(
+                "clusterDefinitions: [ { name: east, bootstrapServers: 'k:9092' } ]\n"
+                    + MINIMAL_CONFIG.replaceFirst(
+                        "targetCluster:.*\n", "target: { cluster: eats }\n")))
+        .contains(
+            "f:4:24: virtualClusters[0].target.cluster: expected the name of one of"
+                + " clusterDefinitions, found 'eats'; did you mean 'east'?");
+  }
+
+  @Test
+  void shouldRejectDuplicateNamesIgnoringCase() {
+    assertThat(issues(MINIMAL_CONFIG + cluster("Orders", 9292)))
+        .containsExactly(
+            "f:7:11: virtualClusters[1].name: expected a name that no other virtual cluster has,"
+                + " ignoring case, found 'Orders' beside 'orders'");
+  }
+
+  @Test
+  void shouldNameBothOwnersOfConflictingPort() {
+    assertThat(issues(MINIMAL_CONFIG + cluster("payments", 9195)))
+        .containsExactly(
+            "f:11:49: virtualClusters[1].gateways[0].portIdentifiesNode.bootstrapAddress: expected"
+                + " a port of its own, found that port 9195 is wanted by virtual cluster payments,"
+                + " gateway local (bootstrap) and by virtual cluster orders, gateway local (node 2)"
+                + " in line 6");
+  }
+
+  @Test
+  void shouldDetectConflictWithManagementPort() {
+    assertThat(issues("management: { port: 9193 }\n" + MINIMAL_CONFIG))
+        .singleElement()
+        .asString()
+        .contains("the management API");
+  }
+
+  @Test
+  void shouldAllowSamePortOnDifferentAddresses() {
+    var orders = MINIMAL_CONFIG.replace("{ bootstrapA", "{ bindAddress: 127.0.0.1, bootstrapA");
+    var payments =
+        cluster("payments", 9192).replace("{ bootstrapA", "{ bindAddress: 127.0.0.2, bootstrapA");
+
+    assertThat(issues(orders + payments)).isEmpty();
+  }
+
+  @Test
+  void shouldRejectOverlappingAndOversizedNodeIdRanges() {
+    assertThat(
+            issues(
+                MINIMAL_CONFIG.replace(
+                    "9192\" }",
+                    "9192\", nodeIdRanges: [ { name: a, start: 0, end: 4 }, { name: b, start: 4,"
+                        + " end: 70000 } ] }")))
+        .anySatisfy(issue -> assertThat(issue).contains("found b (4 to 70000) and a (0 to 4)"))
+        .anySatisfy(
+            issue -> assertThat(issue).contains("at most 65535, found that they need 9193 to"));
+  }
+
+  @Test
+  void shouldWarnWhenDrainTimeoutExceedsShutdownTimeout() {
+    var result = load(MINIMAL_CONFIG.replace("gateways:", "drainTimeout: 1m\n    gateways:"));
+
+    assertThat(result).isInstanceOf(Accepted.class);
+    assertThat(result.issues())
+        .singleElement()
+        .extracting(issue -> issue.format("f"))
+        .asString()
+        .startsWith("f:4:19: warning: virtualClusters[0].drainTimeout: ")
+        .contains("15s", "1m");
+  }
+
+  @Test
+  void shouldRejectOutOfRangeDrainSettings() {
+    var drain = "drain: { pause: 49ms, reconnectWait: 2001ms }\n    gateways:";
+
+    assertThat(issues(MINIMAL_CONFIG.replace("gateways:", drain)))
+        .containsExactly(
+            "f:4:21: virtualClusters[0].drain.pause: expected 50ms to 200ms, found '49ms'",
+            "f:4:42: virtualClusters[0].drain.reconnectWait: expected 0s to 2s, found '2001ms'");
+  }
+
+  @Test
+  void shouldClosePortsFirstOnlyWhenConfigured() {
+    var yaml = "shutdown: { closePortsFirst: true }\n" + MINIMAL_CONFIG;
+
+    assertThat(loadValid(MINIMAL_CONFIG).proxy().closePortsFirst()).isFalse();
+    assertThat(loadValid(yaml).proxy().closePortsFirst()).isTrue();
+  }
+
+  @Test
+  void shouldExpandEnvironmentVariablesWithoutRevealingValues() {
+    var text = MINIMAL_CONFIG.replace("localhost:9192", "localhost:${env:PORT}");
+    var environment = Map.of("PORT", "9500");
+
+    assertThat(load(text, environment).issues()).isEmpty();
+    assertThat(load(text, Map.of("PORT", "s3cret")).issues())
+        .extracting(ConfigIssue::message)
+        .containsExactly(
+            "expected HOST:PORT with a port of 1 to 65535, found 'localhost:${env:PORT}'");
+    assertThat(load(text, Map.of()).issues())
+        .extracting(ConfigIssue::message)
+        .first()
+        .asString()
+        .startsWith("expected the environment variable PORT to be set");
+    assertThat(load(text.replace("PORT}", "PORT:-9600}"), Map.of()).issues()).isEmpty();
+  }
+
+  @Test
+  void shouldParseUnquotedVariableAsNumber() {
+    var text = "management:\n  port: ${env:PORT}\n" + MINIMAL_CONFIG;
+
+    assertThat(((Accepted) load(text, Map.of("PORT", "9500"))).config().management().port())
+        .isEqualTo(9500);
+  }
+
+  @Test
+  void shouldParseQuotedVariableAsNumberWhenExpected() {
+    var text = "management: { port: \"${env:PORT}\", readiness: any }\n" + MINIMAL_CONFIG;
+
+    assertThat(((Accepted) load(text, Map.of("PORT", "9500"))).config().management().port())
+        .isEqualTo(9500);
+    assertThat(load(text, Map.of("PORT", "many")).issues())
+        .extracting(ConfigIssue::message)
+        .singleElement()
+        .asString()
+        .contains("found '${env:PORT}'");
+  }
+
+  @Test
+  void shouldRejectUnknownKey() {
+    assertThat(issues(MINIMAL_CONFIG + "clusterDefinition: []\n"))
+        .containsExactly(
+            "f:7:1: clusterDefinition: unknown key 'clusterDefinition'; did you mean"
+                + " 'clusterDefinitions'?");
+  }
+
+  @Test
+  void shouldRequireOnePlaceholderPerMessageArgument() {
+    assertThat(
+            issues(
+                "proxy: { onVirtualClusterFailure: { escalate: { url: 'http://h/', messageFormat:"
+                    + " '%s' } } }\n"
+                    + MINIMAL_CONFIG))
+        .singleElement()
+        .asString()
+        .endsWith("expected one %s for each of args, found 1 %s and 2 args");
+  }
+
+  @Test
+  void shouldReportMissingFileAsIssue() {
+    var result = loader(Map.of()).load(directory.resolve("none.yaml"));
+
+    assertThat(result.issues())
+        .extracting(ConfigIssue::message)
+        .containsExactly("expected a file, found none");
+  }
+
+  @Test
+  void shouldRejectMissingTokenFile() {
+    assertThat(issues("management: { tokenFile: nowhere }\n" + MINIMAL_CONFIG))
+        .singleElement()
+        .asString()
+        .contains("management.tokenFile: expected a file that can be read");
+  }
+
+  private static String cluster(String name, int port) {
+    return MINIMAL_CONFIG
+        .replace("virtualClusters:\n", "")
+        .replace("orders", name)
+        .replace("9192", Integer.toString(port));
+  }
+
+  private ProxyServerConfig loadValid(String text) {
+    var result = load(text);
+    assertThat(result.issues()).isEmpty();
+    return ((Accepted) result).config();
+  }
+
+  private List<String> issues(String text) {
+    return load(text).issues().stream().map(issue -> issue.format("f")).toList();
+  }
+
+  private Result load(String text) {
+    return load(text, Map.of());
+  }
+
+  private Result load(String text, Map<String, String> environment) {
+    return loader(environment).load(text, directory);
+  }
+
+  private static ProxyConfigLoader loader(Map<String, String> environment) {
+    return new ProxyConfigLoader(
+        ConfigSchema.loadProxy(), name -> Optional.ofNullable(environment.get(name)));
+  }
+}

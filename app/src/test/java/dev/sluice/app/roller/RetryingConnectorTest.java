@@ -1,0 +1,86 @@
+package dev.sluice.app.roller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.roller.api.ControllerHealth;
+import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.app.roller.config.RollConfigLoader;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+
+class RetryingConnectorTest {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private final ControllerHealth health = new ControllerHealth(Clock.systemUTC());
+  private final List<String> messages = new CopyOnWriteArrayList<>();
+
+  @Test
+  void shouldStayAliveButNotReadyWhileHostIsUnresolvable() throws Exception {
+    var connector =
+        createConnector(
+            """
+            platform: { kubernetes: { pods: [ { labels: { app: kafka }, roles: [broker] } ] } }
+            kafka: { bootstrapServers: "kafka.invalid:9092" }
+            """);
+    var thread = Thread.ofVirtual().start(() -> connectUntilInterrupted(connector));
+    try {
+      await("it says what it waits for").atMost(TIMEOUT).until(() -> !messages.isEmpty());
+
+      assertThat(messages)
+          .containsExactly(
+              "Waits for the cluster: Expected addresses and properties that a client of Kafka"
+                  + " takes, found: No resolvable bootstrap urls given in bootstrap.servers");
+      assertThat(health.isAlive()).isTrue();
+      assertThat(health.status().healthy()).isFalse();
+      assertThat(health.status().message()).isEqualTo(messages.getFirst().replaceFirst("W", "w"));
+      assertThat(thread.isAlive()).isTrue();
+    } finally {
+      thread.interrupt();
+      assertThat(thread.join(TIMEOUT)).as("it ended").isTrue();
+    }
+  }
+
+  @Test
+  void shouldFailImmediatelyWhenPlatformIsNotKubernetes() {
+    var connector =
+        createConnector(
+            """
+            platform: { process: { folder: kafka } }
+            kafka: { bootstrapServers: "kafka.invalid:9092" }
+            """);
+
+    assertThatThrownBy(connector::connect)
+        .isInstanceOf(IOException.class)
+        .hasMessage(
+            "Expected platform.kubernetes, whose lease says who acts, found servers that are no"
+                + " pods; use 'roll run'.");
+  }
+
+  private static void connectUntilInterrupted(RetryingConnector connector) {
+    try (var _ = connector.connect()) {
+      throw new AssertionError("expected nobody at kafka.invalid");
+    } catch (IOException e) {
+      throw new AssertionError(e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private RetryingConnector createConnector(String text) {
+    var result =
+        new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.empty())
+            .load(text, Path.of("/etc/roll"));
+    RollConfig config = ((RollConfigLoader.Result.Accepted) result).config();
+    return new RetryingConnector(config, health, messages::add);
+  }
+}

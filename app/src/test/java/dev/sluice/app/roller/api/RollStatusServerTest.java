@@ -1,0 +1,219 @@
+package dev.sluice.app.roller.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.app.cli.CommandLineFactory;
+import dev.sluice.app.console.Terminal;
+import dev.sluice.planner.Planner;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollState;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.RecoveryStatus;
+import dev.sluice.proxy.metrics.MetricDefinition;
+import dev.sluice.roller.Observation;
+import dev.sluice.roller.RollExecutor.ActionResult;
+import dev.sluice.roller.RollOutcome;
+import dev.sluice.roller.RollStatusTracker;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RollStatusServerTest {
+
+  private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
+
+  private final RollStatusTracker tracker = new RollStatusTracker();
+  private final PrometheusMeterRegistry registry =
+      new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+  private final RollMetrics metrics = new RollMetrics(registry);
+
+  /** Returns a cluster with one broker on an outdated revision. */
+  private static ClusterSnapshot snapshot() {
+    var node =
+        new NodeStatus(
+            3,
+            Set.of(NodeRole.BROKER),
+            Observed.known(
+                new PlatformStatus(
+                    ProcessState.RUNNING, NOW.minusSeconds(900), true, "", "a", "b", List.of()),
+                NOW),
+            Observed.known(RecoveryStatus.NOT_RECOVERING, NOW),
+            Observed.known(true, NOW),
+            Observed.known(false, NOW),
+            Observed.known(ConfigDiff.NONE, NOW));
+    var quorum = new QuorumStatus(OptionalInt.of(9), List.of(), List.of(), Duration.ofSeconds(2));
+    return new ClusterSnapshot(
+        NOW,
+        new TreeMap<>(Map.of(3, node)),
+        Observed.known(quorum, NOW),
+        Observed.known(PartitionTable.EMPTY, NOW),
+        Observed.known(Reassignments.NONE, NOW),
+        Optional.empty());
+  }
+
+  private void simulateFailedRestart() {
+    var observation = Observation.of(snapshot());
+    var act =
+        (RollDecision.Execute)
+            Planner.decide(observation.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    for (var listener : List.of(tracker, metrics)) {
+      listener.onDecision(observation, act);
+      listener.onBatchStarted(act);
+      listener.onBatchExecuted(act, List.of(new ActionResult(3, Optional.of("refused"))));
+    }
+  }
+
+  @Test
+  void shouldReturnNotFoundBeforeFirstObservation() throws Exception {
+    try (var server = RollStatusServer.start(0, Optional.empty(), tracker, registry::scrape)) {
+      var response = get(server, "/api/v1/rolls/current");
+
+      assertThat(response.statusCode()).isEqualTo(404);
+      assertThat(response.headers().firstValue("Content-Type"))
+          .hasValue("application/problem+json");
+    }
+  }
+
+  @Test
+  void shouldRequireConfiguredTokenExceptForProbes(@TempDir Path directory) throws Exception {
+    simulateFailedRestart();
+    var token = Files.writeString(directory.resolve("token"), "test-token");
+    var health = new ControllerHealth(Clock.systemUTC());
+    health.reportLeading("waiting for payments-0");
+    try (var server =
+        RollStatusServer.start(
+            "127.0.0.1", 0, Optional.of(token), tracker, registry::scrape, health)) {
+      for (var path : List.of("/api/v1/rolls/current", "/metrics", "/api/v1/events")) {
+        assertThat(get(server, path).statusCode()).as(path).isEqualTo(401);
+      }
+      for (var path : List.of("/livez", "/readyz")) {
+        assertThat(get(server, path).statusCode()).isEqualTo(200);
+        assertThat(get(server, path).body()).doesNotContain("payments");
+      }
+      var output = new PrintWriter(Writer.nullWriter());
+      int status =
+          CommandLineFactory.create(new Terminal(output, output, false))
+              .execute(
+                  "roll",
+                  "status",
+                  "--management",
+                  "http://127.0.0.1:" + server.port(),
+                  "--token-file",
+                  token.toString());
+      assertThat(status).isZero();
+    }
+  }
+
+  @Test
+  void shouldReturnRollStateAndActions() throws Exception {
+    simulateFailedRestart();
+    try (var server = RollStatusServer.start(0, Optional.empty(), tracker, registry::scrape)) {
+      assertThat(get(server, "/api/v1/rolls/current").body())
+          .contains("\"state\":\"Rolling\"")
+          .contains("\"condition\":\"Steady\"")
+          .contains("runs revision 'a', desired is 'b'")
+          .contains("\"failure\":\"refused\"");
+    }
+  }
+
+  @Test
+  void shouldExposeRollMetrics() throws Exception {
+    simulateFailedRestart();
+    try (var server = RollStatusServer.start(0, Optional.empty(), tracker, registry::scrape)) {
+      assertThat(get(server, "/metrics").body())
+          .contains("sluice_roll_server_state{server=\"3\",state=\"Steady\"} 1.0")
+          .contains("sluice_roll_server_state{server=\"3\",state=\"Unknown\"} 0.0")
+          .contains("sluice_roll_actions_total{action=\"restart\",outcome=\"failed\"} 1.0")
+          .contains("sluice_roll_blocked_partitions 0.0")
+          .contains("sluice_roll_batch_size 1.0")
+          .contains("sluice_roll_state{state=\"Rolling\"} 1.0")
+          .contains("sluice_roll_state{state=\"Halted\"} 0.0");
+    }
+  }
+
+  @Test
+  void shouldWriteOutcomeToMetricsFile(@TempDir Path directory) throws Exception {
+    var file = directory.resolve("roll.prom");
+    var writer = new MetricsFileWriter(file, registry::scrape);
+    var stopped = new RollOutcome.Stopped("time is up");
+    simulateFailedRestart();
+    for (var listener : List.of(metrics, writer)) {
+      listener.onRollEnded(stopped);
+    }
+
+    assertThat(Files.readString(file))
+        .contains("sluice_roll_ended{outcome=\"stopped\"} 1.0")
+        .contains("sluice_roll_ended{outcome=\"halted\"} 0.0")
+        .contains("sluice_roll_state{state=\"Rolling\"} 0.0");
+    assertThat(directory).isDirectoryNotContaining(path -> !path.equals(file));
+  }
+
+  @Test
+  void shouldRegisterExactlyTheDefinedMetrics() {
+    simulateFailedRestart();
+
+    assertThat(registry.getMeters())
+        .extracting(meter -> meter.getId().getName())
+        .containsAll(RollMetrics.METRICS.stream().map(MetricDefinition::name).toList())
+        .isSubsetOf(RollMetrics.METRICS.stream().map(MetricDefinition::name).toList());
+  }
+
+  @Test
+  void shouldDefineLabelForEveryNodeAndRollState() {
+    assertThat(labelValues("state", RollMetrics.METRICS.getFirst()))
+        .containsExactlyInAnyOrderElementsOf(names(RollState.class));
+    assertThat(labelValues("state", RollMetrics.METRICS.get(2)))
+        .containsExactlyInAnyOrderElementsOf(names(NodeState.class));
+  }
+
+  private static List<String> labelValues(String name, MetricDefinition metric) {
+    return metric.labels().stream()
+        .filter(label -> label.name().equals(name))
+        .findFirst()
+        .orElseThrow()
+        .values();
+  }
+
+  private static List<String> names(Class<?> sealed) {
+    return Stream.of(sealed.getPermittedSubclasses()).map(Class::getSimpleName).toList();
+  }
+
+  private static HttpResponse<String> get(RollStatusServer server, String path) throws Exception {
+    try (var http = HttpClient.newHttpClient()) {
+      var uri = URI.create("http://127.0.0.1:" + server.port() + path);
+      return http.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString());
+    }
+  }
+}

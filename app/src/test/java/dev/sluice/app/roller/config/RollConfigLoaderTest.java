@@ -1,0 +1,174 @@
+package dev.sluice.app.roller.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
+import dev.sluice.app.roller.config.RollConfigLoader.Result;
+import dev.sluice.planner.model.SafetyRule;
+import dev.sluice.planner.policy.Exemption;
+import dev.sluice.planner.policy.RollPolicy;
+import java.nio.file.Path;
+import java.time.DayOfWeek;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class RollConfigLoaderTest {
+
+  private static final String PROCESS_CONFIG =
+      """
+      platform: { process: { folder: kafka } }
+      kafka: { bootstrapServers: "localhost:9092" }
+      """;
+
+  private static final String COMMAND_CONFIG =
+      """
+      platform:
+        command: { status: [ssh, "{host}", status], restart: [ssh, "{host}", restart] }
+      kafka: { bootstrapServers: "localhost:9092", properties: { retries: 3 } }
+      """;
+
+  private static Result load(String text) {
+    return new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.empty())
+        .load(text, Path.of("/etc/roll"));
+  }
+
+  private static RollConfig loadValid(String text) {
+    var result = load(text);
+    assertThat(result.issues()).isEmpty();
+    return ((Result.Accepted) result).config();
+  }
+
+  private static List<String> issues(String text) {
+    var result = load(text);
+    assertThat(result).isInstanceOf(Result.Rejected.class);
+    return result.issues().stream().map(issue -> issue.format("f")).toList();
+  }
+
+  @Test
+  void shouldUseBrokerPropertiesForControllersUnlessOverridden() throws Exception {
+    var loader = new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.empty());
+    var yaml =
+        """
+        platform: { process: { folder: kafka } }
+        kafka: { bootstrapServers: "kafka:9092", properties: { security.protocol: SSL }%s }
+        """;
+    var inherited = (RollConfigLoader.Result.Accepted) loader.load(yaml.formatted(""), Path.of(""));
+    var separate =
+        (RollConfigLoader.Result.Accepted)
+            loader.load(yaml.formatted(", controllerProperties: {}"), Path.of(""));
+
+    assertThat(inherited.config().kafka().controllerProperties())
+        .containsOnlyKeys("security.protocol");
+    assertThat(separate.config().kafka().controllerProperties()).isEmpty();
+  }
+
+  @Test
+  void shouldUseDefaultPolicyForMinimalConfig() {
+    var config = loadValid(PROCESS_CONFIG);
+
+    assertThat(config.policy()).isEqualTo(RollPolicy.DEFAULT);
+    assertThat(config.platform())
+        .isEqualTo(
+            new PlatformConfig.LocalProcess(Path.of("/etc/roll/kafka"), Duration.ofMinutes(10)));
+  }
+
+  @Test
+  void shouldParsePolicy() {
+    var policy =
+        loadValid(
+                PROCESS_CONFIG
+                    + """
+                    policy:
+                      maxParallel: 4
+                      steadyHold: 0s
+                      exemptions: [ { server: 3, rule: eligible-leader } ]
+                      windows: [ { days: [sunday], from: "01:30", for: 4h, zone: Europe/Berlin } ]
+                    servers: [ { id: 7, hold: true } ]
+                    """)
+            .policy();
+
+    assertThat(policy.maxParallel()).isEqualTo(4);
+    assertThat(policy.timeouts().minReadyTime()).isZero();
+    assertThat(policy.skippedNodes()).containsExactly(7);
+    assertThat(policy.exemptions()).containsExactly(new Exemption(3, SafetyRule.ELIGIBLE_LEADER));
+    assertThat(policy.maintenanceWindows().getFirst().days()).containsExactly(DayOfWeek.SUNDAY);
+  }
+
+  @Test
+  void shouldReadVariablesAndClientPropertiesAsStrings() {
+    var config =
+        loadValid(
+            COMMAND_CONFIG
+                + """
+                servers:
+                  - { id: 1, roles: [broker], values: { host: kafka-1, port: 22 } }
+                """);
+
+    assertThat(config.kafka().properties()).containsEntry("retries", "3");
+    assertThat(config.variables().get(1)).containsEntry("port", "22");
+  }
+
+  @Test
+  void shouldReportAllErrorsWithPositions() {
+    assertThat(
+            issues(
+                """
+                platform: { process: { folder: x }, command: { status: [a], restart: [b] } }
+                kafka: { bootstrapServer: "localhost:9092" }
+                policy: { steadyHold: soon, maxParalel: 2 }
+                servers: [ { id: 1 }, { id: 1 } ]
+                """))
+        .anyMatch(issue -> issue.contains("f:1:11: platform: expected exactly one of process"))
+        .anyMatch(issue -> issue.contains("did you mean 'bootstrapServers'?"))
+        .anyMatch(issue -> issue.startsWith("f:3:23: policy.steadyHold: expected a duration"))
+        .anyMatch(issue -> issue.contains("did you mean 'maxParallel'?"))
+        .anyMatch(
+            issue -> issue.contains("servers[1].id: expected an id that no other server has"));
+  }
+
+  @Test
+  void shouldRequireNodesWithRolesForCommandPlatform() {
+    assertThat(issues(COMMAND_CONFIG))
+        .anyMatch(issue -> issue.contains("expected a list of all servers"));
+    assertThat(issues(COMMAND_CONFIG + "servers: [ { id: 1 } ]\n"))
+        .anyMatch(issue -> issue.contains("servers: expected a list of all servers"));
+  }
+
+  @Test
+  void shouldRejectRestartCommandSharedByNodes() {
+    var nodes =
+        """
+        servers:
+          - { id: 1, roles: [broker], values: { host: a } }
+          - { id: 2, roles: [broker], values: { host: a } }
+        """;
+
+    assertThat(issues(COMMAND_CONFIG + nodes))
+        .anyMatch(issue -> issue.contains("servers 1 and 2 share the command 'ssh a restart'"));
+    assertThat(
+            load(
+                COMMAND_CONFIG
+                    + nodes.replace(
+                        "id: 2, roles: [broker], values: { host: a }",
+                        "id: 2, roles: [broker], values: { host: b }")))
+        .isInstanceOf(Result.Accepted.class);
+  }
+
+  @Test
+  void shouldRejectInvalidWindowDurationAndZone() {
+    assertThat(
+            issues(
+                PROCESS_CONFIG
+                    + """
+                    policy:
+                      windows:
+                        - { from: "01:00", for: 25h }
+                        - { from: "01:00", for: 1h, zone: Atlantis }
+                    """))
+        .anyMatch(issue -> issue.contains("windows[0].for: expected at most 24h"))
+        .anyMatch(issue -> issue.contains("windows[1].zone: expected a zone"));
+  }
+}

@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package com.example.topiclimit;
+
+import org.jspecify.annotations.NullMarked;

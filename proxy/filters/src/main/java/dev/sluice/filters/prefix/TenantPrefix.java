@@ -1,0 +1,115 @@
+package dev.sluice.filters.prefix;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.apache.kafka.common.utils.internals.ImplicitLinkedHashCollection;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A tenant's prefix, which is prepended to names sent to brokers and stripped from names sent to
+ * clients.
+ */
+record TenantPrefix(String value) {
+
+  String prepend(String name) {
+    return value + name;
+  }
+
+  @Nullable String prependOrNull(@Nullable String name) {
+    return name == null ? null : prepend(name);
+  }
+
+  /** Leaves a null or empty name unchanged, because such a topic is identified by its ID. */
+  @Nullable String prependToTopic(@Nullable String name) {
+    return name == null || name.isEmpty() ? name : value + name;
+  }
+
+  List<String> prepend(List<String> names) {
+    return map(names, this::prepend);
+  }
+
+  @Nullable List<String> prependOrNull(@Nullable List<String> names) {
+    return names == null ? null : prepend(names);
+  }
+
+  /** Returns whether a broker-side name belongs to the tenant. */
+  boolean owns(@Nullable String name) {
+    return name != null && name.startsWith(value);
+  }
+
+  /** Returns the name without the prefix, or an empty string if the tenant does not own it. */
+  String strip(String name) {
+    return owns(name) ? name.substring(value.length()) : "";
+  }
+
+  @Nullable String stripOrNull(@Nullable String name) {
+    return name != null && owns(name) ? name.substring(value.length()) : null;
+  }
+
+  /** Strips the prefix from the tenant's names and omits all other names. */
+  List<String> strip(List<String> names) {
+    return map(filterOwned(names, name -> name), this::strip);
+  }
+
+  /** Returns the elements whose name belongs to the tenant. */
+  <E> List<E> filterOwned(List<E> collection, Function<E, String> getName) {
+    var owned = new ArrayList<E>(collection.size());
+    for (var element : collection) {
+      if (owns(getName.apply(element))) {
+        owned.add(element);
+      }
+    }
+    return owned;
+  }
+
+  private static List<String> map(List<String> names, Function<String, String> mapping) {
+    var result = new ArrayList<String>(names.size());
+    names.forEach(name -> result.add(mapping.apply(name)));
+    return result;
+  }
+
+  /**
+   * Renames the elements in place. Kafka's generated collections are hashed by name, so their
+   * elements must be removed first.
+   */
+  static <E> void rename(@Nullable Collection<E> collection, Consumer<E> renamer) {
+    if (collection == null) {
+      return;
+    }
+    if (collection instanceof List) {
+      collection.forEach(renamer);
+      return;
+    }
+    var elements = removeAll(collection);
+    elements.forEach(renamer);
+    collection.addAll(elements);
+  }
+
+  /** Keeps only the matching elements and returns whether any was removed. */
+  static <E> boolean retain(Collection<E> collection, Predicate<E> predicate) {
+    if (collection.stream().allMatch(predicate)) {
+      return false;
+    }
+    collection.addAll(removeAll(collection).stream().filter(predicate).toList());
+    return true;
+  }
+
+  /**
+   * Removing elements one by one from Kafka's hashed collections takes cubic time if keys collide.
+   */
+  private static <E> List<E> removeAll(Collection<E> collection) {
+    var elements = new ArrayList<>(collection);
+    collection.clear();
+    for (var element : elements) {
+      if (element instanceof ImplicitLinkedHashCollection.Element linked) {
+        linked.setPrev(ImplicitLinkedHashCollection.INVALID_INDEX);
+        linked.setNext(ImplicitLinkedHashCollection.INVALID_INDEX);
+      }
+    }
+    return elements;
+  }
+}

@@ -1,0 +1,69 @@
+package dev.sluice.filters.prefix;
+
+import dev.sluice.filter.Filter;
+import dev.sluice.filter.FilterFactory;
+import dev.sluice.filter.FilterFactoryContext;
+import dev.sluice.filter.Setting;
+import dev.sluice.filter.Settings;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Creates {@code TopicPrefix} filters, which restrict a tenant to the topics, groups and
+ * transactional IDs under a prefix and hide the prefix from clients.
+ */
+public final class TopicPrefixFilterFactory implements FilterFactory {
+
+  /** The prefix of the tenant's names on the brokers. */
+  public static final Setting<String> PREFIX =
+      Setting.string(
+              "prefix",
+              "What the names of the tenant's topics, groups and transactional ids begin with on"
+                  + " the brokers. No tenant's prefix may begin with another's: end it with a"
+                  + " separator.")
+          .withValidator(
+              Pattern.compile("[a-zA-Z0-9._-]{1,200}").asMatchPredicate(),
+              "1 to 200 of the characters that a topic's name may have: letters, digits, '.', '_'"
+                  + " and '-'");
+
+  /** Called by the service loader. */
+  public TopicPrefixFilterFactory() {}
+
+  @Override
+  public String type() {
+    return "TopicPrefix";
+  }
+
+  @Override
+  public List<Setting<?>> settings() {
+    return List.of(PREFIX);
+  }
+
+  @Override
+  public boolean rewritesNames() {
+    return true;
+  }
+
+  /** Rejects overlapping prefixes, which would expose one tenant's resources to the other. */
+  @Override
+  public Optional<String> findConflict(Settings firstSettings, Settings secondSettings) {
+    var first = firstSettings.get(PREFIX);
+    var second = secondSettings.get(PREFIX);
+    if (first.equals(second)) {
+      return Optional.of("both have the prefix '%s'; use one definition for both".formatted(first));
+    }
+    boolean firstIsLonger = first.startsWith(second);
+    return firstIsLonger || second.startsWith(first)
+        ? Optional.of(
+            ("the prefix '%s' begins with '%s': one tenant would see what the other has; end each"
+                    + " with a separator")
+                .formatted(firstIsLonger ? first : second, firstIsLonger ? second : first))
+        : Optional.empty();
+  }
+
+  @Override
+  public Filter create(Settings settings, FilterFactoryContext context) {
+    return new TopicPrefixFilter(new TenantPrefix(settings.get(PREFIX)));
+  }
+}

@@ -1,0 +1,130 @@
+package dev.sluice.filters.produce;
+
+import dev.sluice.filter.ApiSelector;
+import dev.sluice.filter.Filter;
+import dev.sluice.filter.FilterContext;
+import dev.sluice.filter.RequestFilterResult;
+import dev.sluice.filter.ResponseFilterResult;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Rejects the partitions of a Produce request that contain invalid records. Stateless and
+ * thread-safe.
+ */
+final class ProduceValidationFilter implements Filter {
+
+  private static final long NO_OFFSET = -1;
+
+  private final RecordRules rules;
+
+  ProduceValidationFilter(RecordRules rules) {
+    this.rules = rules;
+  }
+
+  /** The errors to merge into the broker's response. */
+  private record RejectedPartitions(List<TopicProduceResponse> topics) {}
+
+  @Override
+  public ApiSelector selector() {
+    return ApiSelector.NONE.withRequests(ApiKeys.PRODUCE).withResponses(ApiKeys.PRODUCE);
+  }
+
+  @Override
+  public CompletionStage<RequestFilterResult> onRequest(FilterContext context, ApiMessage request) {
+    var body = (ProduceRequestData) request;
+    var rejected = new ArrayList<TopicProduceResponse>();
+    var validator = new RecordValidator(rules);
+    for (var topic : body.topicData()) {
+      var partitions = removeInvalidPartitions(topic, validator);
+      if (!partitions.isEmpty()) {
+        rejected.add(
+            new TopicProduceResponse()
+                .setName(topic.name())
+                .setTopicId(topic.topicId())
+                .setPartitionResponses(partitions));
+      }
+    }
+    if (rejected.isEmpty()) {
+      return RequestFilterResult.forward(body);
+    }
+    // Kafka's hashed collections take cubic time to shrink or grow if names collide, so this class
+    // only fills new ones that have room to spare.
+    var accepted = new ProduceRequestData.TopicProduceDataCollection(body.topicData().size() + 1);
+    body.topicData().stream()
+        .filter(topic -> !topic.partitionData().isEmpty())
+        .forEach(topic -> accepted.add(topic.duplicate()));
+    body.setTopicData(accepted);
+    if (accepted.isEmpty()) {
+      return RequestFilterResult.shortCircuit(merge(new ProduceResponseData(), rejected));
+    }
+    context.attach(new RejectedPartitions(rejected));
+    return RequestFilterResult.forward(body);
+  }
+
+  /** Removes a topic's invalid partitions and returns their error responses. */
+  private static List<PartitionProduceResponse> removeInvalidPartitions(
+      TopicProduceData topic, RecordValidator validator) {
+    var rejected = new ArrayList<PartitionProduceResponse>();
+    var valid = new ArrayList<ProduceRequestData.PartitionProduceData>();
+    for (var partition : topic.partitionData()) {
+      var errors = validator.validate(partition.records());
+      if (errors.isEmpty()) {
+        valid.add(partition);
+      } else {
+        rejected.add(errorResponse(partition.index(), errors));
+      }
+    }
+    if (!rejected.isEmpty()) {
+      topic.setPartitionData(valid);
+    }
+    return rejected;
+  }
+
+  private static PartitionProduceResponse errorResponse(
+      int partition, List<BatchIndexAndErrorMessage> errors) {
+    return new PartitionProduceResponse()
+        .setIndex(partition)
+        .setErrorCode(Errors.INVALID_RECORD.code())
+        .setBaseOffset(NO_OFFSET)
+        .setRecordErrors(errors)
+        .setErrorMessage(errors.getFirst().batchIndexErrorMessage());
+  }
+
+  @Override
+  public CompletionStage<ResponseFilterResult> onResponse(
+      FilterContext context, ApiMessage response) {
+    var rejected = context.attachment(RejectedPartitions.class);
+    if (rejected != null) {
+      merge((ProduceResponseData) response, rejected.topics());
+    }
+    return ResponseFilterResult.forward(response);
+  }
+
+  private static ProduceResponseData merge(
+      ProduceResponseData body, List<TopicProduceResponse> rejected) {
+    var topics =
+        new ProduceResponseData.TopicProduceResponseCollection(
+            body.responses().size() + rejected.size() + 1);
+    body.responses().forEach(topic -> topics.add(topic.duplicate()));
+    for (var topic : rejected) {
+      var existing = topics.find(topic);
+      if (existing == null) {
+        topics.add(topic);
+      } else {
+        existing.partitionResponses().addAll(topic.partitionResponses());
+      }
+    }
+    return body.setResponses(topics);
+  }
+}

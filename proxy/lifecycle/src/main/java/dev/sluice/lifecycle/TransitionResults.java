@@ -1,0 +1,54 @@
+package dev.sluice.lifecycle;
+
+import dev.sluice.lifecycle.TransitionReason.Code;
+import java.util.List;
+
+/** Factory methods for {@link TransitionResult}. */
+final class TransitionResults {
+
+  private TransitionResults() {}
+
+  static TransitionResult transitioned(
+      VirtualClusterState next, TransitionReason reason, LifecycleAction... actions) {
+    return new TransitionResult.Transitioned(next, List.of(actions), reason);
+  }
+
+  static TransitionResult updated(
+      VirtualClusterState next, TransitionReason reason, LifecycleAction... actions) {
+    return new TransitionResult.Updated(next, List.of(actions), reason);
+  }
+
+  static TransitionResult ignored(Code code, String message) {
+    return new TransitionResult.Ignored(new TransitionReason(code, message));
+  }
+
+  static TransitionResult staleEvent() {
+    return ignored(Code.OUTDATED, "This is about something that is over: nothing to do.");
+  }
+
+  static TransitionResult rejected(Code code, String message) {
+    return new TransitionResult.Rejected(new TransitionReason(code, message));
+  }
+
+  /** Rejects an event with a code that reflects whether a reload is in progress. */
+  static TransitionResult rejectedInState(VirtualClusterState state, String message) {
+    return rejected(state.isReloading() ? Code.UNDER_RELOAD : Code.NOT_POSSIBLE_NOW, message);
+  }
+
+  static TransitionResult invalidState(String message) {
+    return rejected(Code.NOT_POSSIBLE_NOW, message);
+  }
+
+  static TransitionResult staleGeneration(int generation, VirtualClusterState state) {
+    return invalidState(
+        "Generation "
+            + generation
+            + " is not newer than "
+            + state.generation()
+            + ": number it anew.");
+  }
+
+  static TransitionReason reason(Code code, String message) {
+    return new TransitionReason(code, message);
+  }
+}

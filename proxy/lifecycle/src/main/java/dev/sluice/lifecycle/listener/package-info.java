@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.lifecycle.listener;
+
+import org.jspecify.annotations.NullMarked;

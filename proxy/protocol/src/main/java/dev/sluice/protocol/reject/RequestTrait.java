@@ -1,0 +1,13 @@
+package dev.sluice.protocol.reject;
+
+/** A property of a request, other than its API and version, that affects its rejection policy. */
+public enum RequestTrait {
+  /** No special property. */
+  PLAIN,
+  /** A Produce request with {@code acks=0}, which has no response. */
+  UNANSWERED,
+  /** An InitProducerId request with a transactional ID. */
+  TRANSACTIONAL,
+  /** A ShareFetch request with acknowledgements. */
+  ACKNOWLEDGING
+}

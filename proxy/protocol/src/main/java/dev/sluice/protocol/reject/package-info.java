@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.protocol.reject;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.protocol.rewrite;
+
+import org.jspecify.annotations.NullMarked;

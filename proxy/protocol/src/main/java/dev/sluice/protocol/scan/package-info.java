@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.protocol.scan;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,29 @@
+package dev.sluice.proxy.cluster;
+
+import dev.sluice.lifecycle.TransitionReason;
+import dev.sluice.lifecycle.TransitionReason.Code;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState;
+
+/** Creates results for commands that are rejected before they reach the lifecycle state machine. */
+public final class CommandRejections {
+
+  private CommandRejections() {}
+
+  static TransitionResult.Rejected invalidState(VirtualClusterState state, String message) {
+    var code = state.isReloading() ? Code.UNDER_RELOAD : Code.NOT_POSSIBLE_NOW;
+    return new TransitionResult.Rejected(new TransitionReason(code, message));
+  }
+
+  public static TransitionResult.Rejected reloadInProgress() {
+    return new TransitionResult.Rejected(
+        new TransitionReason(
+            Code.UNDER_RELOAD, "A reload of it is under way: ask again when it has ended."));
+  }
+
+  static TransitionResult.Rejected shuttingDown() {
+    return new TransitionResult.Rejected(
+        new TransitionReason(
+            Code.NOT_POSSIBLE_NOW, "The proxy shuts down: nothing begins any more."));
+  }
+}

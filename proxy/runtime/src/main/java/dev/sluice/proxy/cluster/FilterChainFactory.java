@@ -1,0 +1,116 @@
+package dev.sluice.proxy.cluster;
+
+import dev.sluice.filter.FilterFactoryContext;
+import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.config.InitializationException;
+import dev.sluice.proxy.config.ListFormat;
+import dev.sluice.proxy.filter.DefaultFilterKafkaClient;
+import dev.sluice.proxy.filter.FilterChain;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Creates either all of a generation's filters or none. Runs on a separate thread, because filter
+ * initialization may block.
+ */
+public final class FilterChainFactory {
+
+  /** The timeout for all filters of a generation combined. */
+  public static final Duration INIT_TIMEOUT = Duration.ofSeconds(30);
+
+  private final Generation generation;
+  private final Promise<FilterChain> promise;
+
+  private FilterChainFactory(Generation generation, Promise<FilterChain> promise) {
+    this.generation = generation;
+    this.promise = promise;
+  }
+
+  /**
+   * Starts creating the chain.
+   *
+   * @return a future that fails with {@link InitializationException}, in which case the filters
+   *     already created are closed
+   */
+  static Future<FilterChain> create(Generation generation) {
+    var controlExecutor = generation.network().controlExecutor();
+    var filters = generation.config().filters();
+    if (filters.isEmpty()) {
+      return controlExecutor.newSucceededFuture(FilterChain.empty());
+    }
+    Promise<FilterChain> promise = controlExecutor.newPromise();
+    var factory = new FilterChainFactory(generation, promise);
+    Thread.ofVirtual().name("filter-set-up").start(() -> factory.createChain(filters));
+    var timer =
+        controlExecutor.schedule(
+            () -> promise.tryFailure(timeoutFailure(filters)),
+            INIT_TIMEOUT.toMillis(),
+            TimeUnit.MILLISECONDS);
+    promise.addListener(_ -> timer.cancel(false));
+    return promise;
+  }
+
+  private void createChain(List<FilterConfig> configs) {
+    var entries = new ArrayList<FilterChain.Entry>();
+    for (var config : configs) {
+      try {
+        entries.add(createEntry(config));
+      } catch (Exception | LinkageError e) {
+        new FilterChain(entries).close();
+        promise.tryFailure(initializationFailure(config, e));
+        return;
+      }
+    }
+    var chain =
+        new FilterChain(entries, generation.name(), generation.network().config().workerThreads());
+    if (!promise.trySuccess(chain)) {
+      chain.close();
+    }
+  }
+
+  private FilterChain.Entry createEntry(FilterConfig config) throws Exception {
+    var eventLoop = generation.network().workerGroup().next();
+    var kafkaClient = new DefaultFilterKafkaClient(config, generation.upstream(), eventLoop);
+    var context =
+        new FilterFactoryContext(
+            config.name(), generation.name(), generation.number(), kafkaClient);
+    var filter = config.factory().create(config.settings(), context);
+    boolean ready = false;
+    try {
+      filter.initialize();
+      var selector = filter.selector();
+      ready = true;
+      return new FilterChain.Entry(config, filter, selector, kafkaClient);
+    } finally {
+      if (!ready) {
+        FilterChain.close(config, filter, kafkaClient);
+      }
+    }
+  }
+
+  private static InitializationException initializationFailure(
+      FilterConfig config, Throwable failure) {
+    var reason = failure.getMessage();
+    return new InitializationException(
+        "filter-failed",
+        "expected filter '%s' of type %s to initialize, found: %s"
+            .formatted(
+                config.name(),
+                config.factory().type(),
+                reason == null ? failure.getClass().getSimpleName() : reason));
+  }
+
+  private static InitializationException timeoutFailure(List<FilterConfig> configs) {
+    return new InitializationException(
+        "filter-failed",
+        "expected the filters %s to initialize within %d s, found some that had not; see what they"
+                .formatted(
+                    ListFormat.format(configs.stream().map(FilterConfig::name).toList()),
+                    INIT_TIMEOUT.toSeconds())
+            + " wait for, then try again");
+  }
+}

@@ -1,0 +1,239 @@
+package dev.sluice.proxy.cluster;
+
+import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.listener.ListenerManager;
+import dev.sluice.proxy.metrics.ClusterMetrics;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.metrics.LogRateLimiter;
+import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.tls.ServerTlsContext;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
+import io.netty.util.concurrent.PromiseCombiner;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Tracks the active and initializing generations of one virtual cluster and their configurations. A
+ * configuration is kept for as long as the lifecycle can refer to its generation.
+ *
+ * <p>Use only on the control thread unless noted otherwise.
+ */
+public final class GenerationManager {
+
+  /** Receives the results of initializations that were not cancelled, on the control thread. */
+  interface Callbacks {
+    void onPrepared(int generation, int attempt);
+
+    void onFailed(int generation, int attempt, Throwable cause);
+  }
+
+  private final NetworkContext network;
+  private final ClusterMetrics metrics;
+  private final LogRateLimiter<DisconnectCause> logLimiter;
+  private final ListenerManager listenerManager;
+  private final Callbacks callbacks;
+  private final AtomicInteger connectionCount = new AtomicInteger();
+  private final Map<Integer, VirtualClusterConfig> configs = new HashMap<>();
+  private final Map<Integer, GenerationFactory> initializing = new HashMap<>();
+
+  /** Cancelled initializations that have not completed yet. */
+  private final Set<GenerationFactory> cancelled = new HashSet<>();
+
+  private final NavigableMap<Integer, Generation> active = new ConcurrentSkipListMap<>();
+
+  GenerationManager(
+      NetworkContext network,
+      ClusterMetrics metrics,
+      LogRateLimiter<DisconnectCause> logLimiter,
+      ListenerManager listenerManager,
+      Callbacks callbacks) {
+    this.network = network;
+    this.metrics = metrics;
+    this.logLimiter = logLimiter;
+    this.listenerManager = listenerManager;
+    this.callbacks = callbacks;
+  }
+
+  /** Stores a generation's configuration. Must be called before {@link #prepare}. */
+  void configure(int generation, VirtualClusterConfig config) {
+    configs.put(generation, config);
+    config.gateways().stream()
+        .map(NodeAddressMapping::new)
+        .flatMap(gateway -> gateway.sniHosts().stream())
+        .forEach(network.sniPorts()::addKnownHosts);
+  }
+
+  /** Discards a rejected configuration. */
+  void removeConfig(int generation) {
+    configs.remove(generation);
+  }
+
+  VirtualClusterConfig config(int generation) {
+    var config = configs.get(generation);
+    if (config == null) {
+      throw new IllegalStateException(
+          "expected generation "
+              + generation
+              + " to be configured, found only "
+              + configs.keySet());
+    }
+    return config;
+  }
+
+  /**
+   * Starts initializing a generation.
+   *
+   * @param previousServing whether another generation is serving meanwhile
+   */
+  void prepare(int generation, int attempt, boolean previousServing) {
+    var newGeneration =
+        new Generation(
+            generation, config(generation), network, metrics, logLimiter, connectionCount);
+    var factory = GenerationFactory.start(newGeneration, previousServing, listenerManager, network);
+    initializing.put(generation, factory);
+    factory
+        .future()
+        .addListener(
+            (Future<Generation> future) -> {
+              if (initializing.remove(generation, factory)) {
+                onInitializationComplete(future, newGeneration, attempt);
+              } else if (future.isSuccess()) {
+                var _ = listenerManager.release(newGeneration.release());
+              }
+              cancelled.remove(factory);
+            });
+  }
+
+  private void onInitializationComplete(
+      Future<Generation> future, Generation newGeneration, int attempt) {
+    if (future.isSuccess()) {
+      for (var previous : active.descendingMap().values()) {
+        newGeneration.upstream().brokers().maybeInherit(previous.upstream().brokers());
+      }
+      active.put(newGeneration.number(), newGeneration);
+      callbacks.onPrepared(newGeneration.number(), attempt);
+    } else {
+      callbacks.onFailed(newGeneration.number(), attempt, future.cause());
+    }
+  }
+
+  /** Cancels an initialization and releases its resources, including any it acquires later. */
+  void cancel(int generation) {
+    cancelInitialization(generation);
+    release(generation);
+  }
+
+  private void cancelInitialization(int generation) {
+    var factory = initializing.remove(generation);
+    if (factory != null) {
+      cancelled.add(factory);
+      factory.cancel();
+    }
+  }
+
+  /**
+   * Returns a future that completes once released and cancelled generations have closed their
+   * ports.
+   */
+  Future<?> whenReleased() {
+    var combiner = new PromiseCombiner(network.controlExecutor());
+    for (var factory : cancelled) {
+      // A failed initialization has also released its resources.
+      Promise<Void> completed = network.controlExecutor().newPromise();
+      combiner.add((Future<?>) completed);
+      factory.future().addListener(_ -> completed.setSuccess(null));
+    }
+    Promise<Void> allCompleted = network.controlExecutor().newPromise();
+    combiner.finish(allCompleted);
+    Promise<Void> released = network.controlExecutor().newPromise();
+    allCompleted.addListener(
+        _ -> listenerManager.closeFuture().addListener(_ -> released.setSuccess(null)));
+    return released;
+  }
+
+  void release(int generation) {
+    configs.remove(generation);
+    releaseResources(generation);
+  }
+
+  private void releaseResources(int generation) {
+    var released = active.remove(generation);
+    if (released != null) {
+      var _ = listenerManager.release(released.release());
+    }
+  }
+
+  /** Releases all generations, keeping only the configuration of the given one. */
+  void releaseAllKeepingConfig(int retainedGeneration) {
+    List.copyOf(initializing.keySet()).forEach(this::cancelInitialization);
+    List.copyOf(active.keySet()).forEach(this::releaseResources);
+    configs.keySet().removeIf(generation -> generation != retainedGeneration);
+  }
+
+  Generation get(int generation) {
+    var instance = active.get(generation);
+    if (instance == null) {
+      throw new IllegalStateException(
+          "expected generation " + generation + " to be held, found only " + active.keySet());
+    }
+    return instance;
+  }
+
+  /** Returns the initialized, unreleased generations, oldest first. Thread-safe. */
+  public Collection<Generation> active() {
+    return active.values();
+  }
+
+  /** Returns the number of connections of all active generations. Thread-safe. */
+  int connectionCount() {
+    return active.values().stream().mapToInt(generation -> generation.connections().size()).sum();
+  }
+
+  /** Returns the ID of a generation's upstream cluster, if known. Thread-safe. */
+  public Optional<String> clusterId(int generation) {
+    return Optional.ofNullable(active.get(generation)).flatMap(Generation::clusterId);
+  }
+
+  /** Returns the brokers that at least one gateway does not expose. Thread-safe. */
+  SortedSet<Integer> unmappedNodeIds(int generation) {
+    var instance = active.get(generation);
+    return instance == null
+        ? new TreeSet<>()
+        : new TreeSet<>(instance.upstream().unmappedNodeIds());
+  }
+
+  /** Returns a generation's TLS contexts by gateway name. Thread-safe. */
+  SortedMap<String, ServerTlsContext> gatewayTls(int generation) {
+    var instance = active.get(generation);
+    return instance == null
+        ? new TreeMap<>()
+        : new TreeMap<>(instance.tlsContexts().gatewayContexts());
+  }
+
+  void checkTimeouts() {
+    long nowNanos = System.nanoTime();
+    for (var generation : active.values()) {
+      generation.connections().stream()
+          .forEach(connection -> connection.checkTimeouts(nowNanos, network.config()));
+    }
+  }
+
+  /** Returns the active generations up to and including the given one, oldest first. */
+  List<Generation> upTo(int generation) {
+    return List.copyOf(active.headMap(generation, true).values());
+  }
+}

@@ -1,0 +1,28 @@
+package dev.sluice.proxy.cluster;
+
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+
+/**
+ * Receives virtual cluster lifecycle events in order. Methods run on the control thread and must
+ * not block. Exceptions are logged and otherwise ignored.
+ */
+@FunctionalInterface
+public interface LifecycleListener {
+
+  /** Called for every lifecycle event, including ignored and rejected ones. */
+  void onTransition(LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result);
+
+  /**
+   * Called when a virtual cluster fails and the failure policy applies. Not called for a cluster
+   * that a reload added and is rolling back.
+   */
+  default void onFailed(LifecycleSnapshot lifecycle, Failed state) {}
+
+  /** Called when a virtual cluster has been added. */
+  default void onAdded(String name) {}
+
+  /** Called when a virtual cluster has stopped and been removed. */
+  default void onRemoved(String name) {}
+}

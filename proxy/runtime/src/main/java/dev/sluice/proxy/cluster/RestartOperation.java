@@ -1,0 +1,74 @@
+package dev.sluice.proxy.cluster;
+
+import dev.sluice.lifecycle.LifecycleEvent;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.Fallback;
+import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.proxy.connection.UpstreamReconnectPolicy;
+import java.time.Clock;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Restarts a virtual cluster by switching to a new generation with the same configuration. */
+public final class RestartOperation {
+
+  private final VirtualCluster cluster;
+  private final RestartMode mode;
+  private final Clock clock;
+
+  public RestartOperation(VirtualCluster cluster, RestartMode mode, Clock clock) {
+    this.cluster = cluster;
+    this.mode = mode;
+    this.clock = clock;
+  }
+
+  /**
+   * Starts the restart. Must be called on the control thread.
+   *
+   * @return the result of the switch, a rejection, or the result of the failed preparation
+   */
+  public CompletionStage<TransitionResult> start() {
+    var state = cluster.state();
+    if (!(state instanceof Serving)) {
+      return CompletableFuture.completedFuture(
+          CommandRejections.invalidState(
+              state, "It is " + state.kind().label() + ": only what serves is restarted."));
+    }
+    var submission = cluster.submit(cluster.config());
+    if (submission.result() instanceof TransitionResult.Rejected) {
+      return CompletableFuture.completedFuture(submission.result());
+    }
+    int nextGeneration = submission.generation();
+    return cluster
+        .awaitState(
+            lifecycle -> !hasChange(lifecycle, new GenerationChange.Preparing(nextGeneration)))
+        .thenApply(lifecycle -> switchIfReady(lifecycle, nextGeneration));
+  }
+
+  private TransitionResult switchIfReady(LifecycleSnapshot lifecycle, int nextGeneration) {
+    if (!hasChange(lifecycle, new GenerationChange.Ready(nextGeneration))) {
+      return new TransitionResult.Updated(lifecycle.state(), List.of(), lifecycle.reason());
+    }
+    cluster
+        .generations()
+        .get(nextGeneration)
+        .setReconnectPolicy(UpstreamReconnectPolicy.WHEN_POSSIBLE);
+    var switchMode =
+        switch (mode) {
+          case KEEP_CONNECTIONS -> SwitchMode.IN_PLACE;
+          case CLOSE_CONNECTIONS -> SwitchMode.HANDOVER;
+        };
+    var deadline = clock.instant().plus(cluster.config().drainTimeout());
+    return cluster.handle(
+        new LifecycleEvent.SwitchRequested(
+            nextGeneration, switchMode, Fallback.ROLL_BACK, deadline));
+  }
+
+  private static boolean hasChange(LifecycleSnapshot lifecycle, GenerationChange change) {
+    return lifecycle.state() instanceof Serving serving && serving.change().equals(change);
+  }
+}

@@ -1,0 +1,324 @@
+package dev.sluice.proxy.cluster;
+
+import dev.sluice.lifecycle.LifecycleAction;
+import dev.sluice.lifecycle.LifecycleEvent;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.lifecycle.VirtualClusterState.Barrier;
+import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
+import dev.sluice.lifecycle.VirtualClusterState.Initializing;
+import dev.sluice.lifecycle.VirtualClusterState.Setup;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.drain.DrainManager;
+import dev.sluice.proxy.drain.DrainOperation;
+import dev.sluice.proxy.listener.ListenerManager;
+import dev.sluice.proxy.metrics.CertificateMetrics;
+import dev.sluice.proxy.metrics.ClusterMetrics;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.metrics.LogRateLimiter;
+import dev.sluice.proxy.net.ClusterTimers;
+import dev.sluice.proxy.net.NetworkContext;
+import io.netty.util.concurrent.Future;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the lifecycle state machine of one virtual cluster: passes it events and executes its
+ * actions.
+ *
+ * <p>The accessors for state, configuration and status are thread-safe. All other methods must be
+ * called on the control thread.
+ */
+public final class VirtualCluster {
+
+  /** Receives each transition on the control thread, before its actions are executed. */
+  interface Listener {
+    void onTransition(LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result);
+
+    /** Called when an automatic retry is due. The listener decides when to trigger it. */
+    void onRetryDue(VirtualCluster cluster, Instant dueAt);
+  }
+
+  private static final Logger LOG = LoggerFactory.getLogger(VirtualCluster.class);
+
+  /** The lifecycle and its configuration, published together. */
+  private record Snapshot(LifecycleSnapshot lifecycle, VirtualClusterConfig config) {}
+
+  private final NetworkContext network;
+  private final Listener listener;
+  private final ClusterMetrics metrics;
+  private final CertificateMetrics certificateMetrics;
+  private final LogRateLimiter<DisconnectCause> logLimiter;
+  private final ListenerManager listenerManager;
+  private final GenerationManager generations;
+  private final DrainManager drainManager;
+  private final ClusterTimers timers;
+  private final StateWaiters stateWaiters;
+  private final TransitionResult initialTransition;
+
+  private volatile Snapshot snapshot;
+
+  /**
+   * Creates a virtual cluster.
+   *
+   * @param initial the initial transition, whose actions {@link #start} executes
+   */
+  VirtualCluster(
+      VirtualClusterConfig config,
+      LifecycleSnapshot.Update initial,
+      NetworkContext network,
+      InitializationEventAdapter.RetryDecider retryDecider,
+      Listener listener) {
+    this.network = network;
+    this.listener = listener;
+    this.metrics =
+        new ClusterMetrics(
+            network.meterRegistry(), config.name(), this::connectionCount, this::limits);
+    this.logLimiter =
+        new LogRateLimiter<>(
+            DisconnectCause.class, network.config().logRateLimitInterval(), System::nanoTime);
+    this.certificateMetrics = new CertificateMetrics(network.meterRegistry(), config.name());
+    this.listenerManager = new ListenerManager(config.name(), network);
+    this.generations =
+        new GenerationManager(
+            network,
+            metrics,
+            logLimiter,
+            listenerManager,
+            new InitializationEventAdapter(config.name(), network, retryDecider, this::handle));
+    this.drainManager = new DrainManager(config.name(), network, metrics);
+    this.timers = new ClusterTimers(network);
+    this.stateWaiters = new StateWaiters(network.controlExecutor());
+    this.initialTransition = initial.result();
+    this.snapshot = new Snapshot(initial.snapshot(), config);
+    generations.configure(initial.snapshot().generation(), config);
+  }
+
+  public LifecycleSnapshot lifecycle() {
+    return snapshot.lifecycle;
+  }
+
+  public VirtualClusterState state() {
+    return snapshot.lifecycle.state();
+  }
+
+  public GenerationManager generations() {
+    return generations;
+  }
+
+  /** Returns the configuration of the current generation. */
+  public VirtualClusterConfig config() {
+    return snapshot.config;
+  }
+
+  int connectionCount() {
+    return generations.connectionCount();
+  }
+
+  private LimitsConfig limits() {
+    return snapshot.config.limits();
+  }
+
+  public VirtualClusterStatus status() {
+    var current = snapshot;
+    return new VirtualClusterStatus(
+        current.lifecycle,
+        current.config,
+        connectionCount(),
+        metrics.inFlight(),
+        drainManager.progress(),
+        drainManager.lastReport(),
+        generations.unmappedNodeIds(current.lifecycle.generation()),
+        generations.gatewayTls(current.lifecycle.generation()),
+        listenerManager.retiredPorts());
+  }
+
+  /** Closes timed-out connections and logs the counts of suppressed messages. */
+  public void runPeriodicChecks() {
+    generations.checkTimeouts();
+    logLimiter.flushSuppressed(
+        (cause, count) ->
+            (cause == DisconnectCause.REROUTED ? LOG.atInfo() : LOG.atWarn())
+                .addKeyValue("virtualCluster", lifecycle().name())
+                .addKeyValue("cause", cause.label())
+                .addKeyValue("leftOut", count)
+                .log("Closed more connections"));
+  }
+
+  /** Executes the actions of the initial transition. */
+  void start() {
+    initialTransition.actions().forEach(this::execute);
+  }
+
+  TransitionResult initialTransition() {
+    return initialTransition;
+  }
+
+  /** Starts a stopped virtual cluster with the given configuration. */
+  TransitionResult startAgain(VirtualClusterConfig config, Barrier barrier) {
+    var before = lifecycle();
+    if (!(before.state() instanceof VirtualClusterState.Stopped)) {
+      return CommandRejections.invalidState(
+          before.state(),
+          "It is " + before.state().kind().label() + ": only what is stopped can begin again.");
+    }
+    var update = before.restart(barrier, network.clock().instant());
+    generations.releaseAllKeepingConfig(0);
+    generations.configure(update.snapshot().generation(), config);
+    return apply(before, update);
+  }
+
+  /** Applies an event to the state machine and executes the resulting actions. */
+  public TransitionResult handle(LifecycleEvent event) {
+    var before = lifecycle();
+    return apply(before, before.handle(event, network.clock().instant()));
+  }
+
+  private TransitionResult apply(LifecycleSnapshot before, LifecycleSnapshot.Update update) {
+    snapshot = new Snapshot(update.snapshot(), generations.config(update.snapshot().generation()));
+    listener.onTransition(before, update.snapshot(), update.result());
+    update.result().actions().forEach(this::execute);
+    stateWaiters.onStateChanged(this::lifecycle);
+    return update.result();
+  }
+
+  /** Submits a validated configuration as the next generation. */
+  public ConfigSubmission submit(VirtualClusterConfig config) {
+    int generation = lifecycle().nextGeneration();
+    generations.configure(generation, config);
+    var result = handle(new LifecycleEvent.ConfigurationAccepted(generation));
+    if (result instanceof TransitionResult.Rejected) {
+      generations.removeConfig(generation);
+    }
+    return new ConfigSubmission(generation, result);
+  }
+
+  /** Returns a stage that completes once the lifecycle satisfies the condition. */
+  public CompletionStage<LifecycleSnapshot> awaitState(Predicate<LifecycleSnapshot> condition) {
+    return stateWaiters.await(condition, lifecycle());
+  }
+
+  /**
+   * Returns a future that completes once released ports are closed and drain reports are published.
+   */
+  public Future<?> whenReleased() {
+    return drainManager.whenReportedAnd(generations.whenReleased());
+  }
+
+  void removeMetrics() {
+    metrics.remove();
+    certificateMetrics.update(Map.of());
+  }
+
+  private void execute(LifecycleAction action) {
+    switch (action) {
+      case LifecycleAction.PrepareGeneration(int generation, int attempt) ->
+          generations.prepare(generation, attempt, state() instanceof VirtualClusterState.Serving);
+      // In both cases, the generation already holds all its resources.
+      case LifecycleAction.InstallGeneration(int generation) -> reportPrepared(generation);
+      case LifecycleAction.RestoreGeneration(int generation) -> reportPrepared(generation);
+      case LifecycleAction.AdmitClients(int generation) -> admit(generation);
+      case LifecycleAction.TakeOver takeOver -> takeOver(takeOver);
+      case LifecycleAction.Quiesce quiesce -> quiesce(quiesce);
+      case LifecycleAction.ChangePurpose(DrainPurpose purpose) -> changePurpose(purpose);
+      case LifecycleAction.TightenDeadline(Instant deadline) -> {
+        drainManager.tightenDeadline(deadline);
+        scheduleDeadline(deadline);
+      }
+      case LifecycleAction.ForceCloseConnections(int generation) ->
+          drainManager.forceClose(generations.upTo(generation));
+      case LifecycleAction.AbortSetup(int generation) -> generations.cancel(generation);
+      case LifecycleAction.ReleaseGeneration(int generation) -> {
+        drainManager.complete();
+        generations.release(generation);
+      }
+      case LifecycleAction.ReleaseAll _ -> releaseAll();
+      case LifecycleAction.ScheduleRetry(Instant retryAt) ->
+          timers.schedule(
+              ClusterTimers.Type.RETRY, retryAt, () -> listener.onRetryDue(this, retryAt));
+      case LifecycleAction.CancelRetry _ -> timers.cancel(ClusterTimers.Type.RETRY);
+    }
+  }
+
+  private void reportPrepared(int generation) {
+    if (state() instanceof Initializing(_, _, Setup.AfterDrain(_, _, Instant holdDeadline), _)) {
+      timers.schedule(ClusterTimers.Type.HOLD, holdDeadline, this::onHoldTimeout);
+    }
+    // Deferred so that the remaining actions of this transition run first.
+    network.controlExecutor().execute(() -> handle(new LifecycleEvent.Prepared(generation, 1)));
+  }
+
+  /** Rejects queued connections periodically, so that clients do not wait indefinitely. */
+  private void onHoldTimeout() {
+    listenerManager.rejectPending();
+    var nextDeadline = network.clock().instant().plus(Setup.MAX_HOLD_AFTER_DRAIN);
+    timers.schedule(ClusterTimers.Type.HOLD, nextDeadline, this::onHoldTimeout);
+  }
+
+  private void admit(int generation) {
+    timers.cancel(ClusterTimers.Type.HOLD);
+    drainManager.complete();
+    var admitted = generations.get(generation);
+    admitted.connections().setDrainListener(null);
+    listenerManager.admit(admitted);
+    certificateMetrics.update(admitted.tlsContexts().certificateExpiries());
+  }
+
+  private void takeOver(LifecycleAction.TakeOver takeOver) {
+    var next = generations.get(takeOver.to());
+    listenerManager.admit(next);
+    certificateMetrics.update(next.tlsContexts().certificateExpiries());
+    drainManager.start(
+        new DrainOperation.Scope(
+            takeOver.mode(),
+            List.of(generations.get(takeOver.from())),
+            takeOver.mode() == SwitchMode.IN_PLACE ? next : null),
+        takeOver.deadline(),
+        () -> handle(new LifecycleEvent.Quiesced(takeOver.from())));
+    drainManager.trackReconnectsTo(next);
+    scheduleDeadline(takeOver.deadline());
+  }
+
+  private void quiesce(LifecycleAction.Quiesce quiesce) {
+    listenerManager.pauseAccepting();
+    maybeClosePortsFirst(quiesce.purpose());
+    drainManager.start(
+        new DrainOperation.Scope(SwitchMode.DRAIN, generations.upTo(quiesce.generation()), null),
+        quiesce.deadline(),
+        () -> handle(new LifecycleEvent.Quiesced(quiesce.generation())));
+    scheduleDeadline(quiesce.deadline());
+  }
+
+  private void changePurpose(DrainPurpose purpose) {
+    maybeClosePortsFirst(purpose);
+    listenerManager.rejectPending();
+  }
+
+  private void maybeClosePortsFirst(DrainPurpose purpose) {
+    if (network.closePortsFirst() && purpose instanceof DrainPurpose.Shutdown) {
+      listenerManager.closeAll();
+    }
+  }
+
+  private void scheduleDeadline(Instant deadline) {
+    timers.schedule(
+        ClusterTimers.Type.DEADLINE,
+        deadline,
+        () -> handle(new LifecycleEvent.DeadlinePassed(deadline)));
+  }
+
+  private void releaseAll() {
+    timers.cancelAll();
+    drainManager.complete();
+    certificateMetrics.update(Map.of());
+    generations.releaseAllKeepingConfig(lifecycle().generation());
+  }
+}

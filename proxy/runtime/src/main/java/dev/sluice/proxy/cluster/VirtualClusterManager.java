@@ -1,0 +1,312 @@
+package dev.sluice.proxy.cluster;
+
+import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.LifecycleEvent;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.RetryDecision;
+import dev.sluice.lifecycle.StartupBarrier;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.lifecycle.VirtualClusterState.Barrier;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.StopReason;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
+import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.reload.ReloadCoordinator;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
+import io.netty.util.concurrent.PromiseCombiner;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Owns the virtual clusters of a proxy and coordinates their startup, failure handling and
+ * shutdown.
+ *
+ * <p>The accessors are thread-safe. All other methods must be called on the control thread.
+ */
+public final class VirtualClusterManager {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Proxy.class);
+
+  /** The number of removed virtual clusters whose history is kept in case they are added again. */
+  private static final int MAX_REMOVED_LIFECYCLES = 1_000;
+
+  private final ProxyConfig config;
+  private final NetworkContext network;
+  private final Runnable onShutdownComplete;
+  private final List<LifecycleListener> listeners = new CopyOnWriteArrayList<>();
+  private final ReloadCoordinator reloads;
+  private final Map<String, LifecycleSnapshot> removedLifecycles = new LinkedHashMap<>();
+
+  /** Copy-on-write. */
+  private volatile SequencedMap<String, VirtualCluster> clusters = new LinkedHashMap<>();
+
+  /** Succeeds once all removed virtual clusters have released their resources. */
+  private Future<?> removalFuture;
+
+  private boolean barrierOpened;
+  private volatile @Nullable ShutdownResult shutdownResult;
+
+  /**
+   * Creates the virtual clusters without starting them.
+   *
+   * @param onShutdownComplete called during shutdown, possibly more than once, when all clusters
+   *     have stopped and released their resources
+   */
+  public VirtualClusterManager(
+      ProxyConfig config,
+      NetworkContext network,
+      LifecycleListener listener,
+      Runnable onShutdownComplete) {
+    this.config = config;
+    this.network = network;
+    this.onShutdownComplete = onShutdownComplete;
+    this.removalFuture = network.controlExecutor().newSucceededFuture(null);
+    this.reloads = new ReloadCoordinator(this, network);
+    listeners.add(new TransitionLogger());
+    listeners.add(listener);
+    listeners.add(reloads);
+    var initialClusters = new LinkedHashMap<String, VirtualCluster>();
+    for (var clusterConfig : config.virtualClusters()) {
+      initialClusters.put(clusterConfig.name(), createCluster(clusterConfig, currentBarrier()));
+    }
+    clusters = initialClusters;
+  }
+
+  /** Returns the virtual clusters in configuration order. */
+  public SequencedMap<String, VirtualCluster> clusters() {
+    return Collections.unmodifiableSequencedMap(clusters);
+  }
+
+  public Optional<VirtualCluster> cluster(String name) {
+    return Optional.ofNullable(clusters.get(name));
+  }
+
+  public List<LifecycleListener> listeners() {
+    return listeners;
+  }
+
+  public ReloadCoordinator reloads() {
+    return reloads;
+  }
+
+  /** Returns the cause of the shutdown, if one has started. */
+  public Optional<ShutdownResult> shutdownResult() {
+    return Optional.ofNullable(shutdownResult);
+  }
+
+  public void start() {
+    clusters.values().forEach(VirtualCluster::start);
+  }
+
+  /** Opens a virtual cluster's barrier, unless the startup barrier is still closed. */
+  public TransitionResult admit(VirtualCluster cluster) {
+    return barrierOpened
+        ? cluster.handle(new LifecycleEvent.BarrierOpened())
+        : new TransitionResult.Ignored(cluster.lifecycle().reason());
+  }
+
+  private VirtualCluster createCluster(VirtualClusterConfig clusterConfig, Barrier barrier) {
+    var now = network.clock().instant();
+    var previous = removedLifecycles.remove(clusterConfig.name());
+    var initial =
+        previous == null
+            ? LifecycleSnapshot.start(clusterConfig.name(), barrier, now)
+            : previous.restart(barrier, now);
+    return new VirtualCluster(
+        clusterConfig, initial, network, this::decideRetry, new ClusterListener());
+  }
+
+  private Barrier currentBarrier() {
+    return barrierOpened ? Barrier.OPEN : StartupBarrier.initialState(config.onFailure().serve());
+  }
+
+  /** Adds a virtual cluster, or starts a stopped one of the same name. */
+  public TransitionResult add(VirtualClusterConfig clusterConfig) {
+    return add(clusterConfig, currentBarrier());
+  }
+
+  /** Adds or starts a virtual cluster with the given barrier, which {@link #admit} opens. */
+  public TransitionResult add(VirtualClusterConfig clusterConfig, Barrier barrier) {
+    if (shutdownResult != null) {
+      return CommandRejections.shuttingDown();
+    }
+    var existing = clusters.get(clusterConfig.name());
+    if (existing != null) {
+      return existing.startAgain(clusterConfig, barrier);
+    }
+    var added = createCluster(clusterConfig, barrier);
+    var updated = new LinkedHashMap<>(clusters);
+    updated.put(clusterConfig.name(), added);
+    clusters = updated;
+    notifyListeners(clusterConfig.name(), listener -> listener.onAdded(clusterConfig.name()));
+    // A removed cluster may still hold one of the ports.
+    removalFuture.addListener(_ -> added.start());
+    return added.initialTransition();
+  }
+
+  /** Drains a virtual cluster and removes it once it has stopped. */
+  public TransitionResult remove(VirtualCluster cluster) {
+    var result = cluster.handle(new LifecycleEvent.RemovalRequested(drainDeadline(cluster)));
+    if (cluster.state() instanceof Stopped) {
+      deregister(cluster);
+    }
+    return result;
+  }
+
+  /** Returns the deadline of a drain that starts now. */
+  public Instant drainDeadline(VirtualCluster cluster) {
+    return network.clock().instant().plus(cluster.config().drainTimeout());
+  }
+
+  /** Moves the named virtual clusters to the front, in the given order. */
+  public void reorder(List<String> names) {
+    var reordered = new LinkedHashMap<String, VirtualCluster>();
+    for (var name : names) {
+      cluster(name).ifPresent(cluster -> reordered.put(name, cluster));
+    }
+    clusters.forEach(reordered::putIfAbsent);
+    clusters = reordered;
+  }
+
+  private void deregister(VirtualCluster cluster) {
+    var name = cluster.lifecycle().name();
+    if (!clusters.containsKey(name)) {
+      return;
+    }
+    var remaining = new LinkedHashMap<>(clusters);
+    remaining.remove(name);
+    clusters = remaining;
+    removedLifecycles.put(name, cluster.lifecycle());
+    if (removedLifecycles.size() > MAX_REMOVED_LIFECYCLES) {
+      removedLifecycles.remove(removedLifecycles.keySet().iterator().next());
+    }
+    var combiner = new PromiseCombiner(network.controlExecutor());
+    combiner.add(removalFuture);
+    combiner.add(cluster.whenReleased());
+    Promise<Void> allReleased = network.controlExecutor().newPromise();
+    combiner.finish(allReleased);
+    removalFuture = allReleased;
+    cluster.removeMetrics();
+    notifyListeners(name, listener -> listener.onRemoved(name));
+  }
+
+  private RetryDecision decideRetry(int attempt, Instant failedAt) {
+    return config
+        .onFailure()
+        .decideRetry(attempt, failedAt, ThreadLocalRandom.current().nextDouble());
+  }
+
+  private final class ClusterListener implements VirtualCluster.Listener {
+
+    @Override
+    public void onTransition(
+        LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result) {
+      notifyListeners(after.name(), listener -> listener.onTransition(before, after, result));
+      if (!(result instanceof TransitionResult.Ignored
+          || result instanceof TransitionResult.Rejected)) {
+        var decision = config.onFailure().evaluate(result);
+        // Deferred so that the actions of this transition run first.
+        network.controlExecutor().execute(() -> afterTransition(after, decision));
+      }
+    }
+
+    @Override
+    public void onRetryDue(VirtualCluster cluster, Instant dueAt) {
+      reloads.onRetryDue(cluster, dueAt);
+    }
+  }
+
+  private void notifyListeners(String name, Consumer<LifecycleListener> notification) {
+    for (var listener : listeners) {
+      try {
+        notification.accept(listener);
+      } catch (RuntimeException | Error e) {
+        LOG.atError()
+            .addKeyValue("virtualCluster", name)
+            .setCause(e)
+            .log("Uncaught exception in lifecycle listener");
+      }
+    }
+  }
+
+  private void afterTransition(LifecycleSnapshot after, FailurePolicy.FailureOutcome decision) {
+    if (after.state() instanceof Stopped(_, var stopReason, _)
+        && stopReason == StopReason.REMOVED) {
+      cluster(after.name())
+          .filter(cluster -> cluster.lifecycle().equals(after))
+          .ifPresent(this::deregister);
+    }
+    if (reloads.isRollingBack(after.name())) {
+      maybeCompleteStartupOrShutdown();
+      return;
+    }
+    if (after.state() instanceof Failed failed && !decision.escalations().isEmpty()) {
+      notifyListeners(after.name(), listener -> listener.onFailed(after, failed));
+    }
+    if (decision.shutdownRequired()) {
+      var reason = "The policy is serve: none, and " + after.name() + " has failed: ";
+      shutdown(new ShutdownResult(true, reason + decision.cause()));
+    }
+    maybeCompleteStartupOrShutdown();
+  }
+
+  private void maybeCompleteStartupOrShutdown() {
+    var states = clusters.values().stream().map(VirtualCluster::state).toList();
+    if (shutdownResult != null) {
+      if (states.stream().allMatch(VirtualClusterState.Stopped.class::isInstance)) {
+        completeShutdownWhenReleased();
+      }
+    } else if (!barrierOpened && StartupBarrier.canOpen(states)) {
+      barrierOpened = true;
+      clusters.values().forEach(cluster -> cluster.handle(new LifecycleEvent.BarrierOpened()));
+    }
+  }
+
+  public void shutdown(ShutdownResult result) {
+    if (shutdownResult != null) {
+      return;
+    }
+    shutdownResult = result;
+    LOG.atInfo()
+        .addKeyValue("reason", result.reason())
+        .addKeyValue("shutdownTimeout", config.network().shutdownTimeout())
+        .log("Shutting down");
+    reloads.onShutdown();
+    var now = network.clock().instant();
+    for (var cluster : clusters.values()) {
+      var timeout = min(cluster.config().drainTimeout(), config.network().shutdownTimeout());
+      cluster.handle(new LifecycleEvent.ShutdownRequested(now.plus(timeout)));
+    }
+    maybeCompleteStartupOrShutdown();
+  }
+
+  private static Duration min(Duration first, Duration second) {
+    return first.compareTo(second) < 0 ? first : second;
+  }
+
+  private void completeShutdownWhenReleased() {
+    var combiner = new PromiseCombiner(network.controlExecutor());
+    combiner.add(removalFuture);
+    clusters.values().forEach(cluster -> combiner.add((Future<?>) cluster.whenReleased()));
+    Promise<Void> allReleased = network.controlExecutor().newPromise();
+    combiner.finish(allReleased);
+    allReleased.addListener(_ -> onShutdownComplete.run());
+  }
+}

@@ -1,0 +1,38 @@
+package dev.sluice.proxy.cluster;
+
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.drain.DrainProgress;
+import dev.sluice.proxy.drain.DrainReport;
+import dev.sluice.proxy.tls.ServerTlsContext;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+
+/**
+ * A snapshot of the status of a virtual cluster.
+ *
+ * @param lifecycle the lifecycle state and history
+ * @param config the configuration of the current generation
+ * @param connections the number of open client connections
+ * @param requestsInFlight the number of requests whose responses have not been written
+ * @param drain the progress of the active drain or generation switch
+ * @param lastDrain the report of the last completed one
+ * @param unmappedNodeIds the brokers that at least one gateway does not expose; its clients cannot
+ *     reach the partitions they lead
+ * @param gatewayTls the TLS contexts by gateway name; plaintext and uninitialized gateways are
+ *     absent
+ * @param retiredPorts the ports kept open only for clients with stale metadata, with their latest
+ *     closing times
+ */
+public record VirtualClusterStatus(
+    LifecycleSnapshot lifecycle,
+    VirtualClusterConfig config,
+    int connections,
+    int requestsInFlight,
+    Optional<DrainProgress> drain,
+    Optional<DrainReport> lastDrain,
+    SortedSet<Integer> unmappedNodeIds,
+    SortedMap<String, ServerTlsContext> gatewayTls,
+    SortedMap<Integer, Instant> retiredPorts) {}

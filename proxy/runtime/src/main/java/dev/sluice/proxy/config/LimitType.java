@@ -1,0 +1,32 @@
+package dev.sluice.proxy.config;
+
+/** A configurable limit or timeout, used as the {@code limit} label of metrics. */
+public enum LimitType {
+  /** The size of a request or response. */
+  MAX_FRAME_SIZE("maxFrameSize"),
+  /** The connections of one virtual cluster. */
+  MAX_CONNECTIONS("maxConnections"),
+  /** The in-flight requests of one connection. Reaching it only pauses reads. */
+  MAX_IN_FLIGHT_REQUESTS("maxInFlight"),
+  /** The time without activity. */
+  IDLE_TIMEOUT("idleTimeout"),
+  /** The time until the first request completes. */
+  UNAUTHENTICATED_IDLE_TIMEOUT("unauthenticatedIdleTimeout"),
+  /** The time that a partial frame makes no progress. */
+  PARTIAL_FRAME_TIMEOUT("progressTimeout"),
+  /** The time to connect to one broker address. */
+  CONNECT_TIMEOUT("connectTimeout"),
+  /** The duration of a TLS handshake with a client or broker. */
+  TLS_HANDSHAKE_TIMEOUT("tlsHandshakeTimeout");
+
+  private final String label;
+
+  LimitType(String label) {
+    this.label = label;
+  }
+
+  /** Returns the configuration key, which is also the label value. */
+  public String label() {
+    return label;
+  }
+}

@@ -1,0 +1,53 @@
+package dev.sluice.proxy.config;
+
+import java.time.Duration;
+
+/**
+ * The proxy-wide thread and timeout settings.
+ *
+ * @param workerThreads the number of event loops, from 1 to 256
+ * @param shutdownTimeout the maximum duration of a graceful shutdown
+ * @param idleTimeout how long a connection may be inactive
+ * @param unauthenticatedIdleTimeout how long a connection may stay open without completing a
+ *     request
+ * @param partialFrameTimeout how long a partial frame may make no progress; also limits the wait
+ *     for a response after the client's EOF
+ * @param connectTimeout the timeout for connecting to one upstream address
+ * @param tlsHandshakeTimeout the timeout for a TLS handshake with a client or broker
+ * @param logRateLimitInterval the minimum time between log messages about closed or rejected
+ *     connections, per virtual cluster and cause
+ */
+public record NetworkConfig(
+    int workerThreads,
+    Duration shutdownTimeout,
+    Duration idleTimeout,
+    Duration unauthenticatedIdleTimeout,
+    Duration partialFrameTimeout,
+    Duration connectTimeout,
+    Duration tlsHandshakeTimeout,
+    Duration logRateLimitInterval) {
+
+  public static final int DEFAULT_WORKER_THREADS = 2;
+  public static final Duration DEFAULT_SHUTDOWN_TIMEOUT = Duration.ofSeconds(15);
+  public static final Duration DEFAULT_IDLE_TIMEOUT = Duration.ofMinutes(10);
+  public static final Duration DEFAULT_UNAUTHENTICATED_IDLE_TIMEOUT = Duration.ofSeconds(30);
+
+  /** Twice the default {@code request.timeout.ms}, so that a slow client times out first. */
+  public static final Duration DEFAULT_PARTIAL_FRAME_TIMEOUT = Duration.ofMinutes(1);
+
+  public static final Duration DEFAULT_CONNECT_TIMEOUT = Duration.ofSeconds(10);
+  public static final Duration DEFAULT_TLS_HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
+  public static final Duration DEFAULT_LOG_RATE_LIMIT_INTERVAL = Duration.ofSeconds(10);
+
+  /** The default settings. */
+  public static final NetworkConfig DEFAULT =
+      new NetworkConfig(
+          DEFAULT_WORKER_THREADS,
+          DEFAULT_SHUTDOWN_TIMEOUT,
+          DEFAULT_IDLE_TIMEOUT,
+          DEFAULT_UNAUTHENTICATED_IDLE_TIMEOUT,
+          DEFAULT_PARTIAL_FRAME_TIMEOUT,
+          DEFAULT_CONNECT_TIMEOUT,
+          DEFAULT_TLS_HANDSHAKE_TIMEOUT,
+          DEFAULT_LOG_RATE_LIMIT_INTERVAL);
+}

@@ -1,0 +1,93 @@
+package dev.sluice.proxy.config;
+
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.tls.TlsConfig;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The configuration of a virtual cluster.
+ *
+ * @param name a DNS label that is unique, ignoring case
+ * @param drain the drain settings
+ * @param bootstrapServers at least one address of the upstream cluster, in order of preference
+ * @param gateways at least one gateway
+ * @param limits the resource limits
+ * @param filters the filters in request order
+ * @param upstreamTls the TLS settings for broker connections, or empty for plaintext
+ */
+public record VirtualClusterConfig(
+    String name,
+    DrainConfig drain,
+    List<Endpoint> bootstrapServers,
+    List<GatewayConfig> gateways,
+    LimitsConfig limits,
+    List<FilterConfig> filters,
+    Optional<TlsConfig> upstreamTls) {
+
+  /** Creates a configuration with a plaintext upstream. */
+  public VirtualClusterConfig(
+      String name,
+      DrainConfig drain,
+      List<Endpoint> bootstrapServers,
+      List<GatewayConfig> gateways,
+      LimitsConfig limits,
+      List<FilterConfig> filters) {
+    this(name, drain, bootstrapServers, gateways, limits, filters, Optional.empty());
+  }
+
+  /** Creates a configuration with a plaintext upstream and no filters. */
+  public VirtualClusterConfig(
+      String name,
+      DrainConfig drain,
+      List<Endpoint> bootstrapServers,
+      List<GatewayConfig> gateways,
+      LimitsConfig limits) {
+    this(name, drain, bootstrapServers, gateways, limits, List.of());
+  }
+
+  /** Creates a configuration with a plaintext upstream, no filters and default drain pacing. */
+  public VirtualClusterConfig(
+      String name,
+      Duration drainTimeout,
+      List<Endpoint> bootstrapServers,
+      List<GatewayConfig> gateways,
+      LimitsConfig limits) {
+    this(name, DrainConfig.ofTimeout(drainTimeout), bootstrapServers, gateways, limits, List.of());
+  }
+
+  public VirtualClusterConfig {
+    bootstrapServers = List.copyOf(bootstrapServers);
+    gateways = List.copyOf(gateways);
+    filters = List.copyOf(filters);
+  }
+
+  /** Returns a copy with the given filters. */
+  public VirtualClusterConfig withFilters(List<FilterConfig> newFilters) {
+    return new VirtualClusterConfig(
+        name, drain, bootstrapServers, gateways, limits, newFilters, upstreamTls);
+  }
+
+  /** Returns a copy with the given gateways. */
+  public VirtualClusterConfig withGateways(List<GatewayConfig> newGateways) {
+    return new VirtualClusterConfig(
+        name, drain, bootstrapServers, newGateways, limits, filters, upstreamTls);
+  }
+
+  /** Returns a copy with the given limits. */
+  public VirtualClusterConfig withLimits(LimitsConfig newLimits) {
+    return new VirtualClusterConfig(
+        name, drain, bootstrapServers, gateways, newLimits, filters, upstreamTls);
+  }
+
+  /** Returns a copy with the given bootstrap servers and upstream TLS settings. */
+  public VirtualClusterConfig withUpstream(List<Endpoint> servers, Optional<TlsConfig> tls) {
+    return new VirtualClusterConfig(name, drain, servers, gateways, limits, filters, tls);
+  }
+
+  /** Returns the maximum duration of a drain. */
+  public Duration drainTimeout() {
+    return drain.timeout();
+  }
+}

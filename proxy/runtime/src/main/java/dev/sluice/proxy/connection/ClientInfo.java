@@ -1,0 +1,84 @@
+package dev.sluice.proxy.connection;
+
+import dev.sluice.lifecycle.quiesce.ClientTraits;
+import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
+import dev.sluice.lifecycle.quiesce.ConnectionKey;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.socket.SocketChannel;
+import java.net.InetSocketAddress;
+import java.util.OptionalInt;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The identity and capabilities of a client, as learned from its requests. Updated only on the
+ * connection's event loop.
+ */
+public final class ClientInfo {
+
+  private final OptionalInt nodeId;
+
+  private volatile String clientId = "";
+  private ThrottleBehavior throttleSupport = ThrottleBehavior.UNKNOWN;
+  private volatile boolean shareConsumer;
+  private boolean authenticated;
+
+  /**
+   * Creates the state of a client that has not sent a request yet.
+   *
+   * @param nodeId the requested node, or empty for a bootstrap connection
+   */
+  ClientInfo(OptionalInt nodeId) {
+    this.nodeId = nodeId;
+  }
+
+  /** Records the identity from the client's first request. */
+  void setIdentity(String clientId, @Nullable String softwareName) {
+    this.clientId = clientId;
+    this.throttleSupport = KnownClientSoftware.throttleSupport(softwareName);
+  }
+
+  /** Returns the client ID, or an empty string if there is none. */
+  String clientId() {
+    return clientId;
+  }
+
+  void onRequest(short apiKey) {
+    if (RequestClassifier.usesShareSession(apiKey)) {
+      shareConsumer = true;
+    } else if (RequestClassifier.isAuthentication(apiKey)) {
+      authenticated = true;
+    }
+  }
+
+  /** Returns whether the upstream connection may hold acquired share group records. Thread-safe. */
+  boolean isShareConsumer() {
+    return shareConsumer;
+  }
+
+  /**
+   * Returns whether the client has sent a SASL request, which ties it to its upstream connection.
+   */
+  boolean hasAuthenticated() {
+    return authenticated;
+  }
+
+  public ConnectionKey connectionKey(long connectionId, @Nullable InetSocketAddress remoteAddress) {
+    var address = remoteAddress == null ? "" : remoteAddress.getAddress().getHostAddress();
+    return new ConnectionKey(
+        connectionId,
+        new ConnectionKey.ClientKey(clientId, address),
+        nodeId.orElse(ConnectionKey.BOOTSTRAP));
+  }
+
+  ClientTraits traits(SocketChannel channel) {
+    return new ClientTraits(throttleSupport, roundTripNanos(channel), shareConsumer);
+  }
+
+  /** Returns the kernel's round-trip estimate, or 0 if it is unavailable. */
+  private static long roundTripNanos(SocketChannel channel) {
+    return channel instanceof EpollSocketChannel epoll && epoll.isOpen()
+        ? TimeUnit.MICROSECONDS.toNanos(epoll.tcpInfo().rtt())
+        : 0;
+  }
+}

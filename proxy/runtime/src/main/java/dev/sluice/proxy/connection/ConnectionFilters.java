@@ -1,0 +1,348 @@
+package dev.sluice.proxy.connection;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.sluice.filter.RequestHeader;
+import dev.sluice.protocol.DecodedRequest;
+import dev.sluice.protocol.DecodedResponse;
+import dev.sluice.protocol.MalformedFrameException;
+import dev.sluice.protocol.RequestHeaderParser;
+import dev.sluice.proxy.filter.FilterChain;
+import dev.sluice.proxy.filter.FilterException;
+import dev.sluice.proxy.filter.FilterInvocation;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.EventLoop;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the filter chain to one connection. Intercepted frames are buffered, decoded, filtered
+ * and encoded again. To preserve order, later requests wait while a request is being filtered, and
+ * likewise for responses.
+ *
+ * <p>Messages are decoded from unpooled heap memory, so a filter that completes late can never
+ * access a recycled buffer.
+ *
+ * <p>Decoding, filters and encoding run on the chain's executor. All state is confined to the
+ * connection's event loop.
+ */
+final class ConnectionFilters implements FilterInvocation.Connection {
+
+  /** The handling of a request after it has passed the filters. */
+  enum Disposition {
+    FORWARD,
+    FORWARD_ACKS_ZERO,
+    /** The connection is quiescing, and the proxy responds instead of the broker. */
+    RESPOND_LOCALLY
+  }
+
+  private static final long NONE = -1;
+
+  private final ClientConnection connection;
+  private final InFlightRequests inFlight;
+
+  /** Invocations that await a response, by request position. */
+  private final Map<Long, FilterInvocation> invocations = new HashMap<>();
+
+  /** The position of the request being buffered or filtered, or {@link #NONE}. */
+  private long pendingPosition = NONE;
+
+  // Removed from the executor on close, so that closed connections cannot accumulate in its queue.
+  private @Nullable Runnable requestTask;
+  private @Nullable Runnable responseTask;
+
+  private boolean filteringRequest;
+  private boolean filteringResponse;
+
+  ConnectionFilters(ClientConnection connection) {
+    this.connection = connection;
+    this.inFlight = connection.inFlight();
+  }
+
+  boolean isFilteringRequest() {
+    return filteringRequest;
+  }
+
+  boolean isFilteringResponse() {
+    return filteringResponse;
+  }
+
+  /** Returns whether the filters have yet to decide on the given request. */
+  boolean isPending(long position) {
+    return pendingPosition == position;
+  }
+
+  /** Marks the latest in-flight request as pending while its frame is being buffered. */
+  void expectRequest() {
+    pendingPosition = inFlight.nextPosition() - 1;
+  }
+
+  boolean interceptsRequest(RequestHeaderParser header) {
+    return chain().interceptsRequest(header.apiKey(), header.apiVersion());
+  }
+
+  boolean interceptsResponse(short apiKey, short version) {
+    return chain().interceptsResponse(apiKey, version);
+  }
+
+  private FilterChain chain() {
+    return connection.generation().filters();
+  }
+
+  /**
+   * Filters the latest request.
+   *
+   * @param frame the complete frame with its length prefix; released by this method
+   */
+  void submitRequest(ByteBuf frame, Disposition disposition) {
+    var bytes = toUnpooled(frame);
+    var chain = chain();
+    long position = inFlight.nextPosition() - 1;
+    filteringRequest = true;
+    connection.pause(ClientConnection.PauseReason.FILTERING);
+    requestTask =
+        submit(
+            DisconnectCause.BAD_REQUEST,
+            () -> filterRequest(chain, DecodedRequest.decode(bytes), position, disposition));
+  }
+
+  private CompletionStage<?> filterRequest(
+      FilterChain chain, DecodedRequest request, long position, Disposition disposition) {
+    var header = request.header();
+    short apiKey = header.requestApiKey();
+    short version = header.requestApiVersion();
+    var invocation =
+        new FilterInvocation(
+            chain,
+            new RequestHeader(apiKey, version, header.correlationId(), header.clientId()),
+            this);
+    var allocator = connection.clientChannel().alloc();
+    return invocation
+        .filterRequest(request.body())
+        .thenAccept(
+            result -> {
+              if (result.shortCircuit()) {
+                deliver(
+                    () ->
+                        disposition == Disposition.FORWARD_ACKS_ZERO
+                            ? Unpooled.EMPTY_BUFFER
+                            : DecodedResponse.create(apiKey, header.correlationId(), result.body())
+                                .encode(apiKey, version, allocator),
+                    frame -> respond(frame, position, disposition));
+              } else {
+                deliver(
+                    () -> request.withBody(result.body()).encode(allocator),
+                    frame -> {
+                      if (disposition != Disposition.FORWARD_ACKS_ZERO
+                          && interceptsResponse(apiKey, version)) {
+                        invocations.put(position, invocation);
+                      }
+                      forward(frame, disposition);
+                    });
+              }
+            });
+  }
+
+  private void forward(ByteBuf request, Disposition disposition) {
+    switch (disposition) {
+      case FORWARD -> connection.brokerConnection().forward(request, 0);
+      case FORWARD_ACKS_ZERO -> connection.brokerConnection().forward(request, 1);
+      case RESPOND_LOCALLY -> connection.responseWriter().holdRequest(request);
+    }
+    onRequestFiltered();
+  }
+
+  private void respond(ByteBuf response, long position, Disposition disposition) {
+    switch (disposition) {
+      case FORWARD -> connection.responseWriter().enqueueFilterResponse(position, response);
+      case FORWARD_ACKS_ZERO -> connection.brokerConnection().onAcksZeroDropped();
+      case RESPOND_LOCALLY -> connection.responseWriter().holdFilterResponse(position, response);
+    }
+    onRequestFiltered();
+  }
+
+  private void onRequestFiltered() {
+    filteringRequest = false;
+    requestTask = null;
+    pendingPosition = NONE;
+    connection.responseWriter().writeScheduledResponses();
+    connection.resume(ClientConnection.PauseReason.FILTERING);
+    connection.closer().closeIfClientInactive();
+  }
+
+  /**
+   * Filters the next response.
+   *
+   * @param frame the complete frame with its length prefix; released by this method
+   * @param callback receives the filtered frame; not called if the connection closes
+   */
+  void submitResponse(long position, ByteBuf frame, Consumer<ByteBuf> callback) {
+    short apiKey = inFlight.apiKey(position);
+    short version = inFlight.version(position);
+    var bytes = toUnpooled(frame);
+    var existing = invocations.remove(position);
+    var invocation =
+        existing != null
+            ? existing
+            : new FilterInvocation(
+                chain(),
+                new RequestHeader(
+                    apiKey,
+                    version,
+                    inFlight.correlationId(position),
+                    connection.clientInfo().clientId()),
+                this);
+    var allocator = connection.clientChannel().alloc();
+    Consumer<ByteBuf> onFiltered =
+        filtered -> {
+          filteringResponse = false;
+          responseTask = null;
+          callback.accept(filtered);
+        };
+    filteringResponse = true;
+    responseTask =
+        submit(
+            DisconnectCause.BAD_RESPONSE,
+            () -> {
+              var response = DecodedResponse.decode(apiKey, version, bytes);
+              return invocation
+                  .filterResponse(response.body())
+                  .thenAccept(
+                      body ->
+                          deliver(
+                              () -> response.withBody(body).encode(apiKey, version, allocator),
+                              onFiltered));
+            });
+  }
+
+  @FunctionalInterface
+  private interface CodecTask<T> {
+    T run() throws MalformedFrameException;
+  }
+
+  /** Releases a frame and returns its bytes in memory that the garbage collector owns. */
+  private static ByteBuf toUnpooled(ByteBuf frame) {
+    try {
+      return frame.hasArray() && frame.alloc() instanceof UnpooledByteBufAllocator
+          ? Unpooled.wrappedBuffer(
+              frame.array(), frame.arrayOffset() + frame.readerIndex(), frame.readableBytes())
+          : Unpooled.wrappedBuffer(ByteBufUtil.getBytes(frame));
+    } finally {
+      frame.release();
+    }
+  }
+
+  private Runnable submit(
+      DisconnectCause ifMalformed, CodecTask<CompletionStage<?>> decodeAndFilter) {
+    Runnable task =
+        () -> {
+          try {
+            decodeAndFilter
+                .run()
+                .whenComplete(
+                    (_, failure) -> {
+                      if (failure != null) {
+                        fail(failure);
+                      }
+                    });
+          } catch (MalformedFrameException e) {
+            runOnEventLoop(() -> connection.close(ifMalformed, e.getMessage()), () -> {});
+          } catch (Throwable t) {
+            fail(t);
+          }
+        };
+    chain().executor().execute(task);
+    return task;
+  }
+
+  /** Encodes a frame on the calling thread and hands it to the event loop. */
+  private void deliver(CodecTask<ByteBuf> encoder, Consumer<ByteBuf> consumer) {
+    try {
+      var frame = encoder.run();
+      runOnEventLoop(() -> consumer.accept(frame), frame::release);
+    } catch (MalformedFrameException | OutOfMemoryError e) {
+      fail(e);
+    } catch (RuntimeException | Error e) {
+      fail(new FilterException("A filter returned a message that cannot be encoded: " + e, e));
+    }
+  }
+
+  private void runOnEventLoop(Runnable action, Runnable ifClosed) {
+    try {
+      eventLoop()
+          .execute(
+              () -> {
+                try {
+                  (connection.isClosing() ? ifClosed : action).run();
+                } catch (Throwable t) {
+                  connection.closer().onClientError(t);
+                }
+              });
+    } catch (RejectedExecutionException _) {
+      ifClosed.run();
+    }
+  }
+
+  @Override
+  public InetSocketAddress clientAddress() {
+    return connection.remoteAddress();
+  }
+
+  @Override
+  public EventLoop eventLoop() {
+    return connection.clientChannel().eventLoop();
+  }
+
+  @Override
+  public CompletionStage<ByteBuf> send(ByteBuf frame) {
+    var response = new CompletableFuture<ByteBuf>();
+    runOnEventLoop(
+        () ->
+            requireNonNull(connection.brokerConnection().upstream())
+                .filterRequests()
+                .send(frame, response),
+        () -> response.completeExceptionally(new IOException("The client connection is closed")));
+    return response;
+  }
+
+  @Override
+  public void fail(Throwable failure) {
+    var cause = FilterException.unwrap(failure);
+    runOnEventLoop(
+        () -> {
+          if (cause instanceof FilterException || cause instanceof MalformedFrameException) {
+            connection
+                .closer()
+                .close(DisconnectCause.FILTERED, cause.getMessage(), cause.getCause());
+          } else {
+            connection.closer().onClientError(cause);
+          }
+        },
+        () -> {});
+  }
+
+  void release() {
+    if (requestTask != null) {
+      chain().executor().remove(requestTask);
+      requestTask = null;
+    }
+    if (responseTask != null) {
+      chain().executor().remove(responseTask);
+      responseTask = null;
+    }
+    invocations.clear();
+    filteringRequest = false;
+    filteringResponse = false;
+  }
+}

@@ -1,0 +1,229 @@
+package dev.sluice.proxy.connection;
+
+import dev.sluice.lifecycle.quiesce.QuiesceReport;
+import dev.sluice.proxy.cluster.Generation;
+import dev.sluice.proxy.config.LimitType;
+import dev.sluice.proxy.listener.GatewayEndpoint;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.net.AcceptedConnection;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
+import io.netty.util.concurrent.PromiseCombiner;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the client connections of one generation.
+ *
+ * <p>Connections are added and removed on their event loops, while drains start on the control
+ * thread. A connection registers before it checks for a drain, so at least one side always sees the
+ * other.
+ */
+public final class ConnectionRegistry {
+
+  /** Receives the connection events of a draining generation, on the connections' event loops. */
+  public interface DrainListener {
+
+    /** A new connection was accepted, redirected or failed. Called on any event loop. */
+    void onAcceptCompleted();
+
+    /** Called for a connection that was added while or after the drain started. */
+    void onLateConnection(ClientConnection connection);
+
+    /** Called for a connection that must be drained because it cannot be switched. */
+    void onSwitchImpossible(ClientConnection connection);
+
+    void onQuiesced(QuiesceReport report);
+
+    /** Called when a connection has closed or moved to another generation. */
+    void onConnectionRemoved(ClientConnection connection);
+  }
+
+  /** Detects drained clients that have reconnected to a new generation. */
+  public interface ReconnectListener {
+
+    /** Called on the connection's event loop. */
+    void onFirstResponse(ClientConnection connection);
+  }
+
+  private final Generation generation;
+  private final Set<ClientConnection> connections = ConcurrentHashMap.newKeySet();
+
+  /** Connections that count towards {@code maxConnections}; shared by a cluster's generations. */
+  private final AtomicInteger admittedCount;
+
+  /** The number of concurrent {@link #tryAccept} calls. */
+  private final AtomicInteger acceptsInProgress = new AtomicInteger();
+
+  /** Set on the control thread. */
+  private volatile boolean released;
+
+  private volatile @Nullable DrainListener drainListener;
+  private volatile @Nullable ReconnectListener reconnectListener;
+
+  public ConnectionRegistry(Generation generation, AtomicInteger admittedCount) {
+    this.admittedCount = admittedCount;
+    this.generation = generation;
+  }
+
+  public int size() {
+    return connections.size();
+  }
+
+  /** Returns the current connections. Thread-safe. */
+  public Stream<ClientConnection> stream() {
+    return connections.stream();
+  }
+
+  /**
+   * Accepts a new connection. Must be called on its event loop.
+   *
+   * @return false if this generation is draining or released
+   */
+  public boolean tryAccept(AcceptedConnection client, GatewayEndpoint endpoint) {
+    acceptsInProgress.incrementAndGet();
+    try {
+      boolean accepted = drainListener == null && !released;
+      if (accepted) {
+        register(client, endpoint);
+      }
+      return accepted;
+    } finally {
+      acceptsInProgress.decrementAndGet();
+      var drain = drainListener; // May have started during the setup.
+      if (drain != null) {
+        drain.onAcceptCompleted();
+      }
+    }
+  }
+
+  private void register(AcceptedConnection client, GatewayEndpoint endpoint) {
+    var connection = new ClientConnection(generation, endpoint, client);
+    connections.add(connection);
+    if (admittedCount.incrementAndGet() > generation.limits().maxConnections()) {
+      admittedCount.decrementAndGet();
+      generation.metrics().recordLimitReached(LimitType.MAX_CONNECTIONS);
+      connection.close(
+          DisconnectCause.TOO_MANY_CONNECTIONS,
+          "the virtual cluster has its limits.maxConnections of "
+              + generation.limits().maxConnections()
+              + " connections");
+      return;
+    }
+    var listener = drainListener;
+    if (released) {
+      var _ = connection.forceClose();
+    } else if (listener != null) {
+      listener.onLateConnection(connection); // The drain's initial scan may have missed it.
+    }
+  }
+
+  /**
+   * Returns whether no connection remains. Accepts in progress are checked first, so a concurrently
+   * accepted connection cannot be missed.
+   */
+  public boolean isEmpty() {
+    return acceptsInProgress.get() == 0 && connections.isEmpty();
+  }
+
+  /** Removes a connection that closed or was rejected by the connection limit. */
+  void onClosed(ClientConnection connection, DisconnectCause cause) {
+    if (cause != DisconnectCause.TOO_MANY_CONNECTIONS) {
+      admittedCount.decrementAndGet();
+    }
+    generation.metrics().recordDisconnect(cause);
+    remove(connection);
+  }
+
+  private void remove(ClientConnection connection) {
+    connections.remove(connection);
+    var listener = drainListener;
+    if (listener != null) {
+      listener.onConnectionRemoved(connection);
+    }
+  }
+
+  /** Adds a connection switched from another generation. Called on its event loop. */
+  void onSwitchedIn(ClientConnection connection) {
+    connections.add(connection);
+    var listener = drainListener;
+    if (released) {
+      var _ = connection.forceClose();
+    } else if (listener != null) {
+      listener.onLateConnection(connection);
+    }
+  }
+
+  /** Removes a connection switched to another generation. Called on its event loop. */
+  void onSwitchedAway(ClientConnection connection) {
+    remove(connection);
+  }
+
+  void onFirstResponse(ClientConnection connection) {
+    var listener = reconnectListener;
+    if (listener != null) {
+      listener.onFirstResponse(connection);
+    }
+  }
+
+  public void setReconnectListener(@Nullable ReconnectListener listener) {
+    reconnectListener = listener;
+  }
+
+  /** Marks the generation as draining, so that it accepts no connections. Null clears the mark. */
+  public void setDrainListener(@Nullable DrainListener listener) {
+    drainListener = listener;
+  }
+
+  /**
+   * Reports a connection that cannot be switched.
+   *
+   * @return whether a drain will close it
+   */
+  boolean onSwitchImpossible(ClientConnection connection) {
+    var listener = drainListener;
+    if (listener != null) {
+      listener.onSwitchImpossible(connection);
+    }
+    return listener != null;
+  }
+
+  void onQuiesced(QuiesceReport report) {
+    generation.metrics().recordQuiesced(report);
+    var listener = drainListener;
+    if (listener != null) {
+      listener.onQuiesced(report);
+    }
+  }
+
+  /**
+   * Closes all connections immediately.
+   *
+   * @return a future that succeeds on the control thread once the lost requests are reported
+   */
+  public Future<Void> forceCloseAll() {
+    var combiner = new PromiseCombiner(generation.network().controlExecutor());
+    connections.forEach(connection -> combiner.add((Future<?>) connection.forceClose()));
+    Promise<Void> allClosed = generation.network().controlExecutor().newPromise();
+    combiner.finish(allClosed);
+    return allClosed;
+  }
+
+  /** Stops accepting and force-closes all connections. May be called only once. */
+  public void release() {
+    if (released) {
+      throw new IllegalStateException(
+          "expected generation "
+              + generation.number()
+              + " of "
+              + generation.name()
+              + " to be held, found it released");
+    }
+    released = true;
+    reconnectListener = null;
+    var _ = forceCloseAll();
+  }
+}

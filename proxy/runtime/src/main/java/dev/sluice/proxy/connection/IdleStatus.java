@@ -1,0 +1,34 @@
+package dev.sluice.proxy.connection;
+
+import dev.sluice.proxy.config.NetworkConfig;
+
+/** The result of checking a connection against the idle timeouts. */
+enum IdleStatus {
+  ACTIVE,
+  /** There was no activity within the idle timeout. */
+  IDLE,
+  /** No request completed within the unauthenticated idle timeout. */
+  NEVER_SERVED;
+
+  /**
+   * Classifies a connection.
+   *
+   * @param served whether any request has completed
+   * @param awaitingResponse whether a response is outstanding, in which case timeouts are left to
+   *     the client and the broker
+   */
+  static IdleStatus of(
+      boolean served,
+      boolean awaitingResponse,
+      long ageNanos,
+      long idleNanos,
+      NetworkConfig networkConfig) {
+    if (awaitingResponse) {
+      return ACTIVE;
+    }
+    if (!served && ageNanos > networkConfig.unauthenticatedIdleTimeout().toNanos()) {
+      return NEVER_SERVED;
+    }
+    return idleNanos > networkConfig.idleTimeout().toNanos() ? IDLE : ACTIVE;
+  }
+}

@@ -1,0 +1,79 @@
+package dev.sluice.proxy.connection;
+
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * A connection that a drain or generation switch is waiting for.
+ *
+ * @param clientId the sanitized and truncated client ID, or empty if unknown
+ * @param api the API of the blocking request, or empty if none is in flight
+ * @param waitTime the time since that request was read, or else since the last activity
+ * @param requestsInFlight the number of requests whose responses have not been written
+ */
+public record RemainingConnection(
+    String clientId,
+    InetSocketAddress remoteAddress,
+    BlockedBy blockedBy,
+    Optional<String> api,
+    Duration waitTime,
+    int requestsInFlight) {
+
+  private static final int MAX_CLIENT_ID_LENGTH = 100;
+  private static final double MS_PER_SECOND = 1000.0;
+
+  /** The event that the connection is waiting for. */
+  public enum BlockedBy {
+    /** The broker has not responded yet. */
+    ANSWER("its broker has not answered"),
+    /** The client has not read its response. */
+    READING("the client does not read its answer"),
+    /** The broker connection is being established. */
+    BROKER("no broker is reached yet"),
+    /** The client has not closed its side. */
+    CLIENT("the client does not say its end"),
+    /** Nothing is in flight, and the connection is scheduled to close. */
+    TURN("nothing is in flight, its turn to go comes");
+
+    private final String message;
+
+    BlockedBy(String message) {
+      this.message = message;
+    }
+
+    /** Returns the name used in the management API. */
+    public String label() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns a human-readable description. */
+    public String message() {
+      return message;
+    }
+  }
+
+  /** Sanitizes the untrusted client ID to prevent log injection. */
+  public RemainingConnection {
+    var sanitized = clientId.replaceAll("\\p{Cntrl}", "?");
+    clientId = sanitized.substring(0, Math.min(sanitized.length(), MAX_CLIENT_ID_LENGTH));
+  }
+
+  /** Returns the client's address as {@code host:port}. */
+  public String address() {
+    return remoteAddress.getHostString() + ":" + remoteAddress.getPort();
+  }
+
+  @Override
+  public String toString() {
+    return "%s at %s (%s%s for %s s%s)"
+        .formatted(
+            clientId.isEmpty() ? "a client" : clientId,
+            address(),
+            api.map(name -> name + ": ").orElse(""),
+            blockedBy.message(),
+            String.format(Locale.ROOT, "%.1f", waitTime.toMillis() / MS_PER_SECOND),
+            requestsInFlight > 1 ? ", " + requestsInFlight + " in flight" : "");
+  }
+}

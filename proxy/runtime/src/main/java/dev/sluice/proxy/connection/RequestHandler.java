@@ -1,0 +1,288 @@
+package dev.sluice.proxy.connection;
+
+import dev.sluice.protocol.FrameValidator;
+import dev.sluice.protocol.RequestHeaderParser;
+import dev.sluice.proxy.config.LimitType;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.net.TlsChannels;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import io.netty.util.ReferenceCountUtil;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads requests from a client without a frame decoder. Each chunk is scanned from header to header
+ * and forwarded as one slice, regardless of frame boundaries. Of a streamed request, only a header
+ * that spans two chunks is copied.
+ *
+ * <p>Bytes that cannot be forwarded yet are buffered. Reads pause meanwhile, which bounds the
+ * buffer to one socket read.
+ */
+final class RequestHandler extends ChannelInboundHandlerAdapter {
+
+  private final ClientConnection connection;
+  private LimitsConfig limits;
+  private final RequestFrameReader frameReader;
+  private final Queue<ByteBuf> bufferedChunks = new ArrayDeque<>(2);
+
+  private @Nullable ByteBuf partialHeader;
+
+  /** Whether {@link #completeHeader} last failed because it ran out of input. */
+  private boolean headerNeedsMoreBytes;
+
+  /** Guards against reentry: a write can fail synchronously and close the connection. */
+  private boolean consuming;
+
+  RequestHandler(ClientConnection connection, LimitsConfig limits) {
+    this.connection = connection;
+    this.limits = limits;
+    this.frameReader = new RequestFrameReader(connection, limits.maxFrameSize());
+  }
+
+  void setLimits(LimitsConfig newLimits) {
+    limits = newLimits;
+    frameReader.setMaxFrameSize(newLimits.maxFrameSize());
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object message) {
+    var chunk = (ByteBuf) message;
+    if (connection.isClosing()) {
+      chunk.release();
+      return;
+    }
+    connection.recordActivity(System.nanoTime());
+    bufferedChunks.add(chunk);
+    if (bufferedChunks.size() == 1) {
+      consumeBuffered();
+    }
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext ctx) {
+    connection.brokerConnection().flush();
+    connection.onReadComplete();
+  }
+
+  @Override
+  public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+    connection.responseWriter().onWritabilityChanged(ctx.channel().isWritable());
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+    if (TlsChannels.isEndOfInput(event)) {
+      connection.closer().onClientInputClosed();
+    } else if (event instanceof SslHandshakeCompletionEvent handshake && !handshake.isSuccess()) {
+      connection.closer().onHandshakeFailure(handshake.cause());
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext ctx) {
+    connection.closer().onClientInactive();
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
+    connection.closer().onClientError(TlsChannels.unwrap(failure));
+  }
+
+  boolean hasBufferedChunks() {
+    return !bufferedChunks.isEmpty();
+  }
+
+  /**
+   * Returns whether no request is partially read. Unstarted requests are ignored while quiescing.
+   */
+  boolean isAtFrameBoundary() {
+    return frameReader.remainingBytes() == 0
+        && (connection.isQuiescing() || (partialHeader == null && bufferedChunks.isEmpty()));
+  }
+
+  /** Returns whether a frame has been consumed only in part. */
+  boolean isWithinFrame() {
+    return frameReader.remainingBytes() > 0;
+  }
+
+  /** Returns whether the bytes written to the broker so far may end in the middle of a request. */
+  boolean isStreamingFrame() {
+    return consuming || (isWithinFrame() && frameReader.isStreaming());
+  }
+
+  /** Consumes as much of the buffered input as can be forwarded. */
+  void consumeBuffered() {
+    if (consuming) {
+      return;
+    }
+    consuming = true;
+    try {
+      while (!bufferedChunks.isEmpty()
+          && !connection.isClosing()
+          && consume(bufferedChunks.element())) {
+        bufferedChunks.remove().release();
+      }
+    } finally {
+      consuming = false;
+      if (connection.isClosing()) {
+        release(); // Even if closing threw an exception.
+      }
+    }
+    connection
+        .requestProgress()
+        .onBytesRead(
+            connection.lastActivityNanos(),
+            partialHeader != null,
+            frameReader.remainingBytes() > 0);
+    connection.generationSwitch().dispatchPending();
+  }
+
+  /** Releases the buffered input. If a chunk is being consumed, this happens afterwards. */
+  void release() {
+    if (!consuming) {
+      bufferedChunks.forEach(ReferenceCountUtil::release);
+      bufferedChunks.clear();
+      releasePartialHeader();
+      frameReader.release();
+    }
+  }
+
+  /**
+   * Returns whether the chunk was fully consumed. Otherwise its reader index marks the remainder.
+   */
+  private boolean consume(ByteBuf chunk) {
+    if (partialHeader != null && !completeHeader(partialHeader, chunk)) {
+      return partialHeader != null && headerNeedsMoreBytes;
+    }
+    int index = chunk.readerIndex();
+    int end = chunk.writerIndex();
+    int sliceStart = index;
+    while (true) {
+      int length = (int) Math.min(frameReader.remainingBytes(), end - index);
+      if (length > 0) {
+        frameReader.consume(chunk, index, length);
+        index += length;
+      }
+      if (!frameReader.isStreaming()) {
+        sliceStart = index;
+      }
+      if (index == end || !canStartFrame(chunk, index)) {
+        break;
+      }
+      var outcome = frameReader.parseHeader(chunk, index);
+      if (outcome != RequestHeaderParser.Result.PARSED) {
+        forward(chunk, sliceStart, index);
+        return onUnparsedHeader(outcome, chunk);
+      }
+      if (!canForward() || !frameReader.tryAdmit(chunk, index)) {
+        break;
+      }
+      frameReader.startFrame();
+      if (!frameReader.isStreaming()) {
+        forward(chunk, sliceStart, index);
+        sliceStart = index;
+      }
+    }
+    forward(chunk, sliceStart, index);
+    return index == end;
+  }
+
+  private boolean onUnparsedHeader(RequestHeaderParser.Result outcome, ByteBuf chunk) {
+    if (outcome == RequestHeaderParser.Result.INCOMPLETE) {
+      partialHeader =
+          chunk.alloc().buffer(Math.max(frameReader.bytesNeeded(), chunk.readableBytes()));
+      partialHeader.writeBytes(chunk);
+      return true;
+    }
+    onMalformedRequest(chunk);
+    return false;
+  }
+
+  /** Appends the missing bytes to a partial header and returns whether its frame was started. */
+  private boolean completeHeader(ByteBuf header, ByteBuf chunk) {
+    headerNeedsMoreBytes = false;
+    var outcome = frameReader.parseHeader(header, header.readerIndex());
+    while (outcome == RequestHeaderParser.Result.INCOMPLETE) {
+      int missingBytes = Math.max(1, frameReader.bytesNeeded() - header.readableBytes());
+      if (!chunk.isReadable()) {
+        headerNeedsMoreBytes = true;
+        return false;
+      }
+      header.writeBytes(chunk, Math.min(missingBytes, chunk.readableBytes()));
+      outcome = frameReader.parseHeader(header, header.readerIndex());
+    }
+    if (outcome == RequestHeaderParser.Result.MALFORMED) {
+      onMalformedRequest(header);
+      return false;
+    }
+    if (!canStartFrame(header, header.readerIndex())
+        || !canForward()
+        || !frameReader.tryAdmit(header, header.readerIndex())) {
+      return false;
+    }
+    partialHeader = null;
+    frameReader.startFrame();
+    frameReader.consume(header, header.readerIndex(), header.readableBytes());
+    if (frameReader.isStreaming()) {
+      frameReader.forward(header);
+    } else {
+      header.release();
+    }
+    return true;
+  }
+
+  /**
+   * Returns whether another frame may start. While quiescing, only fully received frames start, so
+   * that none is left partially forwarded.
+   */
+  private boolean canStartFrame(ByteBuf in, int index) {
+    if (connection.isClosing() || connection.filters().isFilteringRequest()) {
+      return false;
+    }
+    if (connection.inFlight().size() >= limits.maxInFlightRequests()) {
+      connection.generation().metrics().recordLimitReached(LimitType.MAX_IN_FLIGHT_REQUESTS);
+      connection.pause(ClientConnection.PauseReason.IN_FLIGHT_FULL);
+      return false;
+    }
+    int availableBytes = in.writerIndex() - index;
+    return !connection.isQuiescing()
+        || (availableBytes >= FrameValidator.LENGTH_BYTES
+            && in.getInt(index) <= availableBytes - FrameValidator.LENGTH_BYTES);
+  }
+
+  private boolean canForward() {
+    return frameReader.needsLocalResponse()
+        || connection
+            .brokerConnection()
+            .ensureReady(frameReader.apiKey(), frameReader.apiVersion());
+  }
+
+  private void forward(ByteBuf chunk, int sliceStart, int sliceEnd) {
+    if (sliceEnd > sliceStart) {
+      frameReader.forward(chunk.retainedSlice(sliceStart, sliceEnd - sliceStart));
+    }
+    chunk.readerIndex(sliceEnd);
+  }
+
+  private void onMalformedRequest(ByteBuf in) {
+    int index = in.readerIndex();
+    if (FrameValidator.isRequestTooLarge(in, index, in.writerIndex(), limits.maxFrameSize())) {
+      connection.generation().metrics().recordLimitReached(LimitType.MAX_FRAME_SIZE);
+    }
+    connection.close(
+        DisconnectCause.BAD_REQUEST,
+        FrameValidator.describeInvalidRequest(in, index, in.writerIndex(), limits.maxFrameSize()));
+  }
+
+  private void releasePartialHeader() {
+    if (partialHeader != null) {
+      partialHeader.release();
+      partialHeader = null;
+    }
+  }
+}

@@ -1,0 +1,347 @@
+package dev.sluice.proxy.connection;
+
+import dev.sluice.protocol.ApiRegistry;
+import dev.sluice.protocol.DecodeMode;
+import dev.sluice.protocol.FrameValidator;
+import dev.sluice.protocol.MalformedFrameException;
+import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
+import dev.sluice.protocol.rewrite.NodeEndpointsRewriter;
+import dev.sluice.protocol.rewrite.ThrottleTimeWriter;
+import dev.sluice.proxy.cluster.Generation;
+import dev.sluice.proxy.config.LimitType;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the response frame that is being read from a broker. The matching request determines
+ * whether the frame is streamed unchanged, streamed with its trailing endpoints rewritten, buffered
+ * for rewriting or filters, or dropped.
+ *
+ * <p>One instance is reused for all responses of an upstream connection. Not thread-safe; use only
+ * on the connection's event loop.
+ */
+final class ResponseFrameReader {
+
+  /** The size of the length prefix and correlation ID, which are needed to start a frame. */
+  static final int HEADER_BYTES = FrameValidator.LENGTH_BYTES + FrameValidator.MIN_RESPONSE_BYTES;
+
+  private static final int INITIAL_BUFFER_BYTES = 64 * 1024;
+
+  private static final long NONE = -1;
+
+  private final ClientConnection connection;
+  private Generation generation;
+
+  /** Created lazily, because many connections never need it. */
+  private @Nullable NodeEndpointsRewriter endpointsRewriter;
+
+  /** Non-null if the current response throttles the client. */
+  private @Nullable ThrottleTimeWriter throttleWriter;
+
+  /** The position of the matching request. */
+  private long position = NONE;
+
+  private short apiKey;
+  private short version;
+  private DecodeMode decodeMode = DecodeMode.OPAQUE;
+
+  private long remainingBytes;
+
+  /** The bytes of the length prefix that have not been consumed. */
+  private int pendingPrefixBytes;
+
+  /** The frame so far, including its length prefix, if it is being buffered. */
+  private @Nullable ByteBuf buffer;
+
+  /** A complete frame to send instead of the current one. */
+  private @Nullable ByteBuf replacement;
+
+  /** Whether the client has already received a local response to this request. */
+  private boolean dropping;
+
+  private boolean filtered;
+
+  /** The number of responses completed since the last write. */
+  private int completedResponses;
+
+  ResponseFrameReader(ClientConnection connection, Generation generation) {
+    this.connection = connection;
+    this.generation = generation;
+  }
+
+  /** Replaces the generation. Only responses that will be dropped may be outstanding. */
+  void switchGeneration(Generation next) {
+    releaseRewriter();
+    generation = next;
+  }
+
+  /** Returns the unread bytes of the current frame, or zero between frames. */
+  long remainingBytes() {
+    return remainingBytes;
+  }
+
+  /** Starts a frame at a complete header. Returns false if the header is invalid or unexpected. */
+  boolean startFrame(ByteBuf in, int index) throws MalformedFrameException {
+    int bodyBytes = in.getInt(index);
+    var inFlight = connection.inFlight();
+    if (!FrameValidator.isValidResponseLength(bodyBytes, generation.limits().maxFrameSize())
+        || !inFlight.awaitsBrokerResponse()
+        || in.getInt(index + FrameValidator.LENGTH_BYTES)
+            != inFlight.correlationId(inFlight.brokerPosition())) {
+      return false;
+    }
+    remainingBytes = (long) bodyBytes + FrameValidator.LENGTH_BYTES;
+    position = inFlight.brokerPosition();
+    apiKey = inFlight.apiKey(position);
+    version = inFlight.version(position);
+    inFlight.onBrokerResponse();
+    pendingPrefixBytes = FrameValidator.LENGTH_BYTES;
+    int throttleTimeMs = connection.generationSwitch().onResponseHeader(position, apiKey, version);
+    dropping = throttleTimeMs == ConnectionQuiescer.DROP;
+    decodeMode = dropping ? DecodeMode.OPAQUE : ApiRegistry.responseDecodeMode(apiKey, version);
+    throttleWriter = throttleTimeMs > 0 ? new ThrottleTimeWriter() : null;
+    if (throttleWriter != null) {
+      throttleWriter.start(apiKey, version, bodyBytes, throttleTimeMs);
+    }
+    filtered = !dropping && connection.filters().interceptsResponse(apiKey, version);
+    if (filtered) {
+      buffer = Unpooled.buffer((int) Math.min(remainingBytes, INITIAL_BUFFER_BYTES));
+      return true;
+    }
+    switch (decodeMode) {
+      case OPAQUE -> {}
+      case DECODED -> buffer = allocateBuffer((int) Math.min(remainingBytes, INITIAL_BUFFER_BYTES));
+      case SKIMMED -> startScan(in, index, bodyBytes);
+    }
+    return true;
+  }
+
+  /**
+   * Returns why {@link #startFrame} rejected a header, and counts an oversized frame in the
+   * metrics.
+   */
+  String diagnoseInvalidHeader(ByteBuf in, int index) {
+    var inFlight = connection.inFlight();
+    int maxFrameSize = generation.limits().maxFrameSize();
+    int frameBytes = in.getInt(index);
+    if (!FrameValidator.isValidResponseLength(frameBytes, maxFrameSize)) {
+      if (FrameValidator.isResponseTooLarge(in, index, in.writerIndex(), maxFrameSize)) {
+        generation.metrics().recordLimitReached(LimitType.MAX_FRAME_SIZE);
+      }
+      return FrameValidator.describeInvalidResponse(in, index, in.writerIndex(), maxFrameSize);
+    }
+    if (!inFlight.awaitsBrokerResponse()) {
+      return "expected no response, found one of " + frameBytes + " bytes: nothing was asked";
+    }
+    return "expected a response to "
+        + ApiRegistry.name(inFlight.apiKey(inFlight.brokerPosition()))
+        + " with correlation id "
+        + inFlight.correlationId(inFlight.brokerPosition())
+        + ", found "
+        + in.getInt(index + FrameValidator.LENGTH_BYTES)
+        + "; check that the upstream is a Kafka broker's listener";
+  }
+
+  /**
+   * Starts scanning for endpoints. A fully received frame may change its length; a streamed one may
+   * not, because its length prefix is sent first.
+   */
+  private void startScan(ByteBuf in, int index, int bodyBytes) throws MalformedFrameException {
+    boolean complete = in.writerIndex() - index >= remainingBytes;
+    endpointsRewriter().start(apiKey, version, bodyBytes, !complete);
+    if (!complete) {
+      return;
+    }
+    decodeMode = DecodeMode.OPAQUE;
+    int bodyIndex = index + FrameValidator.LENGTH_BYTES;
+    maybeWriteThrottleTime(in, bodyIndex, bodyIndex + bodyBytes);
+    replacement = rewriteEndpoints(in, bodyIndex, bodyBytes);
+  }
+
+  private NodeEndpointsRewriter endpointsRewriter() {
+    if (endpointsRewriter == null) {
+      endpointsRewriter =
+          generation.newEndpointsRewriter(connection.gateway(), connection.clientChannel().alloc());
+    }
+    return endpointsRewriter;
+  }
+
+  /** Returns a copy of a complete response with rewritten endpoints, or null if it has none. */
+  private @Nullable ByteBuf rewriteEndpoints(ByteBuf in, int bodyIndex, int bodyBytes)
+      throws MalformedFrameException {
+    var rewriter = endpointsRewriter();
+    int unchangedBytes = rewriter.feed(in, bodyIndex, bodyIndex + bodyBytes);
+    var tail = rewriter.takeTail();
+    if (tail == null) {
+      return null;
+    }
+    var rewritten =
+        allocateBuffer(FrameValidator.LENGTH_BYTES + unchangedBytes + tail.readableBytes())
+            .writeInt(bodyBytes + rewriter.lengthDelta())
+            .writeBytes(in, bodyIndex, unchangedBytes)
+            .writeBytes(tail);
+    tail.release();
+    return rewritten;
+  }
+
+  private ByteBuf allocateBuffer(int initialCapacity) {
+    return connection.clientChannel().alloc().buffer(initialCapacity);
+  }
+
+  /** Consumes the next bytes and returns how many of them can be forwarded unchanged. */
+  int consume(ByteBuf in, int index, int count) throws MalformedFrameException {
+    remainingBytes -= count;
+    int prefixBytes = pendingPrefixBytes;
+    pendingPrefixBytes = 0;
+    if (replacement != null || dropping) {
+      return 0;
+    }
+    maybeWriteThrottleTime(in, index + prefixBytes, index + count);
+    if (filtered && buffer != null) {
+      buffer.writeBytes(in, index, count);
+      return 0;
+    }
+    return switch (decodeMode) {
+      case OPAQUE -> count;
+      case SKIMMED ->
+          prefixBytes + endpointsRewriter().feed(in, index + prefixBytes, index + count);
+      case DECODED -> {
+        if (buffer != null) {
+          buffer.writeBytes(in, index, count);
+        }
+        yield 0;
+      }
+    };
+  }
+
+  private void maybeWriteThrottleTime(ByteBuf in, int from, int to) throws MalformedFrameException {
+    if (throttleWriter != null && !throttleWriter.isComplete()) {
+      throttleWriter.feed(in, from, to);
+    }
+  }
+
+  /** Completes the frame and forwards any withheld or rewritten bytes. */
+  void completeFrame() throws MalformedFrameException {
+    if (dropping) {
+      return;
+    }
+    if (filtered) {
+      filter();
+      return;
+    }
+    recordResponse();
+    var rewritten = takeRewritten();
+    if (rewritten != null) {
+      forward(rewritten);
+    }
+  }
+
+  private void recordResponse() {
+    var inFlight = connection.inFlight();
+    generation
+        .metrics()
+        .recordLatency(apiKey, connection.lastActivityNanos() - inFlight.receivedNanos(position));
+    inFlight.markResponded();
+    completedResponses++;
+  }
+
+  /** Passes the response to the filters, after its addresses have been rewritten. */
+  private void filter() throws MalformedFrameException {
+    filtered = false;
+    var frame = takeFrameForFilters();
+    if (apiKey == ApiVersionsRewriter.API_KEY && ApiVersionsRewriter.isFallback(frame)) {
+      recordResponse();
+      forward(frame); // Not in the requested version, so it cannot be decoded for filters.
+      return;
+    }
+    connection.filters().submitResponse(position, frame, this::onResponseFiltered);
+  }
+
+  private ByteBuf takeFrameForFilters() throws MalformedFrameException {
+    var frame = Objects.requireNonNull(buffer);
+    if (decodeMode == DecodeMode.DECODED) {
+      return Objects.requireNonNull(takeRewritten());
+    }
+    buffer = null;
+    if (decodeMode == DecodeMode.OPAQUE) {
+      return frame;
+    }
+    int bodyBytes = frame.readableBytes() - FrameValidator.LENGTH_BYTES;
+    endpointsRewriter().start(apiKey, version, bodyBytes, false);
+    var rewritten = rewriteEndpoints(frame, FrameValidator.LENGTH_BYTES, bodyBytes);
+    if (rewritten == null) {
+      return frame;
+    }
+    frame.release();
+    return rewritten;
+  }
+
+  private void onResponseFiltered(ByteBuf bytes) {
+    recordResponse();
+    forward(bytes);
+    if (connection.responseWriter().mayHaveLocalResponse()) {
+      onFrameForwarded();
+    }
+    connection.brokerConnection().resumeResponses();
+  }
+
+  /** Returns the replacement for the withheld bytes, or null if none were withheld. */
+  private @Nullable ByteBuf takeRewritten() throws MalformedFrameException {
+    var ready = replacement;
+    if (ready != null) {
+      replacement = null;
+      return ready;
+    }
+    var frame = buffer;
+    if (frame == null) {
+      return decodeMode == DecodeMode.SKIMMED ? endpointsRewriter().takeTail() : null;
+    }
+    buffer = null;
+    try {
+      return generation.rewriteResponse(connection.gateway(), apiKey, version, frame);
+    } finally {
+      frame.release();
+    }
+  }
+
+  /**
+   * Reports the response as passed to the client channel, and writes local responses that follow
+   * it.
+   */
+  void onFrameForwarded() {
+    if (position >= 0 && !dropping) {
+      connection.generationSwitch().onResponseQueued(position);
+    }
+    position = NONE;
+    connection.responseWriter().writeLocalResponses();
+  }
+
+  /** Writes bytes to the client. They must include the ends of all responses completed so far. */
+  void forward(ByteBuf bytes) {
+    int completed = completedResponses;
+    completedResponses = 0;
+    generation.metrics().recordResponseBytes(bytes.readableBytes());
+    connection.responseWriter().write(bytes, completed);
+  }
+
+  void release() {
+    if (buffer != null) {
+      buffer.release();
+      buffer = null;
+    }
+    if (replacement != null) {
+      replacement.release();
+      replacement = null;
+    }
+    releaseRewriter();
+  }
+
+  private void releaseRewriter() {
+    if (endpointsRewriter != null) {
+      endpointsRewriter.reset();
+      endpointsRewriter = null;
+    }
+  }
+}

@@ -1,0 +1,264 @@
+package dev.sluice.proxy.connection;
+
+import dev.sluice.protocol.MalformedFrameException;
+import dev.sluice.proxy.cluster.Generation;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.net.TlsChannels;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads responses from a broker. Each chunk is scanned from header to header and forwarded as one
+ * slice. {@link ResponseFrameReader} decides which responses are buffered or rewritten.
+ */
+final class ResponseHandler extends ChannelInboundHandlerAdapter {
+
+  private final ClientConnection connection;
+  private final ResponseFrameReader frameReader;
+
+  private @Nullable ByteBuf partialHeader;
+
+  private boolean consuming;
+
+  /** Chunks received while a response was being filtered. */
+  private final Deque<ByteBuf> bufferedChunks = new ArrayDeque<>(0);
+
+  /** Whether EOF arrived while a response was being filtered. */
+  private boolean eofPending;
+
+  /** Whether the channel was closed or replaced, so that remaining input must be ignored. */
+  private boolean removed;
+
+  ResponseHandler(ClientConnection connection, Generation generation) {
+    this.connection = connection;
+    this.frameReader = new ResponseFrameReader(connection, generation);
+  }
+
+  /** See {@link ResponseFrameReader#switchGeneration}. */
+  void switchGeneration(Generation next) {
+    frameReader.switchGeneration(next);
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object message) {
+    var chunk = (ByteBuf) message;
+    if (isBlockedByFilter()) {
+      bufferedChunks.add(chunk);
+      return;
+    }
+    connection.recordActivity(System.nanoTime());
+    consumeAndRelease(chunk);
+  }
+
+  private boolean isBlockedByFilter() {
+    return connection.filters().isFilteringResponse() && !connection.isClosing();
+  }
+
+  /** Processes the input that was waiting for a filter. */
+  void consumeBuffered() {
+    while (!consuming && !bufferedChunks.isEmpty() && !isBlockedByFilter()) {
+      consumeAndRelease(bufferedChunks.remove());
+    }
+    connection.responseWriter().flush();
+    if (eofPending && !isBlockedByFilter() && bufferedChunks.isEmpty()) {
+      eofPending = false;
+      connection.closer().onUpstreamInputClosed();
+    }
+  }
+
+  private void consumeAndRelease(ByteBuf chunk) {
+    consuming = true;
+    try {
+      if (!connection.isClosing()) {
+        consume(chunk);
+      }
+    } catch (MalformedFrameException e) {
+      connection.close(DisconnectCause.BAD_RESPONSE, e.getMessage());
+    } finally {
+      consuming = false;
+      chunk.release();
+    }
+    if (!removed) {
+      connection
+          .responseProgress()
+          .onBytesRead(
+              connection.lastActivityNanos(),
+              partialHeader != null,
+              frameReader.remainingBytes() > 0);
+    }
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext ctx) {
+    connection.responseWriter().flush();
+  }
+
+  @Override
+  public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+    connection.brokerConnection().onWritabilityChanged(ctx.channel().isWritable());
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+    if (TlsChannels.isEndOfInput(event) && !connection.brokerConnection().maybeCompleteAwait()) {
+      eofPending = isBlockedByFilter();
+      if (!eofPending) {
+        connection.closer().onUpstreamInputClosed();
+      }
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext ctx) {
+    if (!connection.brokerConnection().maybeCompleteAwait()) {
+      connection.closer().onUpstreamInactive();
+    }
+  }
+
+  @Override
+  public void handlerRemoved(ChannelHandlerContext ctx) {
+    removed = true;
+    if (partialHeader != null) {
+      partialHeader.release();
+      partialHeader = null;
+    }
+    bufferedChunks.forEach(ByteBuf::release);
+    bufferedChunks.clear();
+    frameReader.release();
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
+    connection.closer().onUpstreamError(TlsChannels.unwrap(failure));
+  }
+
+  private void consume(ByteBuf chunk) throws MalformedFrameException {
+    if ((partialHeader != null && !completeHeader(partialHeader, chunk)) || removed) {
+      return;
+    }
+    if (isBlockedByFilter()) {
+      bufferRemainder(chunk, chunk.readerIndex());
+      return;
+    }
+    int index = chunk.readerIndex();
+    int end = chunk.writerIndex();
+    int sliceStart = index;
+    while (true) {
+      int length = (int) Math.min(frameReader.remainingBytes(), end - index);
+      if (length > 0) {
+        int unchangedBytes = consumeFrameBytes(chunk, sliceStart, index, length);
+        if (unchangedBytes < length) {
+          forward(chunk, sliceStart, index + unchangedBytes);
+          sliceStart = index + length;
+        }
+        index += length;
+        if (frameReader.remainingBytes() == 0) {
+          frameReader.completeFrame();
+        }
+      }
+      if (isBlockedByFilter()) {
+        bufferRemainder(chunk, index);
+        return;
+      }
+      if (frameReader.remainingBytes() == 0 && connection.responseWriter().mayHaveLocalResponse()) {
+        forward(chunk, sliceStart, index);
+        sliceStart = index;
+        frameReader.onFrameForwarded();
+        if (removed) {
+          return;
+        }
+        if (isBlockedByFilter()) { // A filter has suspended on a local response.
+          bufferRemainder(chunk, index);
+          return;
+        }
+      }
+      if (end - index < ResponseFrameReader.HEADER_BYTES) {
+        break;
+      }
+      if (!startFrame(chunk, sliceStart, index)) {
+        forward(chunk, sliceStart, index);
+        onInvalidHeader(chunk, index);
+        return;
+      }
+    }
+    if (index < end) {
+      partialHeader =
+          chunk
+              .alloc()
+              .buffer(ResponseFrameReader.HEADER_BYTES)
+              .writeBytes(chunk, index, end - index);
+    }
+    forward(chunk, sliceStart, index);
+  }
+
+  /** Buffers the rest of the current chunk, ahead of any chunks that were read after it. */
+  private void bufferRemainder(ByteBuf chunk, int index) {
+    connection.brokerConnection().setReading(false);
+    if (index < chunk.writerIndex()) {
+      bufferedChunks.addFirst(chunk.retainedSlice(index, chunk.writerIndex() - index));
+    }
+  }
+
+  /** Starts a frame. If it is malformed, the preceding responses are still forwarded. */
+  private boolean startFrame(ByteBuf chunk, int sliceStart, int index)
+      throws MalformedFrameException {
+    try {
+      return frameReader.startFrame(chunk, index);
+    } catch (MalformedFrameException e) {
+      forward(chunk, sliceStart, index);
+      throw e;
+    }
+  }
+
+  /** Consumes part of a frame. If it is malformed, the preceding responses are still forwarded. */
+  private int consumeFrameBytes(ByteBuf chunk, int sliceStart, int index, int count)
+      throws MalformedFrameException {
+    try {
+      return frameReader.consume(chunk, index, count);
+    } catch (MalformedFrameException e) {
+      forward(chunk, sliceStart, index);
+      throw e;
+    }
+  }
+
+  /** Appends the missing bytes to a partial header and returns whether its frame was started. */
+  private boolean completeHeader(ByteBuf header, ByteBuf chunk) throws MalformedFrameException {
+    int missingBytes = ResponseFrameReader.HEADER_BYTES - header.readableBytes();
+    header.writeBytes(chunk, Math.min(missingBytes, chunk.readableBytes()));
+    if (header.readableBytes() < ResponseFrameReader.HEADER_BYTES) {
+      return false;
+    }
+    partialHeader = null;
+    try {
+      if (!frameReader.startFrame(header, 0)) {
+        onInvalidHeader(header, 0);
+        return false;
+      }
+      int unchangedBytes = frameReader.consume(header, 0, ResponseFrameReader.HEADER_BYTES);
+      if (frameReader.remainingBytes() == 0) {
+        frameReader.completeFrame();
+      }
+      forward(header, 0, unchangedBytes);
+      if (frameReader.remainingBytes() == 0 && !isBlockedByFilter()) {
+        frameReader.onFrameForwarded();
+      }
+      return true;
+    } finally {
+      header.release();
+    }
+  }
+
+  private void forward(ByteBuf chunk, int sliceStart, int sliceEnd) {
+    if (sliceEnd > sliceStart) {
+      frameReader.forward(chunk.retainedSlice(sliceStart, sliceEnd - sliceStart));
+    }
+  }
+
+  private void onInvalidHeader(ByteBuf in, int index) {
+    connection.close(DisconnectCause.BAD_RESPONSE, frameReader.diagnoseInvalidHeader(in, index));
+  }
+}

@@ -1,0 +1,176 @@
+package dev.sluice.proxy.drain;
+
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.proxy.cluster.Generation;
+import dev.sluice.proxy.config.ListFormat;
+import dev.sluice.proxy.connection.RemainingConnection;
+import dev.sluice.proxy.metrics.ClusterMetrics;
+import dev.sluice.proxy.net.NetworkContext;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
+import io.netty.util.concurrent.PromiseCombiner;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the drains and generation switches of one virtual cluster, one at a time, and keeps the last
+ * report.
+ *
+ * <p>Use only on the control thread unless noted otherwise.
+ */
+public final class DrainManager {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DrainManager.class);
+
+  private final String virtualCluster;
+  private final NetworkContext network;
+  private final ClusterMetrics metrics;
+
+  /** Succeeds once all force-closed connections are counted and all reports are published. */
+  private Future<?> reportFuture;
+
+  private @Nullable Generation reconnectTarget;
+  private volatile @Nullable DrainOperation activeDrain;
+  private volatile @Nullable DrainReport lastReport;
+
+  public DrainManager(String virtualCluster, NetworkContext network, ClusterMetrics metrics) {
+    this.virtualCluster = virtualCluster;
+    this.network = network;
+    this.metrics = metrics;
+    this.reportFuture = network.controlExecutor().newSucceededFuture(null);
+  }
+
+  /** Returns the progress of the active drain, if any. Thread-safe. */
+  public Optional<DrainProgress> progress() {
+    return Optional.ofNullable(activeDrain).map(DrainOperation::progress);
+  }
+
+  /** Returns the report of the last completed drain, if any. Thread-safe. */
+  public Optional<DrainReport> lastReport() {
+    return Optional.ofNullable(lastReport);
+  }
+
+  /**
+   * Starts a drain, which supersedes the active one.
+   *
+   * @param onDrained called when no connection remains
+   */
+  public void start(DrainOperation.Scope scope, Instant deadline, Runnable onDrained) {
+    publishReport(activeDrain);
+    var window = new DrainOperation.Window(network.clock().instant(), deadline);
+    var callbacks = new DrainOperation.Callbacks(onDrained, this::logSlowDrain);
+    // Replaced in one write, so that other threads never see a gap between the two drains.
+    activeDrain = new DrainOperation(scope, window, network.controlExecutor(), callbacks);
+  }
+
+  private void logSlowDrain(List<RemainingConnection> blockedBy) {
+    var drain = activeDrain;
+    if (drain != null) {
+      var progress = drain.progress();
+      LOG.atInfo()
+          .addKeyValue("virtualCluster", virtualCluster)
+          .addKeyValue("way", progress.mode())
+          .addKeyValue("deadline", progress.deadline())
+          .addKeyValue("connectionsLeft", progress.remainingConnections())
+          .log("Still waits for {}", ListFormat.format(blockedBy, progress.remainingConnections()));
+    }
+  }
+
+  /** Notifies the active drain of clients that reconnect to the given generation. */
+  public void trackReconnectsTo(Generation next) {
+    reconnectTarget = next;
+    next.connections().setReconnectListener(activeDrain);
+  }
+
+  public void tightenDeadline(Instant deadline) {
+    var drain = activeDrain;
+    if (drain != null) {
+      drain.tightenDeadline(new DrainOperation.Window(network.clock().instant(), deadline));
+    }
+  }
+
+  public void forceClose(Collection<Generation> generations) {
+    for (var generation : generations) {
+      int connections = generation.connections().size();
+      if (connections > 0) {
+        LOG.atWarn()
+            .addKeyValue("virtualCluster", virtualCluster)
+            .addKeyValue("generation", generation.number())
+            .addKeyValue("connections", connections)
+            .addKeyValue("requestsInFlight", metrics.inFlight())
+            .log("Cutting connections that did not become quiet in time");
+      }
+      reportFuture = combine(reportFuture, generation.connections().forceCloseAll());
+    }
+  }
+
+  /** Completes the active drain, if any, and publishes its report. */
+  public void complete() {
+    var drain = activeDrain;
+    activeDrain = null;
+    publishReport(drain);
+  }
+
+  private void publishReport(@Nullable DrainOperation drain) {
+    if (drain == null) {
+      return;
+    }
+    drain.complete();
+    if (reconnectTarget != null) {
+      reconnectTarget.connections().setReconnectListener(null);
+      reconnectTarget = null;
+    }
+    var endedAt = network.clock().instant();
+    Promise<Void> published = network.controlExecutor().newPromise();
+    // Run after the counter updates that are already queued on the control thread.
+    reportFuture.addListener(
+        _ ->
+            network
+                .controlExecutor()
+                .execute(
+                    () -> {
+                      publishReport(drain.report(endedAt));
+                      published.setSuccess(null);
+                    }));
+    reportFuture = published;
+  }
+
+  private void publishReport(DrainReport report) {
+    lastReport = report;
+    metrics.recordDrain(report.duration());
+    var totals = report.totals();
+    LOG.atInfo()
+        .addKeyValue("virtualCluster", virtualCluster)
+        .addKeyValue("generation", report.generation())
+        .addKeyValue("way", report.mode())
+        .addKeyValue("millis", report.duration().toMillis())
+        .addKeyValue("connections", totals.outcomes())
+        .addKeyValue("stamps", totals.throttledResponses())
+        .addKeyValue("answeredEarly", totals.earlyResponses())
+        .addKeyValue("lateAnswersDropped", totals.lateResponsesDropped())
+        .addKeyValue("refused", totals.rejected())
+        .addKeyValue("unanswered", totals.unanswered())
+        .addKeyValue("oneWaysLost", totals.acksZeroRequestsLost())
+        .addKeyValue("reconnectWaitsRanOut", totals.reconnectTimeouts())
+        .log(report.mode() == SwitchMode.DRAIN ? "Drained" : "Left the former generation");
+  }
+
+  /** Returns a future that completes once all reports are published and {@code other} is done. */
+  public Future<?> whenReportedAnd(Future<?> other) {
+    return combine(reportFuture, other);
+  }
+
+  private Future<?> combine(Future<?> first, Future<?> second) {
+    var combiner = new PromiseCombiner(network.controlExecutor());
+    combiner.add(first);
+    combiner.add(second);
+    Promise<Void> combined = network.controlExecutor().newPromise();
+    combiner.finish(combined);
+    return combined;
+  }
+}

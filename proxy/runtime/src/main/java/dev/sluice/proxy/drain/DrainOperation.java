@@ -1,0 +1,223 @@
+package dev.sluice.proxy.drain;
+
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.lifecycle.quiesce.QuiesceOptions;
+import dev.sluice.lifecycle.quiesce.QuiesceReport;
+import dev.sluice.proxy.cluster.Generation;
+import dev.sluice.proxy.config.DrainConfig;
+import dev.sluice.proxy.config.DrainStrategy;
+import dev.sluice.proxy.connection.ClientConnection;
+import dev.sluice.proxy.connection.ConnectionRegistry;
+import dev.sluice.proxy.connection.RemainingConnection;
+import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Closes the connections of one or more generations, or switches them to a new generation, and
+ * tracks the progress.
+ *
+ * <p>Use only on the control thread, except for the listener methods and {@link #progress}.
+ */
+public final class DrainOperation
+    implements ConnectionRegistry.DrainListener, ConnectionRegistry.ReconnectListener {
+
+  private final Scope scope;
+  private final Instant startedAt;
+  private final EventExecutor controlExecutor;
+  private final int initialConnections;
+  private final Runnable onDrained;
+  private final DrainConfig config;
+  private final DrainScheduler scheduler;
+  private final SlowDrainMonitor slowDrainMonitor;
+
+  private boolean completed;
+  private volatile QuiesceOptions options;
+  private volatile Instant deadline;
+  private volatile QuiesceReport totals = QuiesceReport.EMPTY;
+
+  /** Creates and starts the drain. */
+  DrainOperation(Scope scope, Window window, EventExecutor controlExecutor, Callbacks callbacks) {
+    this.scope = scope;
+    this.startedAt = window.startedAt();
+    this.deadline = window.deadline();
+    this.controlExecutor = controlExecutor;
+    this.onDrained = callbacks.onDrained();
+    this.config = scope.generations().getLast().config().drain();
+    this.options = createOptions(window.timeout());
+    this.scheduler = new DrainScheduler(options, config.reconnectWait(), controlExecutor);
+    this.slowDrainMonitor =
+        new SlowDrainMonitor(this::connections, controlExecutor, callbacks.onSlow());
+    scope.generations().forEach(generation -> generation.connections().setDrainListener(this));
+    var connections = new ArrayList<ClientConnection>();
+    scope
+        .generations()
+        .forEach(generation -> generation.connections().stream().forEach(connections::add));
+    this.initialConnections = connections.size();
+    var next = scope.switchTarget();
+    if (next == null) {
+      start(connections);
+    } else {
+      connections.forEach(connection -> connection.switchTo(next, options));
+    }
+    // Deferred so that the caller can finish its transition first.
+    controlExecutor.execute(this::maybeNotifyDrained);
+  }
+
+  private void start(List<ClientConnection> connections) {
+    switch (config.strategy()) {
+      case QUIESCE -> scheduler.start(connections);
+      case SUSPEND_READS -> connections.forEach(connection -> connection.quiesce(options));
+      case FORCE_CLOSE -> connections.forEach(ClientConnection::forceClose);
+    }
+  }
+
+  /**
+   * The connections to drain and their destination.
+   *
+   * @param generations the generations to drain, oldest first
+   * @param switchTarget the generation to switch connections to, or null to close them
+   */
+  public record Scope(
+      SwitchMode mode, List<Generation> generations, @Nullable Generation switchTarget) {
+    public Scope {
+      generations = List.copyOf(generations);
+    }
+  }
+
+  /**
+   * Callbacks that run on the control thread.
+   *
+   * @param onDrained called when no connection remains, possibly more than once
+   * @param onSlow called at most once, with a sample of the remaining connections
+   */
+  record Callbacks(Runnable onDrained, Consumer<List<RemainingConnection>> onSlow) {}
+
+  record Window(Instant startedAt, Instant deadline) {
+
+    Duration timeout() {
+      var timeout = Duration.between(startedAt, deadline);
+      return timeout.isNegative() ? Duration.ZERO : timeout;
+    }
+  }
+
+  private QuiesceOptions createOptions(Duration timeout) {
+    return QuiesceOptions.of(
+        QuiesceOptions.QuiesceMode.THROTTLE_AND_CLOSE,
+        config.throttleTime(),
+        System.nanoTime(),
+        timeout);
+  }
+
+  void tightenDeadline(Window window) {
+    deadline = window.deadline();
+    options = createOptions(window.timeout());
+    scheduler.tightenDeadline(options);
+    scope
+        .generations()
+        .forEach(
+            generation ->
+                generation.connections().stream()
+                    .forEach(connection -> connection.tightenDeadline(options)));
+  }
+
+  /** Stops scheduling and monitoring. Results that arrive later still count towards the report. */
+  void complete() {
+    completed = true;
+    scheduler.stop();
+    slowDrainMonitor.stop();
+  }
+
+  private void schedule(ClientConnection connection) {
+    if (!completed) {
+      scheduler.add(connection);
+    }
+  }
+
+  @Override
+  public void onAcceptCompleted() {
+    controlExecutor.execute(this::maybeNotifyDrained);
+  }
+
+  @Override
+  public void onLateConnection(ClientConnection connection) {
+    var next = scope.switchTarget();
+    if (next != null) {
+      connection.switchTo(next, options);
+    } else if (config.strategy() == DrainStrategy.QUIESCE) {
+      controlExecutor.execute(() -> schedule(connection));
+    } else {
+      connection.quiesce(options);
+    }
+  }
+
+  @Override
+  public void onSwitchImpossible(ClientConnection connection) {
+    controlExecutor.execute(() -> schedule(connection));
+  }
+
+  @Override
+  public void onQuiesced(QuiesceReport report) {
+    controlExecutor.execute(() -> totals = totals.plus(report));
+  }
+
+  @Override
+  public void onConnectionRemoved(ClientConnection connection) {
+    controlExecutor.execute(
+        () -> {
+          scheduler.onConnectionClosed(connection);
+          maybeNotifyDrained();
+        });
+  }
+
+  @Override
+  public void onFirstResponse(ClientConnection connection) {
+    var key = connection.clientInfo().connectionKey(0, connection.remoteAddress());
+    controlExecutor.execute(() -> scheduler.onReconnected(key));
+  }
+
+  private void maybeNotifyDrained() {
+    if (!completed
+        && scope.generations().stream()
+            .allMatch(generation -> generation.connections().isEmpty())) {
+      onDrained.run();
+    }
+  }
+
+  private Stream<ClientConnection> connections() {
+    return scope.generations().stream().flatMap(generation -> generation.connections().stream());
+  }
+
+  int remainingConnections() {
+    return scope.generations().stream()
+        .mapToInt(generation -> generation.connections().size())
+        .sum();
+  }
+
+  /** Returns the current progress. Thread-safe. */
+  DrainProgress progress() {
+    return new DrainProgress(
+        scope.mode(),
+        startedAt,
+        deadline,
+        initialConnections,
+        remainingConnections(),
+        slowDrainMonitor.longestWaiting(),
+        totals);
+  }
+
+  DrainReport report(Instant now) {
+    return new DrainReport(
+        scope.mode(),
+        scope.generations().getLast().number(),
+        startedAt,
+        Duration.between(startedAt, now),
+        initialConnections,
+        totals.plusReconnectTimeouts(scheduler.reconnectTimeouts()));
+  }
+}

@@ -1,0 +1,110 @@
+package dev.sluice.proxy.drain;
+
+import dev.sluice.proxy.connection.ClientConnection;
+import dev.sluice.proxy.connection.RemainingConnection;
+import dev.sluice.proxy.net.ControlExecutor;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.Future;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Periodically samples the remaining connections of a drain to find out what it is waiting for. Use
+ * only on the control thread unless noted otherwise.
+ */
+final class SlowDrainMonitor {
+
+  static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+  static final Duration SLOW_THRESHOLD = Duration.ofSeconds(3);
+
+  static final int MAX_REPORTED = 5;
+
+  static final int MAX_SAMPLED = 200;
+
+  private static final Comparator<RemainingConnection> LONGEST_FIRST =
+      Comparator.comparing(RemainingConnection::waitTime).reversed();
+
+  private final Supplier<Stream<ClientConnection>> remainingConnections;
+  private final EventExecutor controlExecutor;
+  private final Consumer<List<RemainingConnection>> onSlow;
+  private final long startNanos = System.nanoTime();
+  private final Future<?> timer;
+
+  private int pendingSamples;
+  private boolean reported;
+  private volatile List<RemainingConnection> longestWaiting = List.of();
+
+  /**
+   * Starts monitoring.
+   *
+   * @param remainingConnections called on the control thread
+   * @param onSlow called once if connections remain after {@link #SLOW_THRESHOLD}
+   */
+  SlowDrainMonitor(
+      Supplier<Stream<ClientConnection>> remainingConnections,
+      EventExecutor controlExecutor,
+      Consumer<List<RemainingConnection>> onSlow) {
+    this.remainingConnections = remainingConnections;
+    this.controlExecutor = controlExecutor;
+    this.onSlow = onSlow;
+    this.timer =
+        controlExecutor.scheduleAtFixedRate(
+            () -> ControlExecutor.runGuarded(this::poll),
+            POLL_INTERVAL.toMillis(),
+            POLL_INTERVAL.toMillis(),
+            TimeUnit.MILLISECONDS);
+  }
+
+  /** Returns up to {@value #MAX_REPORTED} connections from the last poll. Thread-safe. */
+  List<RemainingConnection> longestWaiting() {
+    return longestWaiting;
+  }
+
+  void stop() {
+    timer.cancel(false);
+  }
+
+  /** Samples connections on their event loops. An unresponsive loop only delays the next poll. */
+  private void poll() {
+    if (pendingSamples > 0) {
+      return;
+    }
+    var connections = remainingConnections.get().limit(MAX_SAMPLED).toList();
+    var samples = new ArrayList<RemainingConnection>();
+    pendingSamples = connections.size();
+    for (var connection : connections) {
+      connection
+          .clientChannel()
+          .eventLoop()
+          .execute(
+              () -> {
+                var sample = connection.describeRemaining(System.nanoTime());
+                controlExecutor.execute(() -> onSample(samples, sample));
+              });
+    }
+    if (connections.isEmpty()) {
+      longestWaiting = List.of();
+    }
+  }
+
+  private void onSample(List<RemainingConnection> samples, RemainingConnection sample) {
+    samples.add(sample);
+    pendingSamples--;
+    if (pendingSamples == 0) {
+      longestWaiting = samples.stream().sorted(LONGEST_FIRST).limit(MAX_REPORTED).toList();
+      if (!reported
+          && !timer.isCancelled()
+          && System.nanoTime() - startNanos >= SLOW_THRESHOLD.toNanos()) {
+        reported = true;
+        onSlow.accept(longestWaiting);
+      }
+    }
+  }
+}

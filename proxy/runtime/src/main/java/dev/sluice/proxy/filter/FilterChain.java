@@ -1,0 +1,105 @@
+package dev.sluice.proxy.filter;
+
+import dev.sluice.filter.ApiSelector;
+import dev.sluice.filter.Filter;
+import dev.sluice.proxy.config.FilterConfig;
+import java.util.List;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The filters of one generation, in request order. A message that no filter intercepts costs only a
+ * bit test. Thread-safe.
+ */
+public final class FilterChain {
+
+  private static final Logger LOG = LoggerFactory.getLogger(FilterChain.class);
+
+  public record Entry(
+      FilterConfig config,
+      Filter filter,
+      ApiSelector selector,
+      DefaultFilterKafkaClient kafkaClient) {}
+
+  private final List<Entry> entries;
+  private final ApiSelector selector;
+  private final AtomicBoolean closed = new AtomicBoolean();
+
+  private final ThreadPoolExecutor executor;
+
+  public FilterChain(List<Entry> entries) {
+    this(entries, "", 1);
+  }
+
+  public FilterChain(List<Entry> entries, String virtualCluster, int threads) {
+    // maxConnections bounds the queue: a connection filters one request and one response at a time.
+    // Threads start on demand and exit when idle, so the pool needs no shutdown.
+    this.executor =
+        new ThreadPoolExecutor(
+            threads,
+            threads,
+            5,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().daemon().name("filter-" + virtualCluster + "-", 0).factory());
+    executor.allowCoreThreadTimeOut(true);
+    this.entries = List.copyOf(entries);
+    this.selector = entries.stream().map(Entry::selector).reduce(ApiSelector.NONE, ApiSelector::or);
+  }
+
+  public static FilterChain empty() {
+    return new FilterChain(List.of());
+  }
+
+  /** Returns the threads that decode, filter and encode, which no other virtual cluster shares. */
+  public ThreadPoolExecutor executor() {
+    return executor;
+  }
+
+  int size() {
+    return entries.size();
+  }
+
+  Entry entry(int index) {
+    return entries.get(index);
+  }
+
+  public boolean interceptsRequest(short apiKey, short version) {
+    return selector.matchesRequest(apiKey, version);
+  }
+
+  public boolean interceptsResponse(short apiKey, short version) {
+    return selector.matchesResponse(apiKey, version);
+  }
+
+  /** Closes the filters on a separate thread, because they may block. Idempotent. */
+  public void close() {
+    if (!closed.getAndSet(true) && !entries.isEmpty()) {
+      Thread.ofVirtual().name("filter-close").start(() -> entries.forEach(FilterChain::close));
+    }
+  }
+
+  private static void close(Entry entry) {
+    close(entry.config(), entry.filter(), entry.kafkaClient());
+  }
+
+  /** Closes a filter and its Kafka client, logging any exception from the filter. */
+  public static void close(
+      FilterConfig config, Filter filter, DefaultFilterKafkaClient kafkaClient) {
+    try {
+      filter.close();
+    } catch (Exception e) {
+      LOG.atWarn()
+          .addKeyValue("filter", config.name())
+          .addKeyValue("type", config.factory().type())
+          .setCause(e)
+          .log("A filter failed to close");
+    } finally {
+      kafkaClient.close();
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.proxy.filter;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,52 @@
+package dev.sluice.proxy.listener;
+
+import dev.sluice.lifecycle.listener.ListenerKey;
+import dev.sluice.lifecycle.reload.BindAddress;
+import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.config.SniHostPattern;
+import dev.sluice.proxy.net.AcceptedConnection;
+import java.net.InetSocketAddress;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * A local address on which a generation accepts clients.
+ *
+ * @param localAddress the address to bind; generations that use the same address share its socket
+ * @param sniHosts the SNI host names served here, or empty for port-based routing
+ * @param gateway the mapping whose addresses are advertised to these clients
+ * @param nodeId the node of this port; empty for a bootstrap port and for SNI routing
+ */
+public record GatewayEndpoint(
+    InetSocketAddress localAddress,
+    Optional<SniHostPattern> sniHosts,
+    NodeAddressMapping gateway,
+    OptionalInt nodeId) {
+
+  /** Returns the key that identifies this endpoint's listener across generations. */
+  ListenerKey listenerKey() {
+    var address = localAddress.getAddress();
+    return listenerKey(address.isAnyLocalAddress() ? "" : address.getHostAddress());
+  }
+
+  /** Returns the key for the same port on the wildcard address. */
+  ListenerKey wildcardKey() {
+    return listenerKey("");
+  }
+
+  private ListenerKey listenerKey(String address) {
+    return new ListenerKey(
+        new BindAddress(address, localAddress.getPort(), sniHosts.isPresent()),
+        sniHosts.map(SniHostPattern::toString).orElse(""));
+  }
+
+  /** Returns the node that a client requested, or empty for bootstrap. */
+  public OptionalInt nodeIdFor(AcceptedConnection client) {
+    return sniHosts.isPresent() ? client.nodeId() : nodeId;
+  }
+
+  /** Returns a description such as {@code node 1 of gateway local}. */
+  String description() {
+    return (nodeId.isPresent() ? "node " + nodeId.getAsInt() : "bootstrap") + " of " + gateway;
+  }
+}

@@ -1,0 +1,133 @@
+package dev.sluice.proxy.listener;
+
+import dev.sluice.lifecycle.listener.ListenerKey;
+import dev.sluice.proxy.config.InitializationException;
+import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.net.HostResolver;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
+import io.netty.util.concurrent.PromiseCombiner;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** The endpoints of all gateways of one generation. Immutable once resolved. */
+public final class GatewayEndpoints {
+
+  private final List<NodeAddressMapping> gateways;
+  private final Map<ListenerKey, GatewayEndpoint> byKey = new LinkedHashMap<>();
+
+  private GatewayEndpoints(List<NodeAddressMapping> gateways) {
+    this.gateways = gateways;
+  }
+
+  /**
+   * Resolves the bind addresses of the gateways.
+   *
+   * @param gateways at least one gateway
+   * @return a future on the given executor that may fail with {@link InitializationException}
+   */
+  public static Future<GatewayEndpoints> resolve(
+      List<NodeAddressMapping> gateways, EventExecutor controlExecutor) {
+    var endpoints = new GatewayEndpoints(gateways);
+    var combiner = new PromiseCombiner(controlExecutor);
+    for (var gateway : gateways) {
+      combiner.add((Future<?>) endpoints.add(gateway, controlExecutor));
+    }
+    Promise<Void> allResolved = controlExecutor.newPromise();
+    combiner.finish(allResolved);
+    Promise<GatewayEndpoints> result = controlExecutor.newPromise();
+    allResolved.addListener(
+        future -> {
+          if (future.isSuccess()) {
+            result.setSuccess(endpoints);
+          } else {
+            result.setFailure(future.cause());
+          }
+        });
+    return result;
+  }
+
+  private Future<Void> add(NodeAddressMapping gateway, EventExecutor controlExecutor) {
+    Promise<Void> promise = controlExecutor.newPromise();
+    var bindAddress = gateway.bindAddress();
+    if (bindAddress.isEmpty()) {
+      add(gateway, (InetAddress) null);
+      return promise.setSuccess(null);
+    }
+    HostResolver.resolve(bindAddress.get(), controlExecutor)
+        .addListener(
+            (Future<List<InetAddress>> lookup) -> {
+              if (lookup.isSuccess()) {
+                add(gateway, lookup.getNow().getFirst());
+                promise.setSuccess(null);
+              } else {
+                promise.setFailure(unresolvable(gateway, bindAddress.get()));
+              }
+            });
+    return promise;
+  }
+
+  private void add(NodeAddressMapping gateway, @Nullable InetAddress address) {
+    gateway
+        .ports()
+        .forEach(
+            (port, nodeId) -> {
+              // A null address means the wildcard address.
+              var localAddress = new InetSocketAddress(address, port);
+              var endpoint = new GatewayEndpoint(localAddress, gateway.sniHosts(), gateway, nodeId);
+              byKey.put(endpoint.listenerKey(), endpoint);
+            });
+  }
+
+  private static InitializationException unresolvable(
+      NodeAddressMapping gateway, String bindAddress) {
+    return new InitializationException(
+        "bind-failed",
+        "expected an address of this machine as bindAddress of "
+            + gateway
+            + ", found "
+            + bindAddress
+            + ", which does not resolve; correct it, then try again");
+  }
+
+  public Collection<GatewayEndpoint> all() {
+    return byKey.values();
+  }
+
+  public SortedMap<ListenerKey, String> gatewayNames() {
+    var names = new TreeMap<ListenerKey, String>();
+    byKey.forEach((key, endpoint) -> names.put(key, endpoint.gateway().name()));
+    return names;
+  }
+
+  /**
+   * Maps another generation's endpoint to this generation. An endpoint that is no longer configured
+   * keeps its node and uses the gateway of the same name, or else the first gateway, so that its
+   * clients learn the new addresses.
+   */
+  public GatewayEndpoint replacementFor(GatewayEndpoint other) {
+    var exactMatch = byKey.get(other.listenerKey());
+    if (exactMatch != null) {
+      return exactMatch;
+    }
+    var wildcardMatch = byKey.get(other.wildcardKey());
+    if (wildcardMatch != null) {
+      return new GatewayEndpoint(
+          other.localAddress(), other.sniHosts(), wildcardMatch.gateway(), wildcardMatch.nodeId());
+    }
+    var gateway =
+        gateways.stream()
+            .filter(candidate -> candidate.hasSameName(other.gateway()))
+            .findFirst()
+            .orElse(gateways.getFirst());
+    return new GatewayEndpoint(other.localAddress(), other.sniHosts(), gateway, other.nodeId());
+  }
+}

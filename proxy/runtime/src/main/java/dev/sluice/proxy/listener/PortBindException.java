@@ -1,0 +1,72 @@
+package dev.sluice.proxy.listener;
+
+import dev.sluice.proxy.config.InitializationException;
+import dev.sluice.proxy.config.ListFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Indicates that at least one of a generation's ports could not be bound. */
+public final class PortBindException extends Exception {
+
+  private static final long serialVersionUID = 1L;
+
+  /**
+   * The failure of one port.
+   *
+   * @param description the port's role, such as {@code node 1 of gateway local}
+   */
+  record Failure(int port, String description, Throwable cause) {
+
+    static Failure of(GatewayEndpoint endpoint, Throwable cause) {
+      return new Failure(endpoint.localAddress().getPort(), endpoint.description(), cause);
+    }
+
+    /** Checks the message, which unlike the exception type is the same for all transports. */
+    boolean isAddressInUse() {
+      var message = cause.getMessage();
+      return message != null && message.contains("already in use");
+    }
+
+    private String format(Map<Integer, String> owners) {
+      var reason =
+          isAddressInUse()
+              ? Optional.ofNullable(owners.get(port))
+                  .map(owner -> "taken by " + owner)
+                  .orElse("already in use")
+              : "refused: " + cause.getMessage();
+      return "port " + port + " (" + description + ") " + reason;
+    }
+  }
+
+  private final transient List<Failure> failures;
+
+  PortBindException(List<Failure> failures) {
+    super("could not listen on " + failures);
+    this.failures = List.copyOf(failures);
+  }
+
+  public List<Integer> portsInUse() {
+    return failures.stream().filter(Failure::isAddressInUse).map(Failure::port).toList();
+  }
+
+  /**
+   * Creates the error shown to the operator.
+   *
+   * @param owners descriptions of the known port owners, by port
+   */
+  public InitializationException toInitializationException(Map<Integer, String> owners) {
+    var ports = ListFormat.format(failures, failure -> failure.format(owners));
+    return failures.stream().allMatch(Failure::isAddressInUse)
+        ? new InitializationException(
+            "port-busy",
+            "expected free ports to listen on, found "
+                + ports
+                + "; free them or choose others, then try again")
+        : new InitializationException(
+            "bind-failed",
+            "expected ports that this process may listen on, at an address of this machine, found "
+                + ports
+                + "; correct bindAddress or the ports, then try again");
+  }
+}

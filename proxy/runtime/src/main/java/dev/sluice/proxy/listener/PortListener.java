@@ -1,0 +1,305 @@
+package dev.sluice.proxy.listener;
+
+import dev.sluice.proxy.net.AcceptedConnection;
+import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelOption;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
+import java.net.InetSocketAddress;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Listens on a port and passes new connections to the current acceptor. While no acceptor is set,
+ * connections are queued, mostly in the kernel backlog. The acceptor is replaced atomically.
+ *
+ * <p>Use only on the control thread unless noted otherwise.
+ */
+final class PortListener {
+
+  /** Takes ownership of new connections. */
+  interface Acceptor {
+
+    /**
+     * Accepts a connection on its event loop.
+     *
+     * @return false if this acceptor has been replaced
+     */
+    boolean tryAccept(AcceptedConnection client);
+  }
+
+  private static final Logger LOG = LoggerFactory.getLogger(PortListener.class);
+
+  /** The backlog is considered empty if no connection arrives for this long. */
+  private static final long BACKLOG_CHECK_INTERVAL_MS = 10;
+
+  /** Bounds the wait for an empty backlog when clients connect continuously. */
+  private static final int MAX_BACKLOG_CHECKS = 50;
+
+  /** Further connections are rejected. */
+  private static final int MAX_PENDING_CONNECTIONS = 10_000;
+
+  private final EventExecutor controlExecutor;
+
+  /** Exceeds the dispatched count while connections are on the way to their event loops. */
+  private final AtomicLong acceptedCount = new AtomicLong();
+
+  private final AtomicLong dispatchedCount = new AtomicLong();
+
+  /**
+   * Connections accepted while no acceptor was set: at most one accept batch, or {@value
+   * #MAX_PENDING_CONNECTIONS} on an SNI port.
+   */
+  private final Set<AcceptedConnection> pendingConnections = ConcurrentHashMap.newKeySet();
+
+  private final Promise<Void> bindPromise;
+  private volatile @Nullable Acceptor acceptor;
+  private @Nullable ListenerSocket listenerSocket;
+  private volatile GatewayEndpoint endpoint;
+  private volatile boolean retired;
+
+  /** The number of binds in progress that need SO_REUSEPORT on this socket. */
+  private int overlappingBinds;
+
+  private boolean rejectingPending;
+
+  PortListener(GatewayEndpoint endpoint, EventExecutor controlExecutor) {
+    this.endpoint = endpoint;
+    this.controlExecutor = controlExecutor;
+    this.bindPromise = controlExecutor.newPromise();
+  }
+
+  /** Returns the endpoint of the most recently admitted generation. Thread-safe. */
+  GatewayEndpoint endpoint() {
+    return endpoint;
+  }
+
+  Future<Void> bindFuture() {
+    return bindPromise;
+  }
+
+  /** Completes the bind with a socket that is not accepting yet. */
+  void onBound(ListenerSocket socket) {
+    listenerSocket = socket;
+    bindPromise.setSuccess(null);
+  }
+
+  void onBindFailed(Throwable cause) {
+    bindPromise.setFailure(cause);
+  }
+
+  /** Sets whether the listener stays open only for clients with stale metadata. */
+  void setRetired(boolean value) {
+    retired = value;
+  }
+
+  /** Thread-safe. */
+  boolean isRetired() {
+    return retired;
+  }
+
+  /**
+   * Returns whether the addresses differ but conflict, because one is a wildcard on the same port.
+   */
+  boolean overlaps(InetSocketAddress other) {
+    var address = endpoint.localAddress();
+    return endpoint.sniHosts().isEmpty()
+        && address.getPort() == other.getPort()
+        && !address.equals(other)
+        && (address.getAddress().isAnyLocalAddress() || other.getAddress().isAnyLocalAddress());
+  }
+
+  /** Returns whether the other, more specific address takes over traffic from this listener. */
+  boolean isShadowedBy(InetSocketAddress other) {
+    return overlaps(other) && endpoint.localAddress().getAddress().isAnyLocalAddress();
+  }
+
+  /** Enables SO_REUSEPORT while the virtual cluster binds an overlapping address. */
+  void retainReusePort(ChannelOption<Boolean> reusePort) {
+    overlappingBinds++;
+    setReusePort(reusePort, true);
+  }
+
+  /** Disables SO_REUSEPORT after the last overlapping bind completes. */
+  void releaseReusePort(ChannelOption<Boolean> reusePort) {
+    overlappingBinds--;
+    setReusePort(reusePort, overlappingBinds > 0);
+  }
+
+  private void setReusePort(ChannelOption<Boolean> reusePort, boolean enabled) {
+    var socket = listenerSocket;
+    if (socket == null) {
+      return;
+    }
+    try {
+      socket.setOption(reusePort, enabled);
+    } catch (ChannelException | UnsupportedOperationException e) {
+      // SO_REUSEPORT is unsupported; the other socket's bind will report the error.
+      LOG.atDebug().setCause(e).log("A port cannot be shared");
+    }
+  }
+
+  /** Counts a new connection. Called on the accepting event loop. */
+  void onAccepted() {
+    acceptedCount.incrementAndGet();
+  }
+
+  /** Passes a connection to the acceptor, or queues it. Called on the connection's event loop. */
+  void dispatch(AcceptedConnection client) {
+    try {
+      if (!tryDispatch(client)) {
+        enqueue(client);
+      }
+    } finally {
+      dispatchedCount.incrementAndGet();
+    }
+  }
+
+  private boolean tryDispatch(AcceptedConnection client) {
+    try {
+      for (var current = acceptor; current != null; current = acceptor) {
+        if (current.tryAccept(client)) {
+          client.replayBufferedInput().run();
+          return true;
+        }
+      }
+      return false;
+    } catch (RuntimeException | Error e) {
+      client.channel().close(); // It may have no handler that would ever close it.
+      throw e;
+    }
+  }
+
+  private void enqueue(AcceptedConnection client) {
+    if (pendingConnections.size() >= MAX_PENDING_CONNECTIONS) {
+      DiscardAndCloseHandler.reject(client);
+      client.replayBufferedInput().run();
+      return;
+    }
+    client.channel().config().setAutoRead(false);
+    PendingConnectionHandler.install(client.channel());
+    pendingConnections.add(client);
+    client.channel().closeFuture().addListener(_ -> pendingConnections.remove(client));
+    maybeDispatchPending(client); // An acceptor may have been set meanwhile.
+  }
+
+  private void maybeDispatchPending(AcceptedConnection client) {
+    if (acceptor == null || !pendingConnections.remove(client)) {
+      return;
+    }
+    if (tryDispatch(client)) {
+      // Enable reads first, because handling the replayed input may pause them again.
+      client.channel().config().setAutoRead(true);
+      PendingConnectionHandler.removeAndReplay(client.channel());
+    } else {
+      enqueue(client);
+    }
+  }
+
+  /** Passes all queued and new connections to the given acceptor. */
+  void startAccepting(GatewayEndpoint newEndpoint, Acceptor newAcceptor) {
+    endpoint = newEndpoint;
+    rejectingPending = false;
+    setAcceptor(newAcceptor);
+  }
+
+  private void setAcceptor(Acceptor newAcceptor) {
+    acceptor = newAcceptor;
+    setAccepting(true);
+    dispatchAllPending();
+  }
+
+  private void dispatchAllPending() {
+    pendingConnections.forEach(
+        client -> client.channel().eventLoop().execute(() -> maybeDispatchPending(client)));
+  }
+
+  /** Removes the acceptor, so that new connections are queued. */
+  void pauseAccepting() {
+    rejectingPending = false;
+    acceptor = null;
+    setAccepting(false);
+  }
+
+  /** Closes the currently queued connections. Later connections are queued again. */
+  void rejectPending() {
+    if (acceptor == null) {
+      rejectingPending = true;
+      setAcceptor(DiscardAndCloseHandler::reject);
+      whenBacklogIsEmpty(
+          () -> {
+            if (rejectingPending) {
+              pauseAccepting();
+            }
+          });
+    }
+  }
+
+  private void setAccepting(boolean accept) {
+    if (listenerSocket != null) {
+      listenerSocket.setAccepting(accept);
+    }
+  }
+
+  /**
+   * Stops listening. If an acceptor is set, it receives the backlog first; otherwise queued
+   * connections are rejected.
+   */
+  Future<?> close() {
+    var socket = listenerSocket;
+    if (socket == null) {
+      return controlExecutor.newSucceededFuture(null);
+    }
+    Promise<Void> closed = controlExecutor.newPromise();
+    if (acceptor == null) {
+      acceptor = DiscardAndCloseHandler::reject;
+      socket.close().addListener(_ -> closed.setSuccess(null));
+      dispatchAllPending();
+    } else {
+      whenBacklogIsEmpty(() -> socket.close().addListener(_ -> closed.setSuccess(null)));
+    }
+    return closed;
+  }
+
+  private void whenBacklogIsEmpty(Runnable callback) {
+    var socket = listenerSocket;
+    if (socket == null) {
+      callback.run();
+    } else {
+      scheduleBacklogCheck(socket, -1, MAX_BACKLOG_CHECKS, callback);
+    }
+  }
+
+  /**
+   * Schedules a check on the accepting event loop. This ensures that even a busy loop polls the
+   * socket between two checks, unless accepting is paused.
+   */
+  private void scheduleBacklogCheck(
+      ListenerSocket socket, long previousCount, int remainingChecks, Runnable callback) {
+    var _ =
+        socket
+            .eventLoop()
+            .schedule(
+                () -> {
+                  long count = acceptedCount.get();
+                  boolean paused = socket.isPaused();
+                  boolean mayBeMore =
+                      count != previousCount || dispatchedCount.get() < count || paused;
+                  if (remainingChecks > 1 && mayBeMore) {
+                    // Force another check, because the pause may end just before the next one.
+                    scheduleBacklogCheck(
+                        socket, paused ? -1 : count, remainingChecks - 1, callback);
+                  } else {
+                    controlExecutor.execute(callback);
+                  }
+                },
+                BACKLOG_CHECK_INTERVAL_MS,
+                TimeUnit.MILLISECONDS);
+  }
+}

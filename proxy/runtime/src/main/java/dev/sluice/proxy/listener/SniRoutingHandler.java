@@ -1,0 +1,188 @@
+package dev.sluice.proxy.listener;
+
+import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.config.ListFormat;
+import dev.sluice.proxy.metrics.LogRateLimiter;
+import dev.sluice.proxy.metrics.SniRejectReason;
+import dev.sluice.proxy.net.AcceptedConnection;
+import dev.sluice.proxy.net.ProxyProtocolDetector;
+import dev.sluice.proxy.net.TlsChannels;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.ssl.AbstractSniHandler;
+import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.OptionalInt;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Routes a connection on a shared port to a listener by its SNI host name (RFC 6066). Reads pause
+ * until the connection is accepted, and the bytes read so far are then passed on unchanged.
+ */
+final class SniRoutingHandler extends AbstractSniHandler<Void> {
+
+  private static final Logger LOG = LoggerFactory.getLogger(SniRoutingHandler.class);
+
+  /** A TLS record with the fatal alert {@code unrecognized_name} (RFC 5246, section 7.2). */
+  private static final byte[] UNRECOGNIZED_NAME = {21, 3, 3, 0, 2, 2, 112};
+
+  private static final int MAX_LOGGED_HOST_LENGTH = 255;
+
+  private final SocketChannel client;
+  private final SniPort port;
+  private final Promise<Void> handoffPromise;
+  private InetSocketAddress remoteAddress;
+
+  /** Whether the connection has been routed or rejected. */
+  private boolean decided;
+
+  private SniRoutingHandler(SocketChannel client, SniPort port) {
+    super(0);
+    this.client = client;
+    this.port = port;
+    this.handoffPromise = client.eventLoop().newPromise();
+    this.remoteAddress = AcceptedConnection.remoteAddressOf(client);
+  }
+
+  /** Starts routing a channel from which nothing has been read. */
+  static void install(SocketChannel client, ProxyProtocol mode, SniPort port, Duration timeout) {
+    var handler = new SniRoutingHandler(client, port);
+    ProxyProtocolDetector.maybeInstall(
+        client,
+        mode,
+        address -> handler.remoteAddress = address,
+        message -> handler.reject(SniRejectReason.BAD_PROXY_HEADER, message));
+    client.pipeline().addLast(handler).addLast(handler.new FailureHandler());
+    var timer =
+        client
+            .eventLoop()
+            .schedule(() -> handler.onTimeout(timeout), timeout.toMillis(), TimeUnit.MILLISECONDS);
+    handler.handoffPromise.addListener(_ -> timer.cancel(false));
+    client.closeFuture().addListener(_ -> timer.cancel(false));
+  }
+
+  private void onTimeout(Duration timeout) {
+    if (!decided) {
+      decided = true;
+      recordRejection(
+          SniRejectReason.TOO_SLOW,
+          "it did not say within tlsHandshakeTimeout of %d ms for which host it came"
+              .formatted(timeout.toMillis()));
+      client.close();
+    }
+  }
+
+  @Override
+  protected Future<Void> lookup(ChannelHandlerContext ctx, @Nullable ByteBuf clientHello)
+      throws Exception {
+    if (clientHello != null) {
+      return super.lookup(ctx, clientHello);
+    }
+    client.pipeline().remove(FailureHandler.class);
+    reject(SniRejectReason.BAD_HANDSHAKE, TlsChannels.describe(new NotSslRecordException()));
+    handoffPromise.trySuccess(null);
+    return handoffPromise;
+  }
+
+  @Override
+  protected Future<Void> lookup(ChannelHandlerContext ctx, @Nullable String hostName) {
+    decided = true;
+    var route = hostName == null ? null : port.findRoute(hostName).orElse(null);
+    client.pipeline().remove(FailureHandler.class);
+    if (route != null) {
+      dispatch(route.listener(), route.nodeId());
+    } else if (hostName != null && port.isKnownHost(hostName)) {
+      // The cluster is stopped or failed. Close without an alert so that the client retries.
+      port.recordClusterUnavailable();
+      dispatch(null, OptionalInt.empty());
+    } else {
+      rejectUnknownHost(hostName);
+    }
+    return handoffPromise;
+  }
+
+  private void dispatch(@Nullable PortListener listener, OptionalInt nodeId) {
+    var accepted =
+        new AcceptedConnection(
+            client, remoteAddress, nodeId, () -> handoffPromise.trySuccess(null));
+    if (listener == null) {
+      DiscardAndCloseHandler.reject(accepted);
+      accepted.replayBufferedInput().run();
+    } else {
+      listener.onAccepted();
+      listener.dispatch(accepted);
+    }
+  }
+
+  @Override
+  protected void onLookupComplete(
+      ChannelHandlerContext ctx, @Nullable String hostName, Future<Void> future) {
+    ctx.pipeline().remove(this);
+  }
+
+  private void rejectUnknownHost(@Nullable String hostName) {
+    port.recordRejection(hostName == null ? SniRejectReason.NO_HOST : SniRejectReason.UNKNOWN_HOST)
+        .ifPresent(
+            suppressed ->
+                LogRateLimiter.withSuppressed(suppressed, LOG.atWarn())
+                    .addKeyValue("client", remoteAddress)
+                    .addKeyValue("port", port.localAddress().getPort())
+                    .log(
+                        "Refused a client that asked for {}; known there are {}",
+                        hostName == null ? "no host name" : "host '" + sanitize(hostName) + "'",
+                        ListFormat.format(port.hostPatterns())));
+    client.writeAndFlush(Unpooled.wrappedBuffer(UNRECOGNIZED_NAME));
+    DiscardAndCloseHandler.reject(client);
+    handoffPromise.trySuccess(null);
+  }
+
+  /** Sanitizes an untrusted host name to prevent log injection. */
+  private static String sanitize(String hostName) {
+    var sanitized = hostName.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9._-]", "?");
+    return sanitized.substring(0, Math.min(sanitized.length(), MAX_LOGGED_HOST_LENGTH));
+  }
+
+  private void reject(SniRejectReason reason, String message) {
+    if (!decided) {
+      decided = true;
+      recordRejection(reason, message);
+      DiscardAndCloseHandler.reject(client);
+    }
+  }
+
+  private void recordRejection(SniRejectReason reason, String message) {
+    port.recordRejection(reason)
+        .ifPresent(
+            suppressed ->
+                LogRateLimiter.withSuppressed(suppressed, LOG.atWarn())
+                    .addKeyValue("client", remoteAddress)
+                    .addKeyValue("port", port.localAddress().getPort())
+                    .log("Closed a connection: {}", message));
+  }
+
+  /** Handles errors and EOF before the ClientHello is complete. */
+  private final class FailureHandler extends ChannelInboundHandlerAdapter {
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+      if (TlsChannels.isEndOfInput(event)) {
+        ctx.close();
+      }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
+      reject(SniRejectReason.BAD_HANDSHAKE, TlsChannels.describe(TlsChannels.unwrap(failure)));
+      ctx.close();
+    }
+  }
+}

@@ -1,0 +1,42 @@
+package dev.sluice.proxy.metrics;
+
+import java.util.Locale;
+
+/** The reason a client connection closed, used as a label of {@code sluice_disconnects_total}. */
+public enum DisconnectCause {
+  /** The client closed the connection. */
+  CLIENT_CLOSED,
+  /** The broker closed the connection. */
+  UPSTREAM_CLOSED,
+  /** No address of the Kafka broker could be reached. */
+  UPSTREAM_UNREACHABLE,
+  /** The client authenticated with another broker before its own broker's address was known. */
+  REROUTED,
+  /** The client sent a malformed or unsupported request. */
+  BAD_REQUEST,
+  /** The broker sent a malformed or unexpected response. */
+  BAD_RESPONSE,
+  /** The TLS handshake with the client failed. */
+  TLS_FAILED,
+  /** A filter failed or closed the connection. */
+  FILTERED,
+  /** An idle timeout expired. */
+  IDLE,
+  /** A partial request or response timed out. */
+  STALLED,
+  /** The virtual cluster was at its connection limit. */
+  TOO_MANY_CONNECTIONS,
+  /** The proxy ran out of memory. */
+  NO_MEMORY,
+  /** A drain closed the connection after all in-flight requests completed. */
+  DRAINED,
+  /** A drain force-closed the connection at its deadline. */
+  FORCED,
+  /** A socket error or an unexpected exception occurred. */
+  FAILED;
+
+  /** Returns the name used in metrics and logs. */
+  public String label() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

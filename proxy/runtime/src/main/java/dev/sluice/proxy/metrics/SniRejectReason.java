@@ -1,0 +1,24 @@
+package dev.sluice.proxy.metrics;
+
+import java.util.Locale;
+
+/** The reason a connection on an SNI port was not routed to a virtual cluster. */
+public enum SniRejectReason {
+  /** The requested host name is not configured. */
+  UNKNOWN_HOST,
+  /** The client sent no SNI host name. */
+  NO_HOST,
+  /** The virtual cluster is stopped or has failed. */
+  NOBODY_THERE,
+  /** The client did not send a valid TLS handshake. */
+  BAD_HANDSHAKE,
+  /** The PROXY protocol header was missing or malformed. */
+  BAD_PROXY_HEADER,
+  /** The ClientHello did not arrive in time. */
+  TOO_SLOW;
+
+  /** Returns the name used in metrics and logs. */
+  public String label() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,155 @@
+package dev.sluice.proxy.net;
+
+import io.netty.buffer.Unpooled;
+import io.netty.channel.socket.SocketChannel;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Closes a socket without losing data: flushes pending writes, shuts down the output, and closes
+ * after the peer's EOF or {@value #LINGER_SECONDS} seconds. Closing with unread bytes would send a
+ * reset, which discards data that the peer has not read.
+ *
+ * <p>Not thread-safe; use only on the channel's event loop.
+ */
+public final class GracefulChannelCloser {
+
+  /** How long to wait for the peer's EOF after shutting down the output. */
+  public static final long LINGER_SECONDS = 5;
+
+  private final SocketChannel channel;
+  private final long stallTimeoutMs;
+  private final Runnable onOutputComplete;
+
+  private boolean shutdownRequested;
+  private boolean flushed;
+  private boolean closing;
+  private boolean inputClosed;
+
+  /**
+   * Creates a closer for a channel.
+   *
+   * @param stallTimeout how long writes may make no progress before the channel is force-closed
+   * @param onOutputComplete called once all pending writes have completed or failed
+   */
+  public GracefulChannelCloser(
+      SocketChannel channel, Duration stallTimeout, Runnable onOutputComplete) {
+    this.channel = channel;
+    this.stallTimeoutMs = stallTimeout.toMillis();
+    this.onOutputComplete = onOutputComplete;
+  }
+
+  /** Sends EOF after the pending writes, and keeps reading. */
+  public void shutdownOutput() {
+    if (shutdownRequested) {
+      return;
+    }
+    shutdownRequested = true;
+    channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(_ -> onFlushed());
+    if (!flushed) {
+      scheduleStallCheck(stallTimeoutMs);
+    }
+  }
+
+  /** Sends EOF after the pending writes, and closes the channel on the peer's EOF. */
+  public void close() {
+    if (closing) {
+      return;
+    }
+    closing = true;
+    channel.config().setAutoRead(true);
+    shutdownOutput();
+    if (inputClosed && TlsChannels.isHandshaking(channel)) {
+      TlsChannels.forceClose(channel); // The handshake can never complete, so the flush would hang.
+    }
+    maybeClose();
+  }
+
+  /** Like {@link #close}, with a stall timeout of {@value #LINGER_SECONDS} seconds. */
+  public void closeWithShortTimeout() {
+    close();
+    if (!flushed) {
+      scheduleStallCheck(TimeUnit.SECONDS.toMillis(LINGER_SECONDS));
+    }
+  }
+
+  public void onInputClosed() {
+    inputClosed = true;
+    if (closing && flushed) {
+      channel.close();
+    } else if (closing && TlsChannels.isHandshaking(channel)) {
+      TlsChannels.forceClose(channel);
+    }
+  }
+
+  /** Returns whether nothing more will be written. */
+  public boolean isOutputComplete() {
+    return flushed || !channel.isOpen();
+  }
+
+  private void onFlushed() {
+    flushed = true;
+    try {
+      if (channel.isOpen() && !(inputClosed && closing)) {
+        sendEof();
+      }
+    } finally { // Sending close_notify can run out of memory.
+      maybeClose();
+      onOutputComplete.run();
+    }
+  }
+
+  /** Sends close_notify if TLS is in use, followed by a TCP FIN. */
+  private void sendEof() {
+    var sslHandler = TlsChannels.sslHandler(channel);
+    if (sslHandler == null) {
+      channel.shutdownOutput();
+    } else {
+      sslHandler
+          .closeOutbound()
+          .addListener(
+              _ -> {
+                if (channel.isOpen()) {
+                  channel.shutdownOutput();
+                }
+              });
+    }
+  }
+
+  private void maybeClose() {
+    if (!closing || !flushed || !channel.isOpen()) {
+      return;
+    }
+    if (inputClosed) {
+      channel.close();
+    } else {
+      scheduleWhileOpen(TimeUnit.SECONDS.toMillis(LINGER_SECONDS), channel::close);
+    }
+  }
+
+  private void scheduleStallCheck(long delayMs) {
+    long pending = pendingBytes();
+    scheduleWhileOpen(
+        delayMs,
+        () -> {
+          if (flushed) {
+            return;
+          }
+          if (pendingBytes() < pending) {
+            scheduleStallCheck(delayMs);
+          } else {
+            TlsChannels.forceClose(channel);
+          }
+        });
+  }
+
+  private long pendingBytes() {
+    var outboundBuffer = channel.unsafe().outboundBuffer();
+    return outboundBuffer == null ? 0 : outboundBuffer.totalPendingWriteBytes();
+  }
+
+  private void scheduleWhileOpen(long delayMs, Runnable task) {
+    var timer = channel.eventLoop().schedule(task, delayMs, TimeUnit.MILLISECONDS);
+    channel.closeFuture().addListener(_ -> timer.cancel(false));
+  }
+}

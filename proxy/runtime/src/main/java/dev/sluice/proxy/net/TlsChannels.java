@@ -1,0 +1,86 @@
+package dev.sluice.proxy.net;
+
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.codec.DecoderException;
+import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.SslCloseCompletionEvent;
+import io.netty.handler.ssl.SslClosedEngineException;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
+import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/** Operations on channels that may or may not use TLS. */
+public final class TlsChannels {
+
+  private TlsChannels() {}
+
+  /** Returns whether the event is a TCP half-close or a TLS close_notify. */
+  public static boolean isEndOfInput(Object event) {
+    return event instanceof ChannelInputShutdownEvent
+        || (event instanceof SslCloseCompletionEvent closeEvent && closeEvent.isSuccess());
+  }
+
+  /** Returns the channel's SSL handler, or null for plaintext. */
+  public static @Nullable SslHandler sslHandler(SocketChannel channel) {
+    return channel.pipeline().get(SslHandler.class);
+  }
+
+  static boolean isHandshaking(SocketChannel channel) {
+    var tls = sslHandler(channel);
+    return tls != null && !tls.handshakeFuture().isDone();
+  }
+
+  /** Closes the channel immediately, without flushing or sending close_notify. */
+  public static void forceClose(SocketChannel channel) {
+    var tls = channel.pipeline().context(SslHandler.class);
+    if (tls == null) {
+      channel.close();
+    } else {
+      tls.close();
+    }
+  }
+
+  /** Unwraps an I/O exception that a decoder has wrapped. */
+  public static Throwable unwrap(Throwable failure) {
+    return failure instanceof DecoderException && failure.getCause() instanceof IOException inner
+        ? inner
+        : failure;
+  }
+
+  /** Returns whether a handshake failed only because the peer disconnected. */
+  public static boolean isDisconnect(Throwable failure) {
+    return failure instanceof ClosedChannelException
+        || !(failure instanceof SSLException || failure.getCause() instanceof SSLException);
+  }
+
+  /**
+   * Returns whether TLS failed because of certificates or settings, not a timeout or disconnect.
+   */
+  public static boolean isNegotiationFailure(Throwable failure) {
+    // Netty wraps a failed socket write during the handshake in an SSLException.
+    boolean writeFailed =
+        failure.getCause() instanceof IOException cause && !(cause instanceof SSLException);
+    return failure instanceof SSLException
+        && !(failure instanceof SslHandshakeTimeoutException)
+        && !(failure instanceof SslClosedEngineException)
+        && !writeFailed;
+  }
+
+  /**
+   * Describes a handshake failure. Omits the received bytes, which may contain a plaintext
+   * password.
+   */
+  public static String describe(Throwable failure) {
+    return switch (failure) {
+      case NotSslRecordException _ ->
+          "expected a TLS handshake, found other bytes; does one side speak plain text?";
+      case ClosedChannelException _ ->
+          "the connection was closed in the TLS handshake; does the other side speak plain text?";
+      default -> "the TLS handshake failed: " + failure.getMessage();
+    };
+  }
+}

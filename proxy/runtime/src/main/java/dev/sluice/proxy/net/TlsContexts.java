@@ -1,0 +1,64 @@
+package dev.sluice.proxy.net;
+
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.tls.ServerTlsContext;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
+import java.time.Instant;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The TLS contexts of one generation. A connection keeps the context of its handshake across
+ * reloads.
+ *
+ * @param gatewayContexts the contexts by gateway name; plaintext gateways are absent
+ * @param upstreamContext the context for broker connections, or null for plaintext
+ */
+public record TlsContexts(
+    Map<String, ServerTlsContext> gatewayContexts, @Nullable SslContext upstreamContext) {
+
+  public static final TlsContexts PLAINTEXT = new TlsContexts(Map.of(), null);
+
+  public TlsContexts {
+    gatewayContexts = Map.copyOf(gatewayContexts);
+  }
+
+  /** Returns the certificate expiry times by gateway name. */
+  public Map<String, Instant> certificateExpiries() {
+    var expiries = new TreeMap<String, Instant>();
+    gatewayContexts.forEach((gateway, tls) -> expiries.put(gateway, tls.certificate().notAfter()));
+    return expiries;
+  }
+
+  /** Adds an SSL handler to a client channel if its gateway uses TLS. */
+  public void addSslHandler(
+      SocketChannel client, NodeAddressMapping gateway, NetworkContext network) {
+    var serverContext = gatewayContexts.get(gateway.name());
+    if (serverContext != null) {
+      var handler = serverContext.context().newHandler(client.alloc(), network.tlsExecutor());
+      client.pipeline().addLast(withHandshakeTimeout(handler, network));
+    }
+  }
+
+  /**
+   * Adds an SSL handler to a broker channel if TLS is configured. The endpoint is used for host
+   * name verification.
+   */
+  public void addSslHandler(SocketChannel broker, Endpoint endpoint, NetworkContext network) {
+    if (upstreamContext != null) {
+      var handler =
+          upstreamContext.newHandler(
+              broker.alloc(), endpoint.host(), endpoint.port(), network.tlsExecutor());
+      broker.pipeline().addLast(withHandshakeTimeout(handler, network));
+    }
+  }
+
+  private static SslHandler withHandshakeTimeout(SslHandler handler, NetworkContext network) {
+    handler.setHandshakeTimeoutMillis(network.config().tlsHandshakeTimeout().toMillis());
+    return handler;
+  }
+}

@@ -1,0 +1,46 @@
+package dev.sluice.proxy.net;
+
+import io.netty.channel.ChannelOption;
+import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.ServerSocketChannel;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.socket.nio.NioChannelOption;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import java.net.StandardSocketOptions;
+
+/**
+ * A Netty transport.
+ *
+ * @param name the name used in logs
+ * @param reusePortOption the transport's SO_REUSEPORT option
+ */
+public record Transport(
+    String name,
+    IoHandlerFactory ioHandlerFactory,
+    Class<? extends ServerSocketChannel> serverChannelClass,
+    Class<? extends SocketChannel> channelClass,
+    ChannelOption<Boolean> reusePortOption) {
+
+  /** Returns native epoll if it is available, and NIO otherwise. */
+  public static Transport detect() {
+    return Epoll.isAvailable()
+        ? new Transport(
+            "epoll",
+            new EpollRegistrationWorkaround(),
+            EpollServerSocketChannel.class,
+            EpollSocketChannel.class,
+            EpollChannelOption.SO_REUSEPORT)
+        : new Transport(
+            "nio",
+            NioIoHandler.newFactory(),
+            NioServerSocketChannel.class,
+            NioSocketChannel.class,
+            NioChannelOption.of(StandardSocketOptions.SO_REUSEPORT));
+  }
+}

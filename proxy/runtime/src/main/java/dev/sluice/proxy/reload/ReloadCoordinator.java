@@ -1,0 +1,165 @@
+package dev.sluice.proxy.reload;
+
+import dev.sluice.lifecycle.LifecycleEvent;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.reload.ConfigFingerprint;
+import dev.sluice.lifecycle.reload.ReloadEvent;
+import dev.sluice.lifecycle.reload.ReloadEventMapper;
+import dev.sluice.lifecycle.reload.ReloadPlan;
+import dev.sluice.lifecycle.reload.ReloadPlanner;
+import dev.sluice.lifecycle.reload.ReloadQueue;
+import dev.sluice.lifecycle.reload.RunningCluster;
+import dev.sluice.proxy.cluster.LifecycleListener;
+import dev.sluice.proxy.cluster.VirtualCluster;
+import dev.sluice.proxy.cluster.VirtualClusterManager;
+import dev.sluice.proxy.config.ConfigFingerprinter;
+import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.reload.ReloadReport.Outcome;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Queues reloads, runs them one at a time, and passes lifecycle events to the active one. Use only
+ * on the control thread unless noted otherwise.
+ */
+public final class ReloadCoordinator implements LifecycleListener {
+
+  private record QueuedReload(ReloadRequest request, CompletableFuture<ReloadReport> future) {}
+
+  private final VirtualClusterManager clusterManager;
+  private final NetworkContext network;
+  private final Map<Long, QueuedReload> queuedReloads = new HashMap<>();
+  private ReloadQueue queue = ReloadQueue.EMPTY;
+  private long lastReloadId;
+
+  private volatile @Nullable ReloadOperation activeReload;
+
+  public ReloadCoordinator(VirtualClusterManager clusterManager, NetworkContext network) {
+    this.clusterManager = clusterManager;
+    this.network = network;
+  }
+
+  /** Queues a reload. The stage completes on the control thread. */
+  public CompletionStage<ReloadReport> reload(ReloadRequest request) {
+    var queued = new QueuedReload(request, new CompletableFuture<>());
+    queuedReloads.put(++lastReloadId, queued);
+    apply(queue.submit(lastReloadId));
+    return queued.future();
+  }
+
+  /** Compares the request with the running virtual clusters. */
+  public ReloadPlan plan(ReloadRequest request) {
+    SortedMap<String, ConfigFingerprint> fingerprints = new TreeMap<>();
+    request
+        .virtualClusters()
+        .forEach(
+            config -> fingerprints.put(config.name(), ConfigFingerprinter.fingerprint(config)));
+    var runningClusters =
+        clusterManager.clusters().values().stream()
+            .map(
+                cluster ->
+                    new RunningCluster(
+                        cluster.lifecycle().name(),
+                        cluster.state(),
+                        ConfigFingerprinter.fingerprint(cluster.config())))
+            .toList();
+    return ReloadPlanner.plan(runningClusters, fingerprints);
+  }
+
+  /** Returns whether the active reload affects the virtual cluster. Thread-safe. */
+  public boolean isReloading(String name) {
+    var operation = activeReload;
+    return operation != null && operation.affects(name);
+  }
+
+  /**
+   * Returns whether the reload is removing a cluster that it added; the failure policy then does
+   * not apply.
+   */
+  public boolean isRollingBack(String name) {
+    var operation = activeReload;
+    return operation != null && operation.isRollingBack(name);
+  }
+
+  /** Triggers an automatic retry, or lets the active reload decide when to run it. */
+  public void onRetryDue(VirtualCluster cluster, Instant dueAt) {
+    var operation = activeReload;
+    if (operation == null) {
+      cluster.handle(new LifecycleEvent.RetryDue(dueAt));
+    } else {
+      operation.handle(new ReloadEvent.RetryDue(cluster.lifecycle().name(), dueAt));
+    }
+  }
+
+  private void apply(ReloadQueue.Update transition) {
+    queue = transition.queue();
+    transition
+        .superseded()
+        .ifPresent(reloadId -> completeWithoutRunning(reloadId, Outcome.SUPERSEDED));
+    transition.toStart().ifPresent(this::start);
+  }
+
+  private void start(long reloadId) {
+    if (clusterManager.shutdownResult().isPresent()) {
+      completeWithoutRunning(reloadId, Outcome.CUT_SHORT);
+      apply(queue.complete());
+      return;
+    }
+    var queued = Objects.requireNonNull(queuedReloads.remove(reloadId));
+    var plan = plan(queued.request());
+    var operation =
+        new ReloadOperation(
+            clusterManager,
+            network,
+            queued.request(),
+            plan,
+            report -> onReloadComplete(queued, report));
+    activeReload = operation;
+    operation.start();
+  }
+
+  private void onReloadComplete(QueuedReload queued, ReloadReport report) {
+    activeReload = null;
+    queued.future().complete(report);
+    if (clusterManager.shutdownResult().isPresent()) {
+      apply(queue.complete());
+    } else {
+      // Deferred so that the actions of the current transition run first.
+      network.controlExecutor().execute(() -> apply(queue.complete()));
+    }
+  }
+
+  private void completeWithoutRunning(long reloadId, Outcome verdict) {
+    Objects.requireNonNull(queuedReloads.remove(reloadId))
+        .future()
+        .complete(ReloadReport.notRun(verdict));
+  }
+
+  public void onShutdown() {
+    var operation = activeReload;
+    if (operation != null) {
+      operation.handle(new ReloadEvent.ShutdownRequested());
+    }
+  }
+
+  /**
+   * Selects the recipient immediately, because the reload may issue other commands before delivery.
+   */
+  @Override
+  public void onTransition(
+      LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result) {
+    var operation = activeReload;
+    if (operation != null && operation.expectsEventFrom(after.name())) {
+      ReloadEventMapper.fromTransition(after.name(), before.state(), result)
+          .ifPresent(event -> network.controlExecutor().execute(() -> operation.handle(event)));
+    }
+  }
+}

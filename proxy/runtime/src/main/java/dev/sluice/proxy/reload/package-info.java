@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.proxy.reload;
+
+import org.jspecify.annotations.NullMarked;

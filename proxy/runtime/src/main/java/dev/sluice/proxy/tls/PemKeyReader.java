@@ -1,0 +1,154 @@
+package dev.sluice.proxy.tls;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.PrivateKey;
+import java.security.spec.InvalidKeySpecException;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import javax.crypto.Cipher;
+import javax.crypto.EncryptedPrivateKeyInfo;
+import javax.crypto.SecretKeyFactory;
+import javax.crypto.spec.PBEKeySpec;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a private key from a PEM file. Supports plain and encrypted PKCS#8 (RFC 5208), and PKCS#1
+ * (RFC 8017).
+ */
+final class PemKeyReader {
+
+  private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA", "RSASSA-PSS");
+
+  /** The PKCS#8 fields that precede the key: version 0 and the {@code rsaEncryption} algorithm. */
+  private static final byte[] RSA_PREFIX =
+      HexFormat.of().parseHex("020100300d06092a864886f70d0101010500");
+
+  private static final int DER_SEQUENCE = 0x30;
+  private static final int DER_OCTET_STRING = 0x04;
+  private static final String CONVERT_TO_PKCS8_COMMAND = "openssl pkcs8 -topk8 -in OLD -out NEW";
+
+  private static final String CONVERT_TO_AES_COMMAND =
+      "openssl pkcs8 -topk8 -v2 aes-256-cbc -in OLD -out NEW";
+
+  private final PemFile file;
+  private final @Nullable PasswordSource password;
+
+  PemKeyReader(PemFile file, Optional<PasswordSource> password) {
+    this.file = file;
+    this.password = password.orElse(null);
+  }
+
+  PrivateKey read() throws TlsMaterialException {
+    var block = file.privateKey().orElseThrow(() -> unsupportedKey("no block 'BEGIN PRIVATE KEY'"));
+    if (block.isLegacyEncrypted()) {
+      throw unsupportedKey("one that is encrypted in the old way of OpenSSL");
+    }
+    return switch (block.label()) {
+      case "PRIVATE KEY" -> parsePkcs8(block.content());
+      case "ENCRYPTED PRIVATE KEY" -> decrypt(block.content());
+      case "RSA PRIVATE KEY" -> parsePkcs8(wrapInPkcs8(block.content()));
+      default -> throw unsupportedKey("a block '" + block.label() + "'");
+    };
+  }
+
+  private PrivateKey parsePkcs8(byte[] pkcs8) throws TlsMaterialException {
+    return toPrivateKey(new PKCS8EncodedKeySpec(pkcs8));
+  }
+
+  private PrivateKey toPrivateKey(PKCS8EncodedKeySpec keySpec) throws TlsMaterialException {
+    for (var algorithm : ALGORITHMS) {
+      try {
+        return KeyFactory.getInstance(algorithm).generatePrivate(keySpec);
+      } catch (InvalidKeySpecException _) {
+        // Try the next algorithm.
+      } catch (GeneralSecurityException e) {
+        throw new IllegalStateException("every JDK has " + algorithm, e);
+      }
+    }
+    throw unsupportedKey("a key of none of " + ALGORITHMS);
+  }
+
+  private PrivateKey decrypt(byte[] content) throws TlsMaterialException {
+    if (password == null) {
+      throw new TlsMaterialException(
+          "expected tls.key.keyPassword beside a private key that is encrypted, found none; add it");
+    }
+    var keyInfo = parseEncryptedKeyInfo(content);
+    var passwordSpec = new PBEKeySpec(password.read("tls.key.keyPassword"));
+    try {
+      // For PBES2, the parameters identify the actual algorithm.
+      var algorithm =
+          keyInfo.getAlgName().equals("PBES2")
+              ? keyInfo.getAlgParameters().toString()
+              : keyInfo.getAlgName();
+      var secret = SecretKeyFactory.getInstance(algorithm).generateSecret(passwordSpec);
+      var cipher = Cipher.getInstance(algorithm);
+      cipher.init(Cipher.DECRYPT_MODE, secret, keyInfo.getAlgParameters());
+      return toPrivateKey(keyInfo.getKeySpec(cipher));
+    } catch (GeneralSecurityException _) {
+      throw TlsMaterialException.of(
+          "tls.key.keyPassword",
+          "the password of " + file.path(),
+          "that it does not open it",
+          "correct it");
+    } finally {
+      passwordSpec.clearPassword();
+    }
+  }
+
+  /**
+   * Fails for PBES2 with Triple DES, the default of {@code openssl req}, which the JDK does not
+   * support.
+   */
+  private EncryptedPrivateKeyInfo parseEncryptedKeyInfo(byte[] content)
+      throws TlsMaterialException {
+    try {
+      return new EncryptedPrivateKeyInfo(content);
+    } catch (IOException _) {
+      throw TlsMaterialException.of(
+          file.configKey(),
+          "a private key that is encrypted by AES",
+          "another encryption in " + file.path(),
+          "convert it with '" + CONVERT_TO_AES_COMMAND + "'");
+    }
+  }
+
+  private TlsMaterialException unsupportedKey(String actual) {
+    return TlsMaterialException.of(
+        file.configKey(),
+        "a PEM file with a private key in PKCS#8",
+        actual + " in " + file.path(),
+        "convert it with '" + CONVERT_TO_PKCS8_COMMAND + "'");
+  }
+
+  private static byte[] wrapInPkcs8(byte[] pkcs1) {
+    var inner = new ByteArrayOutputStream();
+    inner.writeBytes(RSA_PREFIX);
+    inner.writeBytes(encodeDer(DER_OCTET_STRING, pkcs1));
+    return encodeDer(DER_SEQUENCE, inner.toByteArray());
+  }
+
+  /** Prefixes the content with a DER tag and length. */
+  private static byte[] encodeDer(int tag, byte[] content) {
+    var out = new ByteArrayOutputStream();
+    out.write(tag);
+    int length = content.length;
+    if (length < 0x80) {
+      out.write(length);
+    } else {
+      int lengthBytes =
+          (Integer.SIZE - Integer.numberOfLeadingZeros(length) + Byte.SIZE - 1) / Byte.SIZE;
+      out.write(0x80 | lengthBytes);
+      for (int i = lengthBytes - 1; i >= 0; i--) {
+        out.write(length >>> (i * Byte.SIZE));
+      }
+    }
+    out.writeBytes(content);
+    return out.toByteArray();
+  }
+}

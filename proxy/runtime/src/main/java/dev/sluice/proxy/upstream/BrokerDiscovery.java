@@ -1,0 +1,164 @@
+package dev.sluice.proxy.upstream;
+
+import dev.sluice.protocol.MetadataProbe;
+import dev.sluice.protocol.MetadataProbe.ClusterMetadata;
+import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.TlsChannels;
+import io.netty.channel.Channel;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fetches broker addresses and the cluster ID over a connection without credentials. This fails on
+ * a SASL listener; addresses are then learned over clients' connections (see {@link BrokerRoute}).
+ */
+final class BrokerDiscovery {
+
+  /** Minimum delay between attempts, whether or not they succeed. */
+  private static final long REFRESH_BACKOFF_SECONDS = 5;
+
+  private static final Logger LOG = LoggerFactory.getLogger(BrokerDiscovery.class);
+
+  private final String virtualCluster;
+  private final NetworkContext network;
+  private final BrokerAddressCache brokers;
+  private final BrokerConnector connector;
+
+  private volatile @Nullable String tlsFailure;
+  private volatile @Nullable String clusterId;
+  private volatile boolean connected;
+
+  private @Nullable Promise<Void> pendingRefresh;
+  private long lastRefreshNanos;
+  private boolean hasRefreshed;
+
+  BrokerDiscovery(
+      String virtualCluster,
+      NetworkContext network,
+      BrokerAddressCache brokers,
+      BrokerConnector connector) {
+    this.virtualCluster = virtualCluster;
+    this.network = network;
+    this.brokers = brokers;
+    this.connector = connector;
+  }
+
+  /**
+   * Fetches metadata unless a refresh is in progress or has just completed. Thread-safe.
+   *
+   * @return a future that succeeds when the refresh completes, even if it failed
+   */
+  synchronized Future<Void> refresh() {
+    var pending = pendingRefresh;
+    if (pending != null) {
+      return pending;
+    }
+    if (hasRefreshed
+        && System.nanoTime() - lastRefreshNanos
+            < TimeUnit.SECONDS.toNanos(REFRESH_BACKOFF_SECONDS)) {
+      return network.controlExecutor().newSucceededFuture(null);
+    }
+    hasRefreshed = true;
+    Promise<Void> promise = network.controlExecutor().newPromise();
+    pendingRefresh = promise;
+    promise.addListener(_ -> onRefreshComplete());
+    var eventLoop = network.workerGroup().next();
+    connector
+        .connect(brokers.bootstrapServers(), eventLoop)
+        .addListener((Future<Channel> connectFuture) -> requestMetadata(connectFuture, promise));
+    return promise;
+  }
+
+  /** Returns the last reported cluster ID, if any. Thread-safe. */
+  Optional<String> clusterId() {
+    return Optional.ofNullable(clusterId);
+  }
+
+  /** Returns why TLS negotiation failed in the last attempt, if it did. Thread-safe. */
+  Optional<String> tlsFailure() {
+    return Optional.ofNullable(tlsFailure);
+  }
+
+  private synchronized void onRefreshComplete() {
+    pendingRefresh = null;
+    lastRefreshNanos = System.nanoTime();
+  }
+
+  private void requestMetadata(Future<Channel> connectFuture, Promise<Void> promise) {
+    tlsFailure =
+        connectFuture.cause() instanceof UpstreamTlsException failure ? failure.getMessage() : null;
+    connected = connectFuture.isSuccess();
+    if (!connectFuture.isSuccess()) {
+      LOG.atWarn()
+          .addKeyValue("virtualCluster", virtualCluster)
+          .addKeyValue("cause", connectFuture.cause().getMessage())
+          .log("No bootstrap server of the Kafka cluster can be reached now; clients will retry");
+      promise.trySuccess(null);
+      return;
+    }
+    var channel = connectFuture.getNow();
+    SingleResponseHandler.send(channel, MetadataProbe::metadataRequest, MetadataProbe::parse)
+        .addListener(
+            (Future<ClusterMetadata> response) -> {
+              try {
+                onMetadata(response);
+              } finally {
+                promise.trySuccess(null);
+                channel.close();
+              }
+            });
+  }
+
+  private void onMetadata(Future<ClusterMetadata> response) {
+    if (response.isSuccess()) {
+      clusterId = response.getNow().clusterId().orElse(clusterId);
+      brokers.update(response.getNow().brokers());
+      return;
+    }
+    if (TlsChannels.isNegotiationFailure(response.cause())) {
+      // With TLS 1.3, a broker rejects the client certificate only after the handshake.
+      tlsFailure = "the broker rejected the connection: " + response.cause().getMessage();
+    }
+    LOG.atDebug()
+        .addKeyValue("virtualCluster", virtualCluster)
+        .setCause(response.cause())
+        .log("Discovery failed");
+  }
+
+  /**
+   * Reports a TLS failure if TLS is configured, the last discovery could not connect, and a
+   * bootstrap server responds in plaintext. A plaintext listener drops a TLS handshake just as a
+   * restarting broker does, so the handshake alone cannot distinguish them.
+   */
+  void detectPlaintextListener(Runnable onComplete) {
+    if (connected || tlsFailure != null || connector.tlsContexts().upstreamContext() == null) {
+      onComplete.run();
+      return;
+    }
+    new BrokerConnector(network, _ -> {})
+        .connect(brokers.bootstrapServers(), network.workerGroup().next())
+        .addListener(
+            (Future<Channel> attempt) -> {
+              if (!attempt.isSuccess()) {
+                onComplete.run();
+                return;
+              }
+              var channel = attempt.getNow();
+              SingleResponseHandler.send(channel, MetadataProbe::apiVersionsRequest, _ -> true)
+                  .addListener(
+                      response -> {
+                        if (response.isSuccess()) {
+                          tlsFailure =
+                              BrokerRoute.of(channel).endpoint() + " is a plaintext listener";
+                        }
+                        channel.close();
+                        onComplete.run();
+                      });
+            });
+  }
+}

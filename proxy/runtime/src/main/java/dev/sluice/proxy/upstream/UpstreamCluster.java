@@ -1,0 +1,188 @@
+package dev.sluice.proxy.upstream;
+
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.rewrite.BrokerAddressListener;
+import dev.sluice.proxy.config.InitializationException;
+import dev.sluice.proxy.config.LimitType;
+import dev.sluice.proxy.config.ListFormat;
+import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.net.HostResolver;
+import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.TlsContexts;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.SortedSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** The Kafka cluster behind one generation. Discovers its brokers and opens connections to them. */
+public final class UpstreamCluster {
+
+  private final VirtualClusterConfig config;
+  private final NetworkContext network;
+  private final BrokerAddressCache brokers;
+  private final BrokerDiscovery discovery;
+  private final BrokerConnector connector;
+
+  public UpstreamCluster(
+      VirtualClusterConfig config,
+      List<NodeAddressMapping> gateways,
+      NetworkContext network,
+      Consumer<LimitType> onLimitReached) {
+    this.config = config;
+    this.network = network;
+    this.brokers = new BrokerAddressCache(config.name(), config.bootstrapServers(), gateways);
+    this.connector = new BrokerConnector(network, onLimitReached);
+    this.discovery = new BrokerDiscovery(config.name(), network, brokers, connector);
+  }
+
+  /**
+   * Succeeds if any bootstrap host resolves. An unreachable upstream does not fail a virtual
+   * cluster.
+   */
+  public Future<Void> resolveBootstrapServers() {
+    Promise<Void> promise = network.controlExecutor().newPromise();
+    var servers = config.bootstrapServers();
+    var unresolved = new ArrayList<Endpoint>();
+    for (var server : servers) {
+      HostResolver.resolve(server.host(), network.controlExecutor())
+          .addListener(
+              lookup -> {
+                if (lookup.isSuccess()) {
+                  promise.trySuccess(null);
+                  return;
+                }
+                unresolved.add(server);
+                if (unresolved.size() == servers.size()) {
+                  promise.tryFailure(unresolvable(unresolved));
+                }
+              });
+    }
+    return promise;
+  }
+
+  private static InitializationException unresolvable(List<Endpoint> servers) {
+    return new InitializationException(
+        "bootstrap-unresolvable",
+        "expected at least one of targetCluster.bootstrapServers to resolve, found no such host: "
+            + ListFormat.format(servers)
+            + "; correct the names, or see that they can be looked up from here, then try again");
+  }
+
+  /**
+   * Fetches the broker addresses and the cluster ID.
+   *
+   * @param timeout how long to wait for the result; zero does not wait
+   * @return a future that succeeds even if discovery fails
+   */
+  public Future<Void> discover(Duration timeout) {
+    Promise<Void> promise = network.controlExecutor().newPromise();
+    var refresh = discovery.refresh();
+    if (timeout.isZero()) {
+      return promise.setSuccess(null);
+    }
+    refresh.addListener(_ -> discovery.detectPlaintextListener(() -> promise.trySuccess(null)));
+    var timer =
+        network
+            .controlExecutor()
+            .schedule(() -> promise.trySuccess(null), timeout.toMillis(), TimeUnit.MILLISECONDS);
+    return promise.addListener(_ -> timer.cancel(false));
+  }
+
+  /** Must be called before the first connection is opened. */
+  public void setTlsContexts(TlsContexts contexts) {
+    connector.setTlsContexts(contexts);
+  }
+
+  /** Returns why TLS negotiation failed in the last discovery, if it did. Thread-safe. */
+  public Optional<String> tlsFailure() {
+    return discovery.tlsFailure();
+  }
+
+  /** Returns the Kafka cluster ID, if known. Thread-safe. */
+  public Optional<String> clusterId() {
+    return discovery.clusterId();
+  }
+
+  /** Returns the brokers that at least one gateway does not expose. Thread-safe. */
+  public SortedSet<Integer> unmappedNodeIds() {
+    return brokers.unmappedNodeIds();
+  }
+
+  public BrokerAddressListener addressListener() {
+    return (nodeId, host, port, _) -> brokers.onBrokerAddress(nodeId, host, port);
+  }
+
+  public BrokerAddressCache brokers() {
+    return brokers;
+  }
+
+  /**
+   * Connects to a broker, or to a bootstrap server if {@code node} is empty. If the broker's
+   * address is unknown or stale, this connects to a bootstrap server and marks the channel's {@link
+   * BrokerRoute} as unverified.
+   */
+  public Future<Channel> connect(OptionalInt node, EventLoop eventLoop) {
+    if (node.isEmpty()) {
+      return connector.connect(brokers.bootstrapServers(), eventLoop);
+    }
+    int nodeId = node.getAsInt();
+    Promise<Channel> result = eventLoop.newPromise();
+    if (brokers.addresses().containsKey(nodeId)) {
+      connectToBroker(nodeId, eventLoop, result);
+    } else {
+      discovery
+          .refresh()
+          .addListener(_ -> eventLoop.execute(() -> connectToBroker(nodeId, eventLoop, result)));
+    }
+    return result;
+  }
+
+  private void connectToBroker(int nodeId, EventLoop eventLoop, Promise<Channel> result) {
+    var address = brokers.addresses().get(nodeId);
+    if (address == null) {
+      connectUnverified(eventLoop, result);
+      return;
+    }
+    connector
+        .connect(List.of(address), eventLoop)
+        .addListener(
+            (Future<Channel> attempt) -> {
+              if (attempt.isSuccess()) {
+                result.setSuccess(attempt.getNow());
+                return;
+              }
+              long nowNanos = System.nanoTime();
+              brokers.onConnectFailed(nowNanos);
+              discovery.refresh(); // The broker may have moved.
+              boolean discoveryWorks = clusterId().isPresent();
+              if (!discoveryWorks && brokers.mayBeStale(nowNanos)) {
+                connectUnverified(eventLoop, result);
+              } else {
+                result.setFailure(attempt.cause());
+              }
+            });
+  }
+
+  private void connectUnverified(EventLoop eventLoop, Promise<Channel> result) {
+    connector
+        .connect(brokers.bootstrapServers(), eventLoop)
+        .addListener(
+            (Future<Channel> attempt) -> {
+              if (attempt.isSuccess()) {
+                BrokerRoute.of(attempt.getNow()).requireVerification();
+                result.setSuccess(attempt.getNow());
+              } else {
+                result.setFailure(attempt.cause());
+              }
+            });
+  }
+}

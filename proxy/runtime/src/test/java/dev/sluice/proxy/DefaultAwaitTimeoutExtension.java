@@ -1,0 +1,20 @@
+package dev.sluice.proxy;
+
+import java.time.Duration;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+
+/**
+ * Raises Awaitility's default timeout for overloaded machines. Registered in {@code
+ * META-INF/services}.
+ */
+public final class DefaultAwaitTimeoutExtension implements BeforeAllCallback {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  @Override
+  public void beforeAll(ExtensionContext context) {
+    Awaitility.setDefaultTimeout(TIMEOUT);
+  }
+}

@@ -1,0 +1,48 @@
+package dev.sluice.proxy;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.config.DrainConfig;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.ProxyConfig;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The entry point of a forked proxy. Takes the broker's port and its own bootstrap port as
+ * arguments, prints every lifecycle transition, and exits at EOF on standard input.
+ */
+final class ForkedProxyMain {
+
+  private static final LimitsConfig LIMITS = new LimitsConfig(100 << 20, 20_000, 1_024);
+
+  private ForkedProxyMain() {}
+
+  static void main(String[] arguments) throws IOException {
+    ((Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(Level.WARN);
+    var broker = new Endpoint("127.0.0.1", Integer.parseInt(arguments[0]));
+    var cluster =
+        ProxyFixture.clusterConfig(
+            "one",
+            List.of(broker),
+            Integer.parseInt(arguments[1]),
+            LIMITS,
+            DrainConfig.DEFAULT_TIMEOUT);
+    var network = TestLimits.idleTimeouts(Duration.ofHours(1), Duration.ofHours(1)).network();
+    var proxy =
+        Proxy.start(
+            new ProxyConfig(network, FailurePolicy.DEFAULT, List.of(cluster)),
+            new SimpleMeterRegistry(),
+            Clock.systemUTC(),
+            (_, _, result) -> System.out.println(result));
+    System.in.transferTo(OutputStream.nullOutputStream());
+    proxy.stop("The test is over.").toCompletableFuture().join();
+  }
+}

@@ -1,0 +1,358 @@
+package dev.sluice.proxy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.cluster.LifecycleListener;
+import dev.sluice.proxy.cluster.ShutdownResult;
+import dev.sluice.proxy.cluster.VirtualClusterStatus;
+import dev.sluice.proxy.config.DrainConfig;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.config.LimitType;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.connection.ClientConnection;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.metrics.SniRejectReason;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.channel.socket.SocketChannel;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a proxy on free ports. Closing the fixture stops the proxy and asserts that there are no
+ * remaining connections, in-flight requests, leaked buffers or swallowed exceptions.
+ */
+public final class ProxyFixture implements AutoCloseable {
+
+  public static final String NAME = "one";
+  public static final int NODES = 2;
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private final ProxyLogCapture log = new ProxyLogCapture();
+  private final MeterRegistry registry = new SimpleMeterRegistry();
+  private final Proxy proxy;
+  private @Nullable String expectedInternalError;
+
+  /** The settings that a test can override. */
+  public record Options(LimitsConfig limits, NetworkConfig network, Duration drainTimeout) {
+
+    public static final Options DEFAULT =
+        new Options(LimitsConfig.DEFAULT, NetworkConfig.DEFAULT, Duration.ofSeconds(10));
+
+    public Options withLimitsOf(Options other) {
+      return new Options(other.limits, network, drainTimeout);
+    }
+
+    public Options withLimits(LimitsConfig limits) {
+      return new Options(limits, network, drainTimeout);
+    }
+
+    public Options withNetwork(NetworkConfig network) {
+      return new Options(limits, network, drainTimeout);
+    }
+
+    public Options withDrainTimeout(Duration drainTimeout) {
+      return new Options(limits, network, drainTimeout);
+    }
+  }
+
+  private ProxyFixture(ProxyConfig config, LifecycleListener listener) {
+    this.proxy = Proxy.start(config, registry, Clock.systemUTC(), listener);
+  }
+
+  /** Starts a proxy with one virtual cluster and waits until it is serving. */
+  public static ProxyFixture serving(StubBroker broker) {
+    return serving(broker, Options.DEFAULT);
+  }
+
+  /** Starts a proxy with the given filters and waits until it is serving. */
+  public static ProxyFixture serving(StubBroker broker, ScriptedFilter... filters) {
+    var cluster = clusterConfig(NAME, broker.endpoint(), FreePorts.consecutive(NODES + 1));
+    var fixture =
+        start(
+            NetworkConfig.DEFAULT,
+            FailurePolicy.DEFAULT,
+            List.of(ScriptedFilter.addTo(cluster, filters)));
+    fixture.awaitState(NAME, VirtualClusterState.Serving.class);
+    return fixture;
+  }
+
+  public static ProxyFixture serving(StubBroker broker, Options options) {
+    return serving(List.of(broker.endpoint()), options);
+  }
+
+  public static ProxyFixture serving(List<Endpoint> bootstrapServers, Options options) {
+    var fixture =
+        start(
+            options.network,
+            FailurePolicy.DEFAULT,
+            List.of(
+                clusterConfig(
+                    NAME,
+                    bootstrapServers,
+                    FreePorts.consecutive(NODES + 1),
+                    options.limits,
+                    options.drainTimeout)));
+    fixture.awaitState(NAME, VirtualClusterState.Serving.class);
+    return fixture;
+  }
+
+  public static ProxyFixture start(
+      NetworkConfig network, FailurePolicy policy, List<VirtualClusterConfig> clusters) {
+    return start(network, policy, clusters, (_, _, _) -> {});
+  }
+
+  public static ProxyFixture start(
+      NetworkConfig network,
+      FailurePolicy policy,
+      List<VirtualClusterConfig> clusters,
+      LifecycleListener listener) {
+    return new ProxyFixture(new ProxyConfig(network, policy, clusters), listener);
+  }
+
+  /** Starts a proxy that closes its ports before it drains on shutdown. */
+  public static ProxyFixture servingWithClosePortsFirst(StubBroker broker) {
+    var cluster = clusterConfig(NAME, broker.endpoint(), FreePorts.consecutive(NODES + 1));
+    var fixture =
+        new ProxyFixture(
+            new ProxyConfig(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, true, List.of(cluster)),
+            (_, _, _) -> {});
+    fixture.awaitState(NAME, VirtualClusterState.Serving.class);
+    return fixture;
+  }
+
+  /** Starts a proxy with the given drain configuration. */
+  public static ProxyFixture servingWithDrain(StubBroker broker, DrainConfig drain) {
+    var cluster = clusterConfig(NAME, broker.endpoint(), FreePorts.consecutive(NODES + 1));
+    var fixture =
+        start(
+            NetworkConfig.DEFAULT,
+            FailurePolicy.DEFAULT,
+            List.of(
+                new VirtualClusterConfig(
+                    cluster.name(),
+                    drain,
+                    cluster.bootstrapServers(),
+                    cluster.gateways(),
+                    cluster.limits())));
+    fixture.awaitState(NAME, VirtualClusterState.Serving.class);
+    return fixture;
+  }
+
+  public static VirtualClusterConfig clusterConfig(
+      String name, Endpoint bootstrapServer, int firstPort) {
+    return clusterConfig(
+        name,
+        List.of(bootstrapServer),
+        firstPort,
+        LimitsConfig.DEFAULT,
+        DrainConfig.DEFAULT_TIMEOUT);
+  }
+
+  public static VirtualClusterConfig clusterConfig(
+      String name,
+      List<Endpoint> bootstrapServers,
+      int firstPort,
+      LimitsConfig limits,
+      Duration drainTimeout) {
+    return new VirtualClusterConfig(
+        name,
+        drainTimeout,
+        bootstrapServers,
+        List.of(gatewayConfig("127.0.0.1", firstPort)),
+        limits);
+  }
+
+  public static GatewayConfig gatewayConfig(String bindAddress, int firstPort) {
+    return new GatewayConfig(
+        "local",
+        Optional.of(bindAddress),
+        new Endpoint("127.0.0.1", firstPort),
+        firstPort + 1,
+        List.of(new NodeIdRange("all", 1, NODES)),
+        "127.0.0.1");
+  }
+
+  /** Asserts that a request on a new connection is echoed. */
+  public static void assertEchoedAt(Endpoint address) throws IOException {
+    try (var client = TestSocket.connect(address)) {
+      client.write(KafkaFrames.heartbeat(1));
+      assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
+    }
+  }
+
+  public static void assertRefusedAt(Endpoint address) throws IOException {
+    try (var _ = TestSocket.connect(address)) {
+      throw new AssertionError("expected " + address + " to refuse, found it open");
+    } catch (ConnectException e) {
+      assertThat(e).hasMessageContaining("refused");
+    }
+  }
+
+  public static ServerSocket occupyPort(int port) throws IOException {
+    return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
+  }
+
+  public static void releasePort(ServerSocket socket) {
+    try {
+      socket.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  public Proxy proxy() {
+    return proxy;
+  }
+
+  public MeterRegistry registry() {
+    return registry;
+  }
+
+  public ProxyLogCapture log() {
+    return log;
+  }
+
+  public SocketChannel onlyClientChannel() {
+    return onlyConnection().clientChannel();
+  }
+
+  public ClientConnection onlyConnection() {
+    return proxy.clusterManager().cluster(NAME).orElseThrow().generations().active().stream()
+        .flatMap(generation -> generation.connections().stream())
+        .reduce(
+            (_, _) -> {
+              throw new AssertionError("expected one client, found more");
+            })
+        .orElseThrow();
+  }
+
+  public VirtualClusterStatus status() {
+    return proxy.virtualCluster(NAME).orElseThrow();
+  }
+
+  public Endpoint bootstrap() {
+    return status().config().gateways().getFirst().bootstrapAddress();
+  }
+
+  public Endpoint node(int nodeId) {
+    return new Endpoint("127.0.0.1", bootstrap().port() + nodeId);
+  }
+
+  public TestSocket connect() throws IOException {
+    return TestSocket.connect(bootstrap());
+  }
+
+  public double metricValue(String name) {
+    return registry.get(name).tag("virtual_cluster", NAME).meters().stream()
+        .flatMap(
+            meter -> java.util.stream.StreamSupport.stream(meter.measure().spliterator(), false))
+        .mapToDouble(measurement -> measurement.getValue())
+        .sum();
+  }
+
+  /** Returns the number of client disconnects across all causes. */
+  public double disconnects() {
+    return registry.find("sluice.disconnects").counters().stream()
+        .mapToDouble(counter -> counter.count())
+        .sum();
+  }
+
+  public double disconnects(DisconnectCause cause) {
+    return registry.get("sluice.disconnects").tag("cause", cause.label()).counter().count();
+  }
+
+  public double limitReachedCount(LimitType limit) {
+    return registry.get("sluice.limit.reached").tag("limit", limit.label()).counter().count();
+  }
+
+  public double sniRejections(SniRejectReason reason) {
+    return registry.get("sluice.unled.clients").tag("reason", reason.label()).counter().count();
+  }
+
+  /** Allows logged internal errors that contain the text, for tests that inject them. */
+  public void expectInternalError(String text) {
+    expectedInternalError = text;
+  }
+
+  public void awaitDisconnect(DisconnectCause cause) {
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(() -> assertThat(disconnects(cause)).as("%s", cause).isEqualTo(1));
+  }
+
+  public void awaitState(String name, Class<? extends VirtualClusterState> state) {
+    await()
+        .atMost(TIMEOUT)
+        .until(
+            () -> proxy.virtualCluster(name).orElseThrow().lifecycle().state(), state::isInstance);
+  }
+
+  public void awaitNoConnections() {
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertThat(
+                        proxy.virtualClusters().stream()
+                            .map(status -> status.connections() + "/" + status.requestsInFlight()))
+                    .as("connections/requests in flight")
+                    .allMatch("0/0"::equals));
+  }
+
+  public ShutdownResult stop() {
+    var _ = proxy.stop("The test is over.");
+    return awaitShutdown();
+  }
+
+  public ShutdownResult awaitShutdown() {
+    try {
+      return proxy
+          .terminationFuture()
+          .toCompletableFuture()
+          .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    } catch (InterruptedException | ExecutionException | TimeoutException e) {
+      throw new AssertionError("the proxy did not end: " + proxy.lifecycles(), e);
+    }
+  }
+
+  @Override
+  public void close() {
+    try {
+      if (!proxy.isStopping()) {
+        awaitNoConnections();
+      }
+    } finally {
+      stop();
+      log.close();
+    }
+    assertThat(proxy.virtualClusters())
+        .allSatisfy(status -> assertThat(status.requestsInFlight()).as("in flight").isZero());
+    assertThat(log.nettyWarnings()).as("warnings of Netty").isEmpty();
+    assertThat(log.errors())
+        .as("defects")
+        .filteredOn(line -> line.contains("defect of the proxy"))
+        .allMatch(line -> expectedInternalError != null && line.contains(expectedInternalError));
+    LeakRecorder.assertNothingLeaked();
+  }
+}

@@ -1,0 +1,103 @@
+package dev.sluice.proxy;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
+import ch.qos.logback.core.AppenderBase;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.slf4j.LoggerFactory;
+
+/** Captures the log events of the proxy and Netty at INFO and above until it is closed. */
+public final class ProxyLogCapture extends AppenderBase<ILoggingEvent> implements AutoCloseable {
+
+  private static final List<String> LOGGERS = List.of("dev.sluice", "io.netty");
+
+  private final Queue<ILoggingEvent> events = new ConcurrentLinkedQueue<>();
+
+  public ProxyLogCapture() {
+    start();
+    for (var name : LOGGERS) {
+      logger(name).setLevel(Level.INFO);
+      logger(name).setAdditive(false);
+      logger(name).addAppender(this);
+    }
+  }
+
+  @Override
+  protected void append(ILoggingEvent event) {
+    event.getFormattedMessage();
+    events.add(event);
+  }
+
+  /** Returns the warnings and errors about individual closed connections. */
+  public List<String> connectionWarnings() {
+    return atLeast(Level.WARN).stream()
+        .filter(line -> line.contains("Closed a connection"))
+        .toList();
+  }
+
+  /** Returns the number of closed connections that warnings report, including suppressed ones. */
+  public long closedConnectionCount() {
+    return events.stream()
+        .filter(event -> event.getLevel().isGreaterOrEqual(Level.WARN))
+        .filter(event -> event.getFormattedMessage().startsWith("Closed "))
+        .mapToLong(
+            event ->
+                suppressedCount(event)
+                    + (event.getFormattedMessage().startsWith("Closed a ") ? 1 : 0))
+        .sum();
+  }
+
+  private static long suppressedCount(ILoggingEvent event) {
+    var pairs = event.getKeyValuePairs();
+    return pairs == null
+        ? 0
+        : pairs.stream()
+            .filter(pair -> pair.key.equals("leftOut"))
+            .mapToLong(pair -> (Long) pair.value)
+            .sum();
+  }
+
+  public List<String> errors() {
+    return atLeast(Level.ERROR);
+  }
+
+  /** Returns Netty's warnings, which reveal uncaught exceptions in listeners and tasks. */
+  public List<String> nettyWarnings() {
+    return events.stream()
+        .filter(event -> event.getLoggerName().startsWith("io.netty"))
+        .filter(event -> event.getLevel().isGreaterOrEqual(Level.WARN))
+        .map(ProxyLogCapture::format)
+        .toList();
+  }
+
+  public List<String> atLeast(Level level) {
+    return events.stream()
+        .filter(event -> event.getLevel().isGreaterOrEqual(level))
+        .map(ProxyLogCapture::format)
+        .toList();
+  }
+
+  private static String format(ILoggingEvent event) {
+    var thrown = event.getThrowableProxy();
+    return event.getLevel()
+        + " "
+        + event.getKeyValuePairs()
+        + " "
+        + event.getFormattedMessage()
+        + (thrown == null ? "" : " " + ThrowableProxyUtil.asString(thrown));
+  }
+
+  private static Logger logger(String name) {
+    return (Logger) LoggerFactory.getLogger(name);
+  }
+
+  @Override
+  public void close() {
+    LOGGERS.forEach(name -> logger(name).detachAppender(this));
+    stop();
+  }
+}

@@ -1,0 +1,78 @@
+package dev.sluice.proxy;
+
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.Fallback;
+import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.drain.DrainReport;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.awaitility.Awaitility;
+
+/** Blocking wrappers for the proxy's asynchronous operations. */
+public final class ProxyOperations {
+
+  private static final long TIMEOUT_SECONDS = 60;
+
+  private ProxyOperations() {}
+
+  public static <T> T awaitResult(Optional<CompletionStage<T>> stage) {
+    return awaitResult(stage.orElseThrow());
+  }
+
+  public static <T> T awaitResult(CompletionStage<T> stage) {
+    try {
+      return stage.toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException | ExecutionException | TimeoutException e) {
+      throw new AssertionError("nothing came of what was asked", e);
+    }
+  }
+
+  public static LifecycleSnapshot awaitReloadComplete(ProxyFixture proxy) {
+    return awaitResult(
+        proxy
+            .proxy()
+            .reconfiguration()
+            .awaitState(ProxyFixture.NAME, lifecycle -> !lifecycle.state().isReloading()));
+  }
+
+  /** Waits for the last drain's report, which is published shortly after the drain ends. */
+  public static DrainReport awaitDrainReport(ProxyFixture proxy) {
+    return Awaitility.await()
+        .atMost(Duration.ofSeconds(TIMEOUT_SECONDS))
+        .until(() -> proxy.status().lastDrain(), Optional::isPresent)
+        .orElseThrow();
+  }
+
+  /** Waits until the generation's preparation has succeeded or failed. */
+  public static LifecycleSnapshot awaitPrepared(ProxyFixture proxy, int generation) {
+    return awaitResult(
+        proxy
+            .proxy()
+            .reconfiguration()
+            .awaitState(
+                ProxyFixture.NAME,
+                lifecycle ->
+                    !(lifecycle.state() instanceof Serving(_, GenerationChange.Preparing(int next))
+                        && next == generation)));
+  }
+
+  /** Submits a configuration, waits until it is prepared, and starts the switch to it. */
+  public static TransitionResult switchTo(
+      ProxyFixture proxy, VirtualClusterConfig config, SwitchMode mode) {
+    var submission = awaitResult(proxy.proxy().reconfiguration().submit(config));
+    awaitPrepared(proxy, submission.generation());
+    return awaitResult(
+        proxy
+            .proxy()
+            .reconfiguration()
+            .switchTo(config.name(), submission.generation(), mode, Fallback.ROLL_BACK));
+  }
+}

@@ -1,0 +1,36 @@
+package dev.sluice.proxy;
+
+import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.listener.PortOwnerLookup;
+import dev.sluice.proxy.listener.RetiredListenerRegistry;
+import dev.sluice.proxy.listener.SniPortRegistry;
+import dev.sluice.proxy.metrics.ProxyMetrics;
+import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.Transport;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.EventLoopGroup;
+import io.netty.util.concurrent.ImmediateEventExecutor;
+import java.time.Clock;
+
+/** Creates a {@link NetworkContext} for tests that do not start a proxy. */
+public final class TestNetworkContexts {
+
+  private TestNetworkContexts() {}
+
+  public static NetworkContext create(
+      Transport transport, EventLoopGroup eventLoopGroup, MeterRegistry registry) {
+    return new NetworkContext(
+        transport,
+        eventLoopGroup,
+        Runnable::run,
+        new SniPortRegistry(ImmediateEventExecutor.INSTANCE),
+        new RetiredListenerRegistry(ImmediateEventExecutor.INSTANCE),
+        ImmediateEventExecutor.INSTANCE,
+        NetworkConfig.DEFAULT,
+        false,
+        new PortOwnerLookup(),
+        registry,
+        new ProxyMetrics(registry, NetworkConfig.DEFAULT),
+        Clock.systemUTC());
+  }
+}

@@ -1,0 +1,149 @@
+package dev.sluice.proxy.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.proxy.FreePorts;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.listener.GatewayEndpoint;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.net.AcceptedConnection;
+import io.netty.channel.ChannelPipeline;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** An unexpected exception must not disable anything beyond the operation that threw it. */
+class ExceptionIsolationTest {
+
+  @Test
+  void shouldNotWaitForConnectionWhoseSetupFailed() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = ProxyFixture.serving(broker)) {
+      var generation =
+          proxy
+              .proxy()
+              .clusterManager()
+              .cluster(ProxyFixture.NAME)
+              .orElseThrow()
+              .generations()
+              .get(1);
+      var endpoint =
+          new GatewayEndpoint(
+              new InetSocketAddress(0),
+              Optional.empty(),
+              generation.gateways().getFirst(),
+              OptionalInt.empty());
+      var channel =
+          new NioSocketChannel() {
+            @Override
+            public ChannelPipeline pipeline() {
+              throw new OutOfMemoryError("injected");
+            }
+          };
+      try {
+        assertThatThrownBy(
+                () -> generation.connections().tryAccept(AcceptedConnection.of(channel), endpoint))
+            .hasMessage("injected");
+        assertThat(generation.connections().isEmpty()).isTrue();
+      } finally {
+        channel.unsafe().closeForcibly();
+      }
+    }
+  }
+
+  @Test
+  void shouldKeepEnforcingTimeoutsAfterPeriodicCheckThrows() throws Exception {
+    var thrown = new AtomicBoolean();
+    var failingAppender =
+        new AppenderBase<ILoggingEvent>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            if (thrown.compareAndSet(false, true)) {
+              throw new OutOfMemoryError("injected");
+            }
+          }
+        };
+    failingAppender.start();
+    var logger = (Logger) LoggerFactory.getLogger(VirtualCluster.class);
+    var second = Duration.ofSeconds(1);
+    var network = new NetworkConfig(1, second, second, second, second, second, second, second);
+    try (var broker = StubBroker.echo();
+        var proxy =
+            ProxyFixture.serving(broker, ProxyFixture.Options.DEFAULT.withNetwork(network))) {
+      logger.addAppender(failingAppender);
+      // The periodic check logs the number of suppressed warnings, which makes the appender throw.
+      var warnings =
+          proxy
+              .proxy()
+              .clusterManager()
+              .cluster(ProxyFixture.NAME)
+              .orElseThrow()
+              .generations()
+              .get(1)
+              .logLimiter();
+      await().until(() -> warnings.tryAcquire(DisconnectCause.BAD_REQUEST).isEmpty());
+      await().untilTrue(thrown);
+
+      try (var client = proxy.connect()) {
+        client.socket().setSoTimeout(20_000);
+        assertThat(client.readToEnd()).isEmpty();
+      }
+      proxy.awaitDisconnect(DisconnectCause.IDLE);
+    } finally {
+      logger.detachAppender(failingAppender);
+    }
+  }
+
+  @Test
+  void shouldAddAndRemoveClusterWhenListenerThrows() throws Exception {
+    var calls = new AtomicInteger();
+    var listener =
+        new LifecycleListener() {
+          @Override
+          public void onTransition(
+              LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result) {}
+
+          @Override
+          public void onAdded(String name) {
+            calls.incrementAndGet();
+            throw new IllegalStateException("injected");
+          }
+
+          @Override
+          public void onRemoved(String name) {
+            calls.incrementAndGet();
+            throw new NoClassDefFoundError("injected");
+          }
+        };
+    try (var broker = StubBroker.echo();
+        var proxy = ProxyFixture.serving(broker);
+        var _ = proxy.proxy().addListener(listener);
+        var _ = proxy.proxy().addListener(listener)) {
+      ProxyOperations.awaitResult(
+          proxy
+              .proxy()
+              .reconfiguration()
+              .add(ProxyFixture.clusterConfig("two", broker.endpoint(), FreePorts.consecutive(3))));
+      proxy.awaitState("two", VirtualClusterState.Serving.class);
+      ProxyOperations.awaitResult(proxy.proxy().reconfiguration().remove("two"));
+      await("both listeners receive both events").until(() -> calls.get() == 4);
+    }
+  }
+}

@@ -1,0 +1,288 @@
+package dev.sluice.proxy.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.FailurePolicy.Escalation;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.RetryDecision;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.Initializing;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.FreePorts;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.Test;
+
+/** Tests how startup failures of virtual clusters are isolated, reported and retried. */
+class VirtualClusterStartupTest {
+
+  private static final FailurePolicy SERVE_REMAINING =
+      new FailurePolicy(FailurePolicy.Serve.REMAINING, Optional.empty());
+  private static final Endpoint UNREACHABLE = new Endpoint("127.0.0.1", 1);
+
+  @Test
+  void shouldFailOnlyClusterWhosePortIsInUse() throws IOException {
+    int badPort = FreePorts.consecutive(3);
+    int goodPort = FreePorts.consecutive(3);
+    try (var occupiedSocket = ProxyFixture.occupyPort(badPort + 2);
+        var broker = StubBroker.echo();
+        var proxy =
+            start(
+                SERVE_REMAINING,
+                ProxyFixture.clusterConfig("bad", broker.endpoint(), badPort),
+                ProxyFixture.clusterConfig("good", broker.endpoint(), goodPort))) {
+      proxy.awaitState("good", Serving.class);
+      proxy.awaitState("bad", Failed.class);
+      var failure = failure(proxy, "bad");
+      assertThat(failure.code()).isEqualTo("port-busy");
+      assertThat(failure.cause())
+          .contains("port " + (badPort + 2), "node 2 of gateway local", "process ")
+          .contains(Long.toString(ProcessHandle.current().pid()));
+      // The failed cluster has released its other ports.
+      ProxyFixture.occupyPort(badPort).close();
+      ProxyFixture.occupyPort(badPort + 1).close();
+      try (var client = TestSocket.connect(new Endpoint("127.0.0.1", goodPort))) {
+        client.write(KafkaFrames.heartbeat(1));
+        assertThat(client.readFrame())
+            .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
+      }
+      ProxyFixture.releasePort(occupiedSocket);
+      assertThat(proxy.proxy().retry("bad")).isPresent();
+      proxy.awaitState("bad", Serving.class);
+      try (var client = TestSocket.connect(new Endpoint("127.0.0.1", badPort))) {
+        client.write(KafkaFrames.heartbeat(2));
+        assertThat(client.readFrame())
+            .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(2)));
+      }
+    }
+  }
+
+  @Test
+  void shouldStayFailedWithoutRetryPolicy() throws IOException {
+    int port = FreePorts.consecutive(3);
+    try (var _ = ProxyFixture.occupyPort(port);
+        var proxy = start(SERVE_REMAINING, ProxyFixture.clusterConfig("bad", UNREACHABLE, port))) {
+      proxy.awaitState("bad", Failed.class);
+      await()
+          .during(Duration.ofMillis(300))
+          .until(() -> proxy.proxy().lifecycles().getFirst().state() instanceof Failed);
+      assertThat(proxy.proxy().isStopping()).isFalse();
+    }
+  }
+
+  @Test
+  void shouldStopProxyOnFailureWhenServeIsNone() throws Exception {
+    int badPort = FreePorts.consecutive(3);
+    int goodPort = FreePorts.consecutive(3);
+    try (var _ = ProxyFixture.occupyPort(badPort);
+        var broker = StubBroker.echo();
+        var proxy =
+            start(
+                FailurePolicy.DEFAULT,
+                ProxyFixture.clusterConfig("good", broker.endpoint(), goodPort),
+                ProxyFixture.clusterConfig("bad", broker.endpoint(), badPort))) {
+      var result = proxy.awaitShutdown();
+      assertThat(result.byFailurePolicy()).isTrue();
+      assertThat(result.reason()).contains("serve: none", "bad has failed", "port " + badPort);
+      assertThat(broker.connectionCount()).isZero();
+      assertThat(proxy.proxy().lifecycles())
+          .allMatch(lifecycle -> lifecycle.state() instanceof Stopped);
+      try (ServerSocket socket = ProxyFixture.occupyPort(goodPort)) {
+        assertThat(socket.isBound()).isTrue();
+      }
+    }
+  }
+
+  @Test
+  void shouldRetryUntilPortIsFree() throws Exception {
+    int port = FreePorts.consecutive(3);
+    var policy =
+        new FailurePolicy(
+            FailurePolicy.Serve.NONE,
+            Optional.of(
+                new FailurePolicy.Retry(
+                    FailurePolicy.Retry.UNLIMITED, Duration.ofMillis(50), Duration.ofMillis(200))));
+    var recorder = new EscalationRecorder(policy);
+    try (var occupiedSocket = ProxyFixture.occupyPort(port);
+        var broker = StubBroker.echo();
+        var proxy =
+            ProxyFixture.start(
+                NetworkConfig.DEFAULT,
+                policy,
+                List.of(ProxyFixture.clusterConfig("one", broker.endpoint(), port)),
+                recorder)) {
+      await().until(recorder.escalations::size, size -> size >= 3);
+      assertThat(recorder.escalations).containsOnly(Escalation.FAILED);
+      ProxyFixture.releasePort(occupiedSocket);
+      proxy.awaitState("one", Serving.class);
+    }
+  }
+
+  @Test
+  void shouldStopProxyWhenRetriesAreExhausted() throws Exception {
+    int port = FreePorts.consecutive(3);
+    var policy =
+        new FailurePolicy(
+            FailurePolicy.Serve.NONE,
+            Optional.of(new FailurePolicy.Retry(2, Duration.ofMillis(20), Duration.ofMillis(200))));
+    var recorder = new EscalationRecorder(policy);
+    try (var _ = ProxyFixture.occupyPort(port);
+        var proxy =
+            ProxyFixture.start(
+                NetworkConfig.DEFAULT,
+                policy,
+                List.of(ProxyFixture.clusterConfig("one", UNREACHABLE, port)),
+                recorder)) {
+      assertThat(proxy.awaitShutdown().byFailurePolicy()).isTrue();
+      assertThat(recorder.escalations)
+          .containsExactly(
+              Escalation.FAILED,
+              Escalation.FAILED,
+              Escalation.FAILED,
+              Escalation.RETRIES_EXHAUSTED);
+    }
+  }
+
+  private static final class EscalationRecorder implements LifecycleListener {
+    final Queue<Escalation> escalations = new ConcurrentLinkedQueue<>();
+    private final FailurePolicy policy;
+
+    EscalationRecorder(FailurePolicy policy) {
+      this.policy = policy;
+    }
+
+    @Override
+    public void onTransition(
+        LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result) {
+      escalations.addAll(policy.evaluate(result).escalations());
+    }
+  }
+
+  @Test
+  void shouldServeWhenLifecycleListenerThrows() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy =
+            ProxyFixture.start(
+                NetworkConfig.DEFAULT,
+                SERVE_REMAINING,
+                List.of(
+                    ProxyFixture.clusterConfig("one", broker.endpoint(), FreePorts.consecutive(3))),
+                (_, _, _) -> {
+                  throw new IllegalStateException("a listener's own trouble");
+                })) {
+      proxy.awaitState("one", Serving.class);
+    }
+  }
+
+  @Test
+  void shouldFailWhenNoBootstrapServerResolves() {
+    try (var proxy =
+        start(
+            SERVE_REMAINING,
+            ProxyFixture.clusterConfig(
+                "one", new Endpoint("no-such-host.invalid", 9092), FreePorts.consecutive(3)))) {
+      proxy.awaitState("one", Failed.class);
+      assertThat(failure(proxy, "one").code()).isEqualTo("bootstrap-unresolvable");
+      assertThat(failure(proxy, "one").cause()).contains("no-such-host.invalid:9092");
+    }
+  }
+
+  @Test
+  void shouldFailWhenBindAddressDoesNotResolve() {
+    var proxy = startWithBindAddress("no-such-host.invalid");
+    try (proxy) {
+      proxy.awaitState("one", Failed.class);
+      assertThat(failure(proxy, "one").code()).isEqualTo("bind-failed");
+      assertThat(failure(proxy, "one").cause()).contains("no-such-host.invalid", "bindAddress");
+    }
+  }
+
+  @Test
+  void shouldFailWhenBindAddressIsNotLocal() {
+    try (var proxy = startWithBindAddress("192.0.2.1")) {
+      proxy.awaitState("one", Failed.class);
+      assertThat(failure(proxy, "one").code()).isEqualTo("bind-failed");
+      assertThat(failure(proxy, "one").cause()).contains("bindAddress", "bootstrap of gateway");
+    }
+  }
+
+  private static ProxyFixture startWithBindAddress(String bindAddress) {
+    int port = FreePorts.consecutive(3);
+    return start(
+        SERVE_REMAINING,
+        new VirtualClusterConfig(
+            "one",
+            Duration.ofSeconds(1),
+            List.of(UNREACHABLE),
+            List.of(ProxyFixture.gatewayConfig(bindAddress, port)),
+            LimitsConfig.DEFAULT));
+  }
+
+  @Test
+  void shouldServeWhenAllBrokersAreDown() {
+    try (var proxy =
+        start(
+            FailurePolicy.DEFAULT,
+            ProxyFixture.clusterConfig("one", UNREACHABLE, FreePorts.consecutive(3)))) {
+      proxy.awaitState("one", Serving.class);
+    }
+  }
+
+  @Test
+  void shouldAllowStopWhileWaitingForOtherClusters() throws Exception {
+    int waitingPort = FreePorts.consecutive(3);
+    int badPort = FreePorts.consecutive(3);
+    var policy =
+        new FailurePolicy(
+            FailurePolicy.Serve.NONE,
+            Optional.of(new FailurePolicy.Retry(5, Duration.ofMinutes(5), Duration.ofMinutes(5))));
+    try (var _ = ProxyFixture.occupyPort(badPort);
+        var broker = StubBroker.echo();
+        var proxy =
+            start(
+                policy,
+                ProxyFixture.clusterConfig("held", broker.endpoint(), waitingPort),
+                ProxyFixture.clusterConfig("bad", broker.endpoint(), badPort))) {
+      proxy.awaitState("bad", Failed.class);
+      assertThat(proxy.proxy().virtualCluster("bad").orElseThrow().lifecycle().state())
+          .isInstanceOfSatisfying(
+              Failed.class,
+              failed ->
+                  assertThat(failed.retryDecision()).isInstanceOf(RetryDecision.RetryAt.class));
+      await()
+          .during(Duration.ofMillis(200))
+          .until(() -> proxy.proxy().lifecycles().getFirst().state() instanceof Initializing);
+      assertThat(proxy.stop().byFailurePolicy()).isFalse();
+      assertThat(proxy.proxy().lifecycles())
+          .allMatch(lifecycle -> lifecycle.state() instanceof Stopped);
+      ProxyFixture.occupyPort(waitingPort).close();
+    }
+  }
+
+  private static ProxyFixture start(FailurePolicy policy, VirtualClusterConfig... clusters) {
+    return ProxyFixture.start(NetworkConfig.DEFAULT, policy, List.of(clusters));
+  }
+
+  private static dev.sluice.lifecycle.InitializationFailure failure(
+      ProxyFixture proxy, String name) {
+    return ((Failed) proxy.proxy().virtualCluster(name).orElseThrow().lifecycle().state())
+        .failure();
+  }
+}

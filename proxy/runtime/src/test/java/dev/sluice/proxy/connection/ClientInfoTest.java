@@ -1,0 +1,63 @@
+package dev.sluice.proxy.connection;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestNetworkContexts;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.net.Transport;
+import dev.sluice.proxy.upstream.BrokerConnector;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.channel.Channel;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.util.concurrent.Future;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Test;
+
+class ClientInfoTest {
+
+  private final ClientInfo clientInfo = new ClientInfo(OptionalInt.empty());
+
+  @Test
+  void shouldReadRoundTripTimeFromKernel() throws Exception {
+    assumeTrue(Epoll.isAvailable(), "the kernel is asked by epoll");
+    var transport = Transport.detect();
+    try (var peer = new StubBroker(TestSocket::readToEnd);
+        var eventLoopGroup = new MultiThreadIoEventLoopGroup(1, transport.ioHandlerFactory())) {
+      Future<Channel> connectFuture =
+          new BrokerConnector(
+                  TestNetworkContexts.create(transport, eventLoopGroup, new SimpleMeterRegistry()),
+                  _ -> {})
+              .connect(List.of(peer.endpoint()), eventLoopGroup.next());
+      assertThat(connectFuture.await(10, TimeUnit.SECONDS)).isTrue();
+      var channel = (SocketChannel) connectFuture.getNow();
+      long roundTripNanos = clientInfo.traits(channel).roundTripNanos();
+      assertThat(roundTripNanos).isBetween(1L, Duration.ofSeconds(1).toNanos());
+      assertThat(channel.close().await(10, TimeUnit.SECONDS)).isTrue();
+      assertThat(clientInfo.traits(channel).roundTripNanos()).isZero();
+    }
+  }
+
+  @Test
+  void shouldDetectShareConsumerFromAcknowledgement() {
+    clientInfo.onRequest(ApiKeys.SHARE_GROUP_HEARTBEAT.id);
+    assertThat(clientInfo.isShareConsumer()).isFalse();
+    clientInfo.onRequest(ApiKeys.SHARE_ACKNOWLEDGE.id);
+    assertThat(clientInfo.isShareConsumer()).isTrue();
+  }
+
+  @Test
+  void shouldTreatClientAsAuthenticatedAfterSaslHandshake() {
+    clientInfo.onRequest(ApiKeys.PRODUCE.id);
+    assertThat(clientInfo.hasAuthenticated()).isFalse();
+    clientInfo.onRequest(ApiKeys.SASL_HANDSHAKE.id);
+    assertThat(clientInfo.hasAuthenticated()).isTrue();
+  }
+}

@@ -1,0 +1,202 @@
+package dev.sluice.proxy.drain;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.lifecycle.quiesce.QuiesceLimits;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
+import dev.sluice.lifecycle.quiesce.QuiesceReport;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.DrainConfig;
+import dev.sluice.proxy.config.DrainStrategy;
+import dev.sluice.proxy.config.LimitType;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.HeartbeatResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Test;
+
+/** Tests throttling and local responses during a drain. */
+class DrainQuiesceTest {
+
+  private static final int FETCH_VERSION = 12;
+
+  @Test
+  void shouldCompletePendingFetchEarly() throws Exception {
+    var fetch =
+        KafkaFrames.request(
+            ApiKeys.FETCH, FETCH_VERSION, 2, new FetchRequestData().setMaxWaitMs(30_000));
+    try (var broker =
+            new StubBroker(
+                client -> {
+                  client.write(KafkaFrames.echoResponse(client.readFrame()));
+                  client.readToEnd();
+                });
+        var proxy = ProxyFixture.serving(broker);
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1));
+      client.readFrame();
+      client.write(fetch);
+      await().until(() -> proxy.status().requestsInFlight(), inFlight -> inFlight == 1);
+      var _ = proxy.proxy().stop("now");
+      assertThat(KafkaFrames.correlationIdOfResponse(client.readFrame())).isEqualTo(2);
+      assertThat(client.readToEnd()).isEmpty();
+      client.disconnect();
+      proxy.awaitShutdown();
+      assertThat(proxy.disconnects(DisconnectCause.DRAINED)).isEqualTo(1);
+    }
+  }
+
+  /** The fetch is the only in-flight request, and reads on the connection are suspended. */
+  @Test
+  void shouldRespondToFetchSentWhileThrottled() throws Exception {
+    int attempts = 1;
+    while (!tryFetchWhileThrottled()) {
+      assertThat(attempts++).as("tries in which a poll could come too late").isLessThan(5);
+    }
+  }
+
+  /** Returns false if the fetch got no response but may have arrived after the throttle time. */
+  private static boolean tryFetchWhileThrottled() throws Exception {
+    var fetch =
+        KafkaFrames.request(
+            ApiKeys.FETCH, FETCH_VERSION, 2, new FetchRequestData().setMaxWaitMs(500));
+    var mayRespond = new CountDownLatch(1);
+    try (var broker = new StubBroker(client -> respondWhenAllowed(mayRespond, client));
+        var proxy =
+            ProxyFixture.servingWithDrain(
+                broker,
+                new DrainConfig(
+                    DrainConfig.DEFAULT_TIMEOUT, QuiesceLimits.MAX_THROTTLE_TIME, Duration.ZERO));
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1));
+      await().until(broker::connectionCount, count -> count == 1);
+      ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
+      await().until(() -> proxy.status().drain().isPresent());
+      long startNanos = System.nanoTime();
+      mayRespond.countDown();
+      client.readFrame();
+      client.write(fetch);
+      var response = client.tryReadFrame();
+      if (response.isEmpty()
+          && System.nanoTime() - startNanos > QuiesceLimits.MAX_THROTTLE_TIME.toNanos() / 2) {
+        return false;
+      }
+      assertThat(response).map(KafkaFrames::correlationIdOfResponse).hasValue(2);
+      assertThat(client.readToEnd()).isEmpty();
+      client.disconnect();
+      assertThat(ProxyOperations.awaitDrainReport(proxy).totals().earlyResponses()).isEqualTo(1);
+      assertThat(proxy.disconnects(DisconnectCause.DRAINED)).isEqualTo(1);
+      return true;
+    }
+  }
+
+  private static void respondWhenAllowed(CountDownLatch mayRespond, TestSocket client)
+      throws IOException, InterruptedException {
+    client.readFrame();
+    mayRespond.await();
+    client.write(
+        KafkaFrames.response(
+            ApiKeys.HEARTBEAT, ApiKeys.HEARTBEAT.latestVersion(), 1, new HeartbeatResponseData()));
+    client.readToEnd();
+  }
+
+  @Test
+  void shouldUseConfiguredThrottleTime() throws Exception {
+    var drain =
+        new DrainConfig(
+            DrainConfig.DEFAULT_TIMEOUT, QuiesceLimits.MAX_THROTTLE_TIME, Duration.ZERO);
+
+    var response = drainWithRequestInFlight(drain);
+
+    assertThat(response.data().throttleTimeMs())
+        .isEqualTo((int) QuiesceLimits.MAX_THROTTLE_TIME.toMillis());
+    assertThat(response.counters().throttledResponses()).isEqualTo(1);
+    assertThat(response.counters().count(QuiesceOutcome.QUIESCED)).isEqualTo(1);
+  }
+
+  @Test
+  void shouldNotThrottleWithSuspendReadsStrategy() throws Exception {
+    var response =
+        drainWithRequestInFlight(DrainConfig.DEFAULT.withStrategy(DrainStrategy.SUSPEND_READS));
+
+    assertThat(response.data().throttleTimeMs()).isZero();
+    assertThat(response.counters().throttledResponses()).isZero();
+    assertThat(response.counters().count(QuiesceOutcome.CLOSED_UNREAD)).isEqualTo(1);
+  }
+
+  @Test
+  void shouldAbandonRequestsWithImmediateStrategy() throws Exception {
+    try (var broker = new StubBroker(TestSocket::readToEnd);
+        var proxy =
+            ProxyFixture.servingWithDrain(
+                broker, DrainConfig.DEFAULT.withStrategy(DrainStrategy.FORCE_CLOSE));
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1));
+      await().until(broker::connectionCount, count -> count == 1);
+      ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
+      assertThat(client.readToEnd()).isEmpty();
+      var counters = ProxyOperations.awaitDrainReport(proxy).totals();
+      assertThat(counters.unanswered()).isEqualTo(Map.of("Heartbeat", 1));
+    }
+  }
+
+  private record DrainResult(HeartbeatResponseData data, QuiesceReport counters) {}
+
+  /** The broker responds after the drain has started. */
+  private static DrainResult drainWithRequestInFlight(DrainConfig drain) throws Exception {
+    var mayRespond = new CountDownLatch(1);
+    short version = ApiKeys.HEARTBEAT.latestVersion();
+    try (var broker = new StubBroker(client -> respondWhenAllowed(mayRespond, client));
+        var proxy = ProxyFixture.servingWithDrain(broker, drain);
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1));
+      await().until(broker::connectionCount, count -> count == 1);
+      ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
+      await().until(() -> proxy.status().drain().isPresent());
+      mayRespond.countDown();
+      var response = KafkaFrames.responseBody(ApiKeys.HEARTBEAT, version, client.readFrame());
+      assertThat(client.readToEnd()).isEmpty();
+      client.disconnect();
+      return new DrainResult(
+          new HeartbeatResponseData(response, version),
+          ProxyOperations.awaitDrainReport(proxy).totals());
+    }
+  }
+
+  @Test
+  void shouldDrainConnectionThatIsAtMaxInFlight() throws Exception {
+    var fetch = new FetchRequestData().setMaxWaitMs(30_000);
+    try (var broker =
+            new StubBroker(
+                peer -> peer.write(KafkaFrames.echoResponse(peer.readFrame())).readToEnd());
+        var proxy = ProxyFixture.serving(broker, TestLimits.limits(1024, 10, 1));
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1)).readFrame();
+      client.write(
+          KafkaFrames.concat(
+              KafkaFrames.request(ApiKeys.FETCH, FETCH_VERSION, 2, fetch),
+              KafkaFrames.request(ApiKeys.FETCH, FETCH_VERSION, 3, fetch)));
+      await()
+          .ignoreExceptions()
+          .until(() -> proxy.limitReachedCount(LimitType.MAX_IN_FLIGHT_REQUESTS) > 0);
+
+      ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
+
+      assertThat(KafkaFrames.correlationIdOfResponse(client.readFrame())).isEqualTo(2);
+      assertThat(KafkaFrames.correlationIdOfResponse(client.readFrame())).isEqualTo(3);
+      assertThat(client.readToEnd()).isEmpty();
+      client.disconnect();
+      proxy.awaitDisconnect(DisconnectCause.DRAINED);
+    }
+  }
+}

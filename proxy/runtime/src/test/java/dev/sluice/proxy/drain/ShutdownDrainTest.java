@@ -1,0 +1,393 @@
+package dev.sluice.proxy.drain;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.lifecycle.VirtualClusterState.Kind;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
+import dev.sluice.proxy.BlackholeServer;
+import dev.sluice.proxy.FreePorts;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.cluster.LifecycleListener;
+import dev.sluice.proxy.config.DrainConfig;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+/** Tests backpressure and the draining of connections during shutdown. */
+class ShutdownDrainTest {
+
+  private static final int LARGE_RESPONSE_BYTES = 32 * 1024 * 1024;
+
+  /**
+   * More than twice what the kernel can buffer: a receive buffer of up to 32 MiB ({@code tcp_rmem}
+   * on Linux 6.18) and two send buffers of up to 4 MiB.
+   */
+  private static final int HUGE_RESPONSE_BYTES = 96 * 1024 * 1024;
+
+  /** For drains that must not time out, even on an overloaded machine. */
+  private static final ProxyFixture.Options LONG_TIMEOUTS =
+      ProxyFixture.Options.DEFAULT
+          .withNetwork(TestLimits.shutdownTimeout(Duration.ofMinutes(1)))
+          .withDrainTimeout(Duration.ofMinutes(1));
+
+  @Test
+  void shouldApplyBackpressureToBrokerWhenClientIsSlow() throws Exception {
+    var written = new AtomicLong();
+    try (var broker =
+            new StubBroker(client -> respondInChunks(client, HUGE_RESPONSE_BYTES, written));
+        var proxy = ProxyFixture.serving(broker);
+        var client = slowReader(proxy)) {
+      client.write(KafkaFrames.heartbeat(1));
+      await().until(written::get, bytes -> bytes > 0);
+      await()
+          .during(Duration.ofMillis(300))
+          .until(written::get, bytes -> bytes < HUGE_RESPONSE_BYTES / 2);
+      assertThat(client.readFrame()).isEqualTo(KafkaFrames.opaqueResponse(1, HUGE_RESPONSE_BYTES));
+    }
+  }
+
+  @Test
+  void shouldWaitUntilSlowClientHasReadResponse() throws Exception {
+    var written = new AtomicLong();
+    try (var broker =
+            new StubBroker(client -> respondInChunks(client, LARGE_RESPONSE_BYTES, written));
+        var proxy = ProxyFixture.serving(broker, LONG_TIMEOUTS);
+        var client = slowReader(proxy)) {
+      client.write(KafkaFrames.heartbeat(1));
+      await().until(written::get, bytes -> bytes > 0);
+      var done = proxy.proxy().stop("now").toCompletableFuture();
+      await().during(Duration.ofMillis(300)).until(() -> !done.isDone());
+      assertThat(client.readFrame()).isEqualTo(KafkaFrames.opaqueResponse(1, LARGE_RESPONSE_BYTES));
+      assertThat(client.readToEnd()).isEmpty();
+      client.disconnect();
+      proxy.awaitShutdown();
+      assertThat(proxy.disconnects(DisconnectCause.DRAINED)).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void shouldForceCloseStalledClientAtDeadline() throws Exception {
+    var written = new AtomicLong();
+    try (var broker =
+            new StubBroker(client -> respondInChunks(client, LARGE_RESPONSE_BYTES, written));
+        var proxy =
+            ProxyFixture.serving(
+                broker, ProxyFixture.Options.DEFAULT.withDrainTimeout(Duration.ofMillis(600)));
+        var client = slowReader(proxy)) {
+      client.write(KafkaFrames.heartbeat(1));
+      await().until(written::get, bytes -> bytes > 0);
+      proxy.stop();
+      assertThat(ProxyOperations.awaitDrainReport(proxy).duration())
+          .isBetween(Duration.ofMillis(500), DrainConfig.DEFAULT_TIMEOUT);
+      assertThat(proxy.disconnects(DisconnectCause.FORCED)).isEqualTo(1);
+      assertForceClosed(proxy);
+    }
+  }
+
+  private static void assertForceClosed(ProxyFixture proxy) {
+    var counters = proxy.status().lastDrain().orElseThrow().totals();
+    assertThat(counters.count(QuiesceOutcome.FORCED)).isEqualTo(1);
+    assertThat(counters.unanswered()).isEqualTo(Map.of("Heartbeat", 1));
+    assertThat(proxy.registry().get("sluice.drain.unanswered.requests").counter().count())
+        .isEqualTo(1);
+  }
+
+  @Test
+  void shouldDrainContinuousAcksZeroProducerWithoutLoss() throws Exception {
+    var received = new AtomicLong();
+    try (var broker =
+            new StubBroker(
+                client -> {
+                  while (client.tryReadFrame().isPresent()) {
+                    received.incrementAndGet();
+                  }
+                });
+        var proxy = ProxyFixture.serving(broker, LONG_TIMEOUTS);
+        var client = proxy.connect()) {
+      var sent = new AtomicLong();
+      var done = new AtomicBoolean();
+      var writer = Thread.ofVirtual().start(() -> writeUntil(done, client, sent));
+      await().until(received::get, count -> count > 100);
+      var stopped = proxy.proxy().stop("now").toCompletableFuture();
+      assertThat(client.readToEnd()).isEmpty();
+      done.set(true);
+      writer.join();
+      client.disconnect();
+      stopped.get();
+      await().untilAsserted(() -> assertThat(received).hasValue(sent.get()));
+      var counters = ProxyOperations.awaitDrainReport(proxy).totals();
+      assertThat(counters.count(QuiesceOutcome.FORCED)).as("ended by the deadline").isZero();
+      assertThat(counters.acksZeroRequestsLost()).isZero();
+    }
+  }
+
+  private static void writeUntil(AtomicBoolean done, TestSocket client, AtomicLong sent) {
+    try {
+      while (!done.get()) {
+        client.write(KafkaFrames.produce((int) sent.get(), 0, 5_000));
+        sent.incrementAndGet();
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static void respondInChunks(TestSocket client, int size, AtomicLong written)
+      throws IOException {
+    client.readFrame();
+    var response = KafkaFrames.opaqueResponse(1, size);
+    int chunkSize = 64 * 1024;
+    for (int offset = 0; offset < response.length; offset += chunkSize) {
+      int to = Math.min(response.length, offset + chunkSize);
+      client.write(response, offset, to);
+      written.set(to);
+    }
+    client.readToEnd();
+  }
+
+  private static TestSocket slowReader(ProxyFixture proxy) throws IOException {
+    var socket = new Socket();
+    socket.setReceiveBufferSize(16 * 1024);
+    return TestSocket.connect(proxy.bootstrap(), socket);
+  }
+
+  @Test
+  void shouldServeRequestsUntilClientIsIdle() throws Exception {
+    var mayRespond = new CountDownLatch(1);
+    try (var broker =
+            new StubBroker(
+                client -> {
+                  var first = client.readFrame();
+                  mayRespond.await();
+                  client.write(KafkaFrames.echoResponse(first));
+                  StubBroker.echo(client);
+                });
+        var proxy = ProxyFixture.serving(broker);
+        var client = proxy.connect();
+        var idle = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1));
+      await().until(broker::connectionCount, count -> count == 1);
+      var _ = proxy.proxy().stop("now");
+      proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Draining.class);
+      assertThat(idle.readToEnd()).isEmpty();
+      client.write(KafkaFrames.heartbeat(2));
+      mayRespond.countDown();
+      assertThat(client.readToEnd())
+          .isEqualTo(
+              KafkaFrames.concat(
+                  KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)),
+                  KafkaFrames.echoResponse(KafkaFrames.heartbeat(2))));
+      client.disconnect();
+      idle.disconnect();
+      proxy.awaitShutdown();
+    }
+  }
+
+  @Test
+  void shouldForwardRequestsReadBeforeBrokerConnected() throws Exception {
+    try (var blackhole = new BlackholeServer();
+        var broker = StubBroker.echo();
+        var proxy =
+            ProxyFixture.serving(
+                List.of(blackhole.endpoint(), broker.endpoint()), TestLimits.connectTimeout(700));
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1));
+      await().until(() -> proxy.status().connections(), connections -> connections == 1);
+      await().during(Duration.ofMillis(100)).until(() -> true);
+      var _ = proxy.proxy().stop("now");
+      assertThat(client.readToEnd()).isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
+      client.disconnect();
+      proxy.awaitShutdown();
+    }
+  }
+
+  @Test
+  void shouldCompletePartialRequest() throws Exception {
+    var request = KafkaFrames.heartbeat(1, 20_000);
+    try (var broker = StubBroker.echo();
+        var proxy = ProxyFixture.serving(broker);
+        var client = proxy.connect()) {
+      client.write(request, 0, 10_000);
+      await().until(() -> proxy.status().requestsInFlight(), inFlight -> inFlight == 1);
+      var _ = proxy.proxy().stop("now");
+      proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Draining.class);
+      client.write(request, 10_000, request.length);
+      assertThat(client.readToEnd()).isEqualTo(KafkaFrames.echoResponse(request));
+      client.disconnect();
+      proxy.awaitShutdown();
+    }
+  }
+
+  @Test
+  void shouldQueueNewConnectionsUntilDrainCompletes() throws Exception {
+    var mayRespond = new CountDownLatch(1);
+    try (var broker =
+            new StubBroker(
+                client -> {
+                  var first = client.readFrame();
+                  mayRespond.await();
+                  client.write(KafkaFrames.echoResponse(first));
+                });
+        var proxy = ProxyFixture.serving(broker);
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1));
+      await().until(broker::connectionCount, count -> count == 1);
+      var _ = proxy.proxy().stop("now");
+      proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Draining.class);
+      try (var newClient = proxy.connect()) {
+        newClient.write(KafkaFrames.heartbeat(9));
+        await().during(Duration.ofMillis(200)).until(() -> broker.connectionCount() == 1);
+        mayRespond.countDown();
+        assertThat(client.readToEnd())
+            .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
+        client.disconnect();
+        proxy.awaitShutdown();
+      }
+      assertConnectionRefused(proxy);
+    }
+  }
+
+  private static void assertConnectionRefused(ProxyFixture proxy) throws IOException {
+    try (var _ = proxy.connect()) {
+      throw new AssertionError("expected a refused connection");
+    } catch (ConnectException e) {
+      assertThat(e).hasMessageContaining("refused");
+    }
+  }
+
+  @Test
+  void shouldDrainClustersConcurrently() throws Exception {
+    try (var broker = new StubBroker(TestSocket::readToEnd)) {
+      var clusters =
+          List.of("a", "b", "c").stream()
+              .map(
+                  name ->
+                      ProxyFixture.clusterConfig(
+                          name,
+                          List.of(broker.endpoint()),
+                          FreePorts.consecutive(3),
+                          LimitsConfig.DEFAULT,
+                          Duration.ofMillis(800)))
+              .toList();
+      Queue<Kind> states = new ConcurrentLinkedQueue<>();
+      LifecycleListener listener =
+          (before, after, _) -> {
+            if (before.state().kind() != after.state().kind()) {
+              states.add(after.state().kind());
+            }
+          };
+      try (var proxy =
+          ProxyFixture.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, clusters, listener)) {
+        clusters.forEach(
+            cluster -> proxy.awaitState(cluster.name(), VirtualClusterState.Serving.class));
+        for (var cluster : clusters) {
+          TestSocket.connect(cluster.gateways().getFirst().bootstrapAddress())
+              .write(KafkaFrames.heartbeat(1));
+        }
+        await().until(broker::connectionCount, count -> count == 3);
+        proxy.stop();
+        assertThat(states.stream().takeWhile(state -> state != Kind.STOPPED))
+            .as("until one ends")
+            .filteredOn(Kind.DRAINING::equals)
+            .hasSize(3);
+        assertThat(proxy.proxy().virtualClusters())
+            .extracting(status -> status.lastDrain().orElseThrow())
+            .allSatisfy(
+                drain ->
+                    assertThat(drain.duration())
+                        .isBetween(Duration.ofMillis(700), DrainConfig.DEFAULT_TIMEOUT));
+      }
+    }
+  }
+
+  @Test
+  void shouldForceCloseImmediatelyWhenTimeoutIsZero() throws Exception {
+    try (var broker = new StubBroker(TestSocket::readToEnd);
+        var proxy =
+            ProxyFixture.serving(
+                broker, ProxyFixture.Options.DEFAULT.withDrainTimeout(Duration.ZERO));
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1));
+      await().until(() -> proxy.status().requestsInFlight(), inFlight -> inFlight == 1);
+      proxy.stop();
+      assertThat(ProxyOperations.awaitDrainReport(proxy).duration())
+          .isLessThan(DrainConfig.DEFAULT_TIMEOUT);
+      assertForceClosed(proxy);
+    }
+  }
+
+  @Test
+  void shouldLimitDrainToShutdownTimeout() throws Exception {
+    var network = TestLimits.shutdownTimeout(Duration.ofMillis(500));
+    try (var broker = new StubBroker(TestSocket::readToEnd);
+        var proxy =
+            ProxyFixture.serving(
+                broker,
+                ProxyFixture.Options.DEFAULT
+                    .withNetwork(network)
+                    .withDrainTimeout(Duration.ofMinutes(5)));
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1));
+      await().until(() -> proxy.status().requestsInFlight(), inFlight -> inFlight == 1);
+      proxy.stop();
+      assertThat(ProxyOperations.awaitDrainReport(proxy).duration())
+          .isLessThan(NetworkConfig.DEFAULT_SHUTDOWN_TIMEOUT);
+    }
+  }
+
+  @Test
+  void shouldIgnoreRepeatedStop() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = ProxyFixture.serving(broker)) {
+      var first = proxy.proxy().stop("first");
+      var second = proxy.proxy().stop("second");
+      assertThat(first.toCompletableFuture().get().reason()).isEqualTo("first");
+      assertThat(second.toCompletableFuture().get().reason()).isEqualTo("first");
+      assertThat(proxy.proxy().stop("third").toCompletableFuture()).isCompleted();
+      assertThat(proxy.proxy().retry(ProxyFixture.NAME).orElseThrow().toCompletableFuture())
+          .isCompletedExceptionally();
+    }
+  }
+
+  @Test
+  void shouldReleaseThreadsAndPortsOnShutdown() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = ProxyFixture.serving(broker)) {
+      var client = proxy.connect();
+      client.write(KafkaFrames.heartbeat(1));
+      client.readFrame();
+      client.disconnect();
+      proxy.stop();
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(Thread.getAllStackTraces().keySet())
+                      .extracting(Thread::getName)
+                      .noneMatch(name -> name.startsWith("sluice-")));
+      for (int port = 0; port <= ProxyFixture.NODES; port++) {
+        ProxyFixture.occupyPort(proxy.bootstrap().port() + port).close();
+      }
+    }
+  }
+}

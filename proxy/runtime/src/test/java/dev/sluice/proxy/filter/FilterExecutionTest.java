@@ -1,0 +1,114 @@
+package dev.sluice.proxy.filter;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.filter.ApiSelector;
+import dev.sluice.filter.RequestFilterResult;
+import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.FreePorts;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ScriptedFilter;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.NetworkConfig;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class FilterExecutionTest {
+  private static final ApiSelector HEARTBEATS = ApiSelector.NONE.withRequests(ApiKeys.HEARTBEAT);
+
+  private final CompletableFuture<Boolean> entered = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> released = new CompletableFuture<>();
+  private final ScriptedFilter busy =
+      new ScriptedFilter(HEARTBEATS)
+          .onRequest(
+              (_, body) -> {
+                entered.complete(true);
+                released.completeOnTimeout(true, 10, TimeUnit.SECONDS).join();
+                return RequestFilterResult.forward(body);
+              });
+
+  @AfterEach
+  void release() {
+    released.complete(true);
+  }
+
+  @Test
+  void shouldTimeOutFilterThatHasNotReturned() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = ProxyFixture.serving(broker, busy.timeout(Duration.ofMillis(50)));
+        var client = proxy.connect()) {
+      assertThat(client.write(KafkaFrames.heartbeat(1)).tryReadFrame()).isEmpty();
+      assertThat(released).isNotDone();
+      assertThat(proxy.log().connectionWarnings())
+          .singleElement()
+          .asString()
+          .contains("timeLimit of 50 ms");
+    }
+  }
+
+  @Test
+  void shouldServeOtherVirtualClusterWhileFiltersAreBusy() throws Exception {
+    int port = FreePorts.consecutive(20);
+    try (var broker = StubBroker.echo();
+        var proxy =
+            ProxyFixture.start(
+                NetworkConfig.DEFAULT,
+                FailurePolicy.DEFAULT,
+                List.of(
+                    ScriptedFilter.addTo(
+                        ProxyFixture.clusterConfig("busy", broker.endpoint(), port),
+                        busy.timeout(Duration.ofMinutes(1))),
+                    ScriptedFilter.addTo(
+                        ProxyFixture.clusterConfig("other", broker.endpoint(), port + 10),
+                        new ScriptedFilter(HEARTBEATS))))) {
+      proxy.awaitState("busy", VirtualClusterState.Serving.class);
+      proxy.awaitState("other", VirtualClusterState.Serving.class);
+      try (var first = TestSocket.connect(new Endpoint("127.0.0.1", port));
+          var second = TestSocket.connect(new Endpoint("127.0.0.1", port))) {
+        for (int id = 0; id < 50; id++) {
+          first.write(KafkaFrames.heartbeat(id));
+          second.write(KafkaFrames.heartbeat(id));
+        }
+        await().until(entered::isDone);
+        for (int i = 0; i < 2 * NetworkConfig.DEFAULT_WORKER_THREADS; i++) {
+          ProxyFixture.assertEchoedAt(new Endpoint("127.0.0.1", port + 10));
+        }
+        assertThat(released.complete(true)).as("the filter was still busy").isTrue();
+        for (int id = 0; id < 50; id++) {
+          assertThat(KafkaFrames.correlationIdOfResponse(first.readFrame())).isEqualTo(id);
+          assertThat(KafkaFrames.correlationIdOfResponse(second.readFrame())).isEqualTo(id);
+        }
+      }
+    }
+  }
+
+  @Test
+  void shouldLogStackTraceOfFilterFailure() throws Exception {
+    var filter =
+        new ScriptedFilter(HEARTBEATS)
+            .onRequest(
+                (_, _) -> {
+                  throw new IllegalStateException("outer", new IOException("root cause"));
+                });
+    try (var broker = StubBroker.echo();
+        var proxy = ProxyFixture.serving(broker, filter);
+        var client = proxy.connect()) {
+      assertThat(client.write(KafkaFrames.heartbeat(1)).tryReadFrame()).isEmpty();
+      assertThat(proxy.log().connectionWarnings())
+          .singleElement()
+          .asString()
+          .contains("at dev.sluice.proxy.filter.FilterExecutionTest", "root cause");
+    }
+  }
+}

@@ -1,0 +1,303 @@
+package dev.sluice.proxy.listener;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Level;
+import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
+import dev.sluice.lifecycle.reload.ReloadPolicy;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.IssuedCertificate;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ProxyTlsFixture;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
+import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.metrics.SniRejectReason;
+import dev.sluice.proxy.reload.ReloadReport.Outcome;
+import dev.sluice.proxy.reload.ReloadRequest;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.SSLException;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests virtual clusters that share a port and are selected by SNI hostname. */
+class SniPortTest {
+
+  private static final String ONE = ProxyFixture.NAME;
+  private static final String TWO = "two";
+
+  @TempDir private static Path dir;
+  private static ProxyTlsFixture tls;
+  private static IssuedCertificate certificate;
+
+  private final int port = FreePorts.allocateRange(1);
+  private final Endpoint address = new Endpoint("127.0.0.1", port);
+
+  @BeforeAll
+  static void issueCertificates() {
+    tls = new ProxyTlsFixture(dir);
+    certificate = tls.issue("shared", "one.example", "two.example");
+  }
+
+  @Test
+  void shouldRouteBySniHostname() throws Exception {
+    try (var broker = StubBroker.echo();
+        var otherBroker =
+            new StubBroker(client -> client.write(KafkaFrames.opaqueResponse(1, 3)).readToEnd());
+        var proxy = start(cluster(ONE, broker), cluster(TWO, otherBroker));
+        var firstClient = new TestSocket(tls.connect(address, "ONE.example"));
+        var secondClient = new TestSocket(tls.connect(address, "broker-2.two.example"))) {
+      firstClient.write(KafkaFrames.heartbeat(1));
+      assertThat(firstClient.readFrame())
+          .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
+      secondClient.write(KafkaFrames.heartbeat(1));
+      assertThat(secondClient.readFrame()).isEqualTo(KafkaFrames.opaqueResponse(1, 3));
+      assertThat(proxy.proxy().virtualCluster(TWO).orElseThrow().connections()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void shouldSendAlertAndLogKnownHostsForUnknownHost() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = start(cluster(ONE, broker), cluster(TWO, broker));
+        var client = tls.connect(address, "three.example")) {
+      assertThatThrownBy(client::startHandshake)
+          .isInstanceOf(SSLException.class)
+          .hasMessageContaining("unrecognized_name");
+      assertThat(proxy.log().atLeast(Level.WARN))
+          .singleElement()
+          .asString()
+          .contains("'three.example'", "one.example, broker-$(nodeId).one.example", "two.example");
+      assertThat(proxy.sniRejections(SniRejectReason.UNKNOWN_HOST)).isEqualTo(1);
+      assertThat(proxy.sniRejections(SniRejectReason.NOBODY_THERE)).isZero();
+    }
+  }
+
+  @Test
+  void shouldCloseConnectionWhenClientHelloTimesOut() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy =
+            ProxyFixture.start(
+                TestLimits.handshakeTimeout(Duration.ofMillis(300)),
+                FailurePolicy.DEFAULT,
+                List.of(cluster(ONE, broker)))) {
+      proxy.awaitState(ONE, Serving.class);
+      try (var client = TestSocket.connect(address)) {
+        client.write(new byte[] {22, 3, 1, 2, 0, 1}); // The beginning of a ClientHello.
+        assertThat(client.readToEnd()).isEmpty();
+      }
+      assertThat(proxy.sniRejections(SniRejectReason.TOO_SLOW)).isEqualTo(1);
+      assertThat(proxy.log().connectionWarnings())
+          .singleElement()
+          .asString()
+          .contains("tlsHandshakeTimeout of 300 ms");
+    }
+  }
+
+  @Test
+  void shouldCloseConnectionForStoppedCluster() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = start(cluster(ONE, broker), cluster(TWO, broker))) {
+      ProxyOperations.awaitResult(proxy.proxy().drain(TWO));
+      proxy.awaitState(TWO, Stopped.class);
+      try (var client = tls.connect(address, "two.example")) {
+        assertThatThrownBy(client::startHandshake)
+            .satisfiesAnyOf(
+                failure -> assertThat(failure).isInstanceOf(EOFException.class),
+                failure -> assertThat(failure).hasRootCauseInstanceOf(EOFException.class));
+        assertThat(proxy.sniRejections(SniRejectReason.NOBODY_THERE)).isEqualTo(1);
+      }
+    }
+  }
+
+  @Test
+  void shouldAddAndRemoveClusterWithoutAffectingOthers() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = start(cluster(ONE, broker));
+        var firstClient = new TestSocket(tls.connect(address, "one.example"))) {
+      firstClient.write(KafkaFrames.heartbeat(1));
+      firstClient.readFrame();
+      reload(proxy, cluster(ONE, broker), cluster(TWO, broker));
+      try (var secondClient = new TestSocket(tls.connect(address, "two.example"))) {
+        secondClient.write(KafkaFrames.heartbeat(2));
+        assertThat(secondClient.readFrame())
+            .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(2)));
+      }
+      reload(proxy, cluster(ONE, broker));
+
+      firstClient.write(KafkaFrames.heartbeat(3));
+      assertThat(firstClient.readFrame())
+          .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(3)));
+    }
+  }
+
+  @Test
+  void shouldKeepHostnamesOfRenamedCluster() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = start(cluster(ONE, broker))) {
+      var config = proxy.status().config();
+      var renamed =
+          new VirtualClusterConfig(
+              TWO, config.drain(), config.bootstrapServers(), config.gateways(), config.limits());
+      reload(proxy, renamed);
+      try (var client = new TestSocket(tls.connect(address, "one.example"))) {
+        client.write(KafkaFrames.heartbeat(1));
+        assertThat(client.readFrame())
+            .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
+      }
+      reload(proxy, config);
+    }
+  }
+
+  @Test
+  void shouldRouteRetiredHostnameUntilAnotherClusterClaimsIt() throws Exception {
+    try (var broker = StubBroker.echo();
+        var otherBroker = new StubBroker(client -> client.write(KafkaFrames.opaqueResponse(1, 3)));
+        var proxy = start(cluster(ONE, broker))) {
+      var moved = cluster(ONE, broker).withGateways(cluster(TWO, broker).gateways());
+      reload(proxy, moved);
+      assertThat(sendHeartbeatTo("one.example"))
+          .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
+
+      reload(
+          proxy,
+          moved,
+          cluster(TWO, otherBroker).withGateways(cluster(ONE, otherBroker).gateways()));
+      assertThat(sendHeartbeatTo("one.example")).isEqualTo(KafkaFrames.opaqueResponse(1, 3));
+      assertThat(sendHeartbeatTo("two.example"))
+          .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
+    }
+  }
+
+  private byte[] sendHeartbeatTo(String name) throws Exception {
+    try (var client = new TestSocket(tls.connect(address, name))) {
+      client.write(KafkaFrames.heartbeat(1));
+      return client.readFrame();
+    }
+  }
+
+  @Test
+  void shouldNameOwnerOfConflictingPort() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = start(cluster(ONE, broker))) {
+      var conflicting = ProxyFixture.clusterConfig(TWO, broker.endpoint(), port);
+      var report =
+          ProxyOperations.awaitResult(
+              proxy.proxy().reload(request(proxy.status().config(), conflicting)));
+
+      assertThat(report.outcome()).isEqualTo(Outcome.FAILED);
+      assertThat(report.clusters().getLast().outcome().orElseThrow().message())
+          .contains("port " + port + " (bootstrap of gateway local) taken by virtual cluster one");
+    }
+  }
+
+  @Test
+  void shouldCloseAndLogPlaintextConnection() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = start(cluster(ONE, broker));
+        var client = TestSocket.connect(address)) {
+      client.write(KafkaFrames.heartbeat(1));
+      assertThat(client.readToEnd()).isEmpty();
+      await().until(() -> proxy.log().connectionWarnings(), lines -> lines.size() == 1);
+      assertThat(proxy.log().connectionWarnings().getFirst()).contains("expected a TLS handshake");
+      assertThat(proxy.sniRejections(SniRejectReason.BAD_HANDSHAKE)).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void shouldReadProxyHeaderBeforeHandshake() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = start(withProxyProtocol(cluster(ONE, broker), ProxyProtocol.REQUIRED));
+        var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      socket
+          .getOutputStream()
+          .write("PROXY TCP4 192.0.2.7 192.0.2.1 5555 443\r\n".getBytes(StandardCharsets.US_ASCII));
+      try (var client = new TestSocket(tls.wrap(socket, address, "one.example"))) {
+        client.write("GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+        client.readToEnd();
+
+        assertThat(proxy.log().connectionWarnings())
+            .singleElement()
+            .asString()
+            .contains("192.0.2.7");
+      }
+    }
+  }
+
+  @Test
+  void shouldCountMissingProxyHeader() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = start(withProxyProtocol(cluster(ONE, broker), ProxyProtocol.REQUIRED));
+        var client = tls.connect(address, "one.example")) {
+      assertThatThrownBy(client::startHandshake).isInstanceOf(IOException.class);
+      assertThat(proxy.sniRejections(SniRejectReason.BAD_PROXY_HEADER)).isEqualTo(1);
+    }
+  }
+
+  private VirtualClusterConfig cluster(String name, StubBroker broker) {
+    return ProxyFixture.clusterConfig(name, broker.endpoint(), 1)
+        .withGateways(
+            List.of(
+                new GatewayConfig(
+                    "shared",
+                    Optional.of("127.0.0.1"),
+                    new Endpoint(name + ".example", port),
+                    new NodeRouting.BySniHost(port),
+                    "broker-$(nodeId)." + name + ".example",
+                    Optional.of(tls.serverConfig(certificate)),
+                    ProxyProtocol.DISABLED)));
+  }
+
+  private static VirtualClusterConfig withProxyProtocol(
+      VirtualClusterConfig cluster, ProxyProtocol mode) {
+    var gateway = cluster.gateways().getFirst();
+    return cluster.withGateways(
+        List.of(
+            new GatewayConfig(
+                gateway.name(),
+                gateway.bindAddress(),
+                gateway.bootstrapAddress(),
+                gateway.nodeRouting(),
+                gateway.advertisedBrokerAddressPattern(),
+                gateway.tls(),
+                mode)));
+  }
+
+  private static ProxyFixture start(VirtualClusterConfig... clusters) {
+    var proxy = ProxyFixture.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(clusters));
+    for (var cluster : clusters) {
+      proxy.awaitState(cluster.name(), Serving.class);
+    }
+    return proxy;
+  }
+
+  private static void reload(ProxyFixture proxy, VirtualClusterConfig... clusters) {
+    var report = ProxyOperations.awaitResult(proxy.proxy().reload(request(clusters)));
+    assertThat(report.outcome()).isEqualTo(Outcome.APPLIED);
+  }
+
+  private static ReloadRequest request(VirtualClusterConfig... clusters) {
+    return new ReloadRequest(List.of(clusters), ReloadPolicy.DEFAULT);
+  }
+}

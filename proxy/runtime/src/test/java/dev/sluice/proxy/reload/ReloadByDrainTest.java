@@ -1,0 +1,153 @@
+package dev.sluice.proxy.reload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
+import dev.sluice.lifecycle.VirtualClusterState.Draining;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.protocol.MetadataProbe;
+import dev.sluice.proxy.FreePorts;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestSocket;
+import java.util.concurrent.CountDownLatch;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests reloads in which generations must not overlap, so new connections queue during the drain.
+ */
+class ReloadByDrainTest {
+
+  @Test
+  void shouldServeQueuedClientOnlyFromNewGeneration() throws Exception {
+    var mayRespond = new CountDownLatch(1);
+    try (var oldBroker = delayedBroker(mayRespond);
+        var newBroker = StubBroker.echo();
+        var proxy = ProxyFixture.serving(oldBroker);
+        var oldClient = proxy.connect()) {
+      oldClient.write(KafkaFrames.heartbeat(1));
+      await().until(oldBroker::connectionCount, count -> count == 1);
+      var config =
+          ProxyFixture.clusterConfig(
+              ProxyFixture.NAME, newBroker.endpoint(), proxy.bootstrap().port());
+      ProxyOperations.switchTo(proxy, config, SwitchMode.DRAIN);
+      try (var queuedClient = proxy.connect()) {
+        queuedClient.write(KafkaFrames.heartbeat(2));
+        assertThat(proxy.status().lifecycle().state()).isInstanceOf(Draining.class);
+        mayRespond.countDown();
+        assertThat(oldClient.readToEnd())
+            .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
+        oldClient.disconnect();
+        assertThat(queuedClient.readFrame())
+            .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(2)));
+        assertThat(newBroker.connectionCount()).isEqualTo(1);
+        assertThat(oldBroker.connectionCount()).isEqualTo(1);
+      }
+      ProxyOperations.awaitReloadComplete(proxy);
+      assertThat(proxy.status().lifecycle().generation()).isEqualTo(2);
+      assertThat(ProxyOperations.awaitDrainReport(proxy).mode()).isEqualTo(SwitchMode.DRAIN);
+    }
+  }
+
+  @Test
+  void shouldServeQueuedAndLaterClientsOnRetiredPort() throws Exception {
+    int newPort = FreePorts.consecutive(ProxyFixture.NODES + 1);
+    var mayRespond = new CountDownLatch(1);
+    try (var oldBroker = delayedBroker(mayRespond);
+        var newBroker = StubBroker.echo();
+        var proxy = ProxyFixture.serving(oldBroker);
+        var oldClient = proxy.connect()) {
+      var oldAddress = proxy.bootstrap();
+      oldClient.write(KafkaFrames.heartbeat(1));
+      await().until(oldBroker::connectionCount, count -> count == 1);
+      ProxyOperations.switchTo(
+          proxy,
+          ProxyFixture.clusterConfig(ProxyFixture.NAME, newBroker.endpoint(), newPort),
+          SwitchMode.DRAIN);
+      try (var queuedClient = TestSocket.connect(oldAddress)) {
+        queuedClient.write(KafkaFrames.heartbeat(2));
+        mayRespond.countDown();
+        oldClient.readToEnd();
+        oldClient.disconnect();
+        assertThat(queuedClient.readFrame())
+            .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(2)));
+      }
+      ProxyOperations.awaitReloadComplete(proxy);
+      ProxyFixture.assertEchoedAt(oldAddress);
+    }
+  }
+
+  @Test
+  void shouldCloseQueuedClientsWhenShutdownInterruptsReload() throws Exception {
+    var mayRespond = new CountDownLatch(1);
+    try (var oldBroker = delayedBroker(mayRespond);
+        var newBroker = StubBroker.echo();
+        var proxy = ProxyFixture.serving(oldBroker);
+        var oldClient = proxy.connect()) {
+      oldClient.write(KafkaFrames.heartbeat(1));
+      await().until(oldBroker::connectionCount, count -> count == 1);
+      var config =
+          ProxyFixture.clusterConfig(
+              ProxyFixture.NAME, newBroker.endpoint(), proxy.bootstrap().port());
+      ProxyOperations.switchTo(proxy, config, SwitchMode.DRAIN);
+      try (var queuedClient = proxy.connect()) {
+        queuedClient.write(KafkaFrames.heartbeat(2));
+        var _ = proxy.proxy().stop("now");
+        assertThat(queuedClient.readToEnd()).isEmpty();
+        assertThat(proxy.status().lifecycle().state())
+            .isInstanceOfSatisfying(
+                Draining.class,
+                state -> assertThat(state.purpose()).isEqualTo(new DrainPurpose.Shutdown()));
+      }
+      mayRespond.countDown();
+      oldClient.readToEnd();
+      oldClient.disconnect();
+      proxy.awaitShutdown();
+      assertThat(newBroker.connectionCount()).isZero();
+    }
+  }
+
+  @Test
+  void shouldKnowBothClusterIdsOnceGenerationIsPrepared() throws Exception {
+    try (var oldBroker = brokerWithClusterId("old-cluster");
+        var newBroker = brokerWithClusterId("new-cluster");
+        var proxy = ProxyFixture.serving(oldBroker)) {
+      var config =
+          ProxyFixture.clusterConfig(
+              ProxyFixture.NAME, newBroker.endpoint(), proxy.bootstrap().port());
+      var submission = ProxyOperations.awaitResult(proxy.proxy().reconfiguration().submit(config));
+      ProxyOperations.awaitPrepared(proxy, submission.generation());
+      var reconfiguration = proxy.proxy().reconfiguration();
+      assertThat(reconfiguration.upstreamClusterId(ProxyFixture.NAME, 1)).contains("old-cluster");
+      assertThat(reconfiguration.upstreamClusterId(ProxyFixture.NAME, 2)).contains("new-cluster");
+      assertThat(reconfiguration.upstreamClusterId(ProxyFixture.NAME, 3)).isEmpty();
+    }
+  }
+
+  private static StubBroker delayedBroker(CountDownLatch mayRespond) {
+    return new StubBroker(
+        client -> {
+          var first = client.readFrame();
+          mayRespond.await();
+          client.write(KafkaFrames.echoResponse(first));
+          StubBroker.echo(client);
+        });
+  }
+
+  private static StubBroker brokerWithClusterId(String clusterId) {
+    return new StubBroker(
+        StubBroker::echo,
+        peer ->
+            peer.write(
+                KafkaFrames.response(
+                    ApiKeys.METADATA,
+                    MetadataProbe.VERSION,
+                    0,
+                    new MetadataResponseData().setClusterId(clusterId))));
+  }
+}

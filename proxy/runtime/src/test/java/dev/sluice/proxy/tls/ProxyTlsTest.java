@@ -1,0 +1,320 @@
+package dev.sluice.proxy.tls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.IssuedCertificate;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ProxyTlsFixture;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.LimitType;
+import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.Certificate;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests client and upstream TLS at the socket level. Integration tests cover real Kafka clients.
+ */
+class ProxyTlsTest {
+
+  private static final int LARGE_RESPONSE_BYTES = 6 * 1024 * 1024;
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  @TempDir private static Path dir;
+  private static ProxyTlsFixture tls;
+  private static IssuedCertificate firstCertificate;
+  private static IssuedCertificate secondCertificate;
+
+  @BeforeAll
+  static void issueCertificates() {
+    tls = new ProxyTlsFixture(dir);
+    firstCertificate = tls.issue("first");
+    secondCertificate = tls.issue("second");
+  }
+
+  @Test
+  void shouldTerminateClientTls() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = startWithGatewayTls(broker, tls.serverConfig(firstCertificate));
+        var client = new TestSocket(tls.connect(proxy.bootstrap()))) {
+      client.write(KafkaFrames.heartbeat(1));
+      assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
+    }
+  }
+
+  @Test
+  void shouldDeliverResponsesAfterClientHalfClose() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = startWithGatewayTls(broker, tls.serverConfig(firstCertificate));
+        var client = new TestSocket(tls.connect(proxy.bootstrap()))) {
+      client.write(KafkaFrames.heartbeat(1)).write(KafkaFrames.heartbeat(2)).halfClose();
+
+      assertThat(client.readToEnd())
+          .isEqualTo(
+              KafkaFrames.concat(
+                  KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)),
+                  KafkaFrames.echoResponse(KafkaFrames.heartbeat(2))));
+    }
+  }
+
+  @Test
+  void shouldForwardLargeFramesToSlowReader() throws Exception {
+    var request = KafkaFrames.heartbeat(1, 30_000);
+    var response = KafkaFrames.opaqueResponse(1, LARGE_RESPONSE_BYTES);
+    try (var broker =
+            new StubBroker(
+                client -> {
+                  client.readFrame();
+                  client.write(response);
+                  client.readToEnd();
+                });
+        var proxy = startWithGatewayTls(broker, tls.serverConfig(firstCertificate));
+        var client = new TestSocket(tls.connect(proxy.bootstrap()))) {
+      client.write(request);
+      for (int offset = 0; offset < response.length; offset += 64 * 1024) {
+        int bytes = Math.min(64 * 1024, response.length - offset);
+        assertThat(client.read(bytes)).hasSize(bytes);
+        Thread.onSpinWait();
+      }
+    }
+  }
+
+  @Test
+  void shouldRejectPlaintextWithoutLoggingItsBytes() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = startWithGatewayTls(broker, tls.serverConfig(firstCertificate));
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1));
+      awaitClose(client);
+      client.disconnect();
+
+      proxy.awaitDisconnect(DisconnectCause.TLS_FAILED);
+      assertThat(proxy.log().connectionWarnings())
+          .singleElement()
+          .asString()
+          .contains("expected a TLS handshake, found other bytes")
+          .doesNotContain("612d636c69656e74"); // The client ID in Netty's hex dump.
+    }
+  }
+
+  @Test
+  void shouldCloseConnectionWhenHandshakeTimesOut() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy =
+            startWithGatewayTls(
+                broker, tls.serverConfig(firstCertificate), Duration.ofMillis(300));
+        var client = proxy.connect()) {
+      client.write(new byte[] {22, 3, 1, 2, 0, 1}); // The beginning of a ClientHello.
+      awaitClose(client);
+      client.disconnect();
+      proxy.awaitDisconnect(DisconnectCause.TLS_FAILED);
+      assertThat(proxy.limitReachedCount(LimitType.TLS_HANDSHAKE_TIMEOUT)).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void shouldReleaseConnectionClosedDuringHandshake() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = startWithGatewayTls(broker, tls.serverConfig(firstCertificate))) {
+      try (var client = proxy.connect()) {
+        client.write(new byte[] {22, 3, 1, 2, 0, 1}); // The beginning of a ClientHello.
+        client.halfClose();
+        client.readToEnd();
+      }
+      proxy.awaitNoConnections();
+      assertThat(proxy.log().connectionWarnings()).isEmpty();
+    }
+  }
+
+  @Test
+  void shouldRejectClientWithoutRequiredCertificate() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy =
+            startWithGatewayTls(
+                broker, tls.mutualTlsServerConfig(firstCertificate, ClientAuth.REQUIRED));
+        var client = new TestSocket(tls.connect(proxy.bootstrap()))) {
+      assertThatThrownBy(
+              () -> {
+                client.write(KafkaFrames.heartbeat(1));
+                client.readFrame();
+              })
+          .isInstanceOf(IOException.class);
+      client.disconnect();
+      proxy.awaitDisconnect(DisconnectCause.TLS_FAILED);
+    }
+  }
+
+  @Test
+  void shouldServeClientWithoutRequestedCertificate() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy =
+            startWithGatewayTls(
+                broker, tls.mutualTlsServerConfig(firstCertificate, ClientAuth.REQUESTED));
+        var client = new TestSocket(tls.connect(proxy.bootstrap()))) {
+      client.write(KafkaFrames.heartbeat(1));
+      assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
+    }
+  }
+
+  @Test
+  void shouldConnectToBrokerWithMatchingCertificate() throws Exception {
+    try (var broker = tlsBroker(tls.listen(firstCertificate));
+        var proxy = startWithUpstreamTls(broker, tls.clientConfig());
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1)).write(KafkaFrames.produce(2, 0, 10)).halfClose();
+      assertThat(client.readToEnd()).startsWith(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
+    }
+  }
+
+  @Test
+  void shouldRejectBrokerWithHostnameMismatch() throws Exception {
+    try (var broker = tlsBroker(tls.listen(tls.issueForWrongHost("nobody")));
+        var proxy = startWithUpstreamTls(broker, tls.clientConfig());
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1));
+      assertThat(client.readToEnd()).isEmpty();
+      client.disconnect();
+
+      proxy.awaitDisconnect(DisconnectCause.UPSTREAM_UNREACHABLE);
+      assertThat(proxy.log().connectionWarnings())
+          .singleElement()
+          .asString()
+          .contains("127.0.0.1", "the TLS handshake failed");
+    }
+  }
+
+  @Test
+  void shouldRotateCertificateWithoutClosingConnections() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = startWithGatewayTls(broker, tls.serverConfig(firstCertificate));
+        var socket = tls.connect(proxy.bootstrap());
+        var client = new TestSocket(socket)) {
+      client.write(KafkaFrames.heartbeat(1));
+      client.readFrame();
+      var result =
+          ProxyOperations.switchTo(
+              proxy,
+              withGatewayTls(proxy, tls.serverConfig(secondCertificate)),
+              SwitchMode.IN_PLACE);
+      assertThat(result).isNotInstanceOf(TransitionResult.Rejected.class);
+      ProxyOperations.awaitReloadComplete(proxy);
+
+      client.write(KafkaFrames.heartbeat(2));
+      assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(2)));
+      assertThat(peerCertificate(socket)).isEqualTo(firstCertificate.chain().getFirst());
+      try (var newSocket = tls.connect(proxy.bootstrap())) {
+        assertThat(peerCertificate(newSocket)).isEqualTo(secondCertificate.chain().getFirst());
+      }
+    }
+  }
+
+  @Test
+  void shouldKeepServingWhenNewTrustStoreRejectsBrokers() throws Exception {
+    var otherAuthority = new ProxyTlsFixture(Files.createDirectory(dir.resolve("else")));
+    try (var broker = tlsBroker(tls.listen(firstCertificate));
+        var proxy = startWithUpstreamTls(broker, tls.clientConfig());
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1));
+      client.readFrame();
+      var config = proxy.status().config();
+      var untrustingConfig =
+          config.withUpstream(
+              config.bootstrapServers(), Optional.of(otherAuthority.clientConfig()));
+      var submission =
+          ProxyOperations.awaitResult(proxy.proxy().reconfiguration().submit(untrustingConfig));
+      var lifecycle = ProxyOperations.awaitPrepared(proxy, submission.generation());
+
+      assertThat(lifecycle.lastFailure().orElseThrow().cause()).contains("tls", "handshake failed");
+      assertThat(lifecycle.state()).isInstanceOf(Serving.class);
+      client.write(KafkaFrames.heartbeat(2));
+      assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(2)));
+    }
+  }
+
+  private static ProxyFixture startWithGatewayTls(StubBroker broker, TlsConfig tlsConfig) {
+    var plain = plaintextCluster(broker.endpoint());
+    return start(
+        plain.withGateways(List.of(plain.gateways().getFirst().withTls(Optional.of(tlsConfig)))));
+  }
+
+  private static ProxyFixture startWithGatewayTls(
+      StubBroker broker, TlsConfig tlsConfig, Duration handshakeTimeout) {
+    var plain = plaintextCluster(broker.endpoint());
+    var cluster =
+        plain.withGateways(List.of(plain.gateways().getFirst().withTls(Optional.of(tlsConfig))));
+    var proxy =
+        ProxyFixture.start(
+            TestLimits.handshakeTimeout(handshakeTimeout), FailurePolicy.DEFAULT, List.of(cluster));
+    proxy.awaitState(cluster.name(), Serving.class);
+    return proxy;
+  }
+
+  private static ProxyFixture startWithUpstreamTls(StubBroker broker, TlsConfig tlsConfig) {
+    var plain = plaintextCluster(broker.endpoint());
+    return start(plain.withUpstream(plain.bootstrapServers(), Optional.of(tlsConfig)));
+  }
+
+  private static VirtualClusterConfig plaintextCluster(Endpoint broker) {
+    return ProxyFixture.clusterConfig(
+        ProxyFixture.NAME, broker, FreePorts.allocateRange(ProxyFixture.NODES + 1));
+  }
+
+  private static ProxyFixture start(VirtualClusterConfig cluster) {
+    var proxy = ProxyFixture.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(cluster));
+    proxy.awaitState(ProxyFixture.NAME, Serving.class);
+    return proxy;
+  }
+
+  private static VirtualClusterConfig withGatewayTls(ProxyFixture proxy, TlsConfig tlsConfig) {
+    var config = proxy.status().config();
+    return config.withGateways(
+        List.of(config.gateways().getFirst().withTls(Optional.of(tlsConfig))));
+  }
+
+  private static StubBroker tlsBroker(ServerSocket socket) {
+    return new StubBroker(socket, StubBroker::echo, _ -> {});
+  }
+
+  private static Certificate peerCertificate(SSLSocket socket) throws SSLException {
+    return socket.getSession().getPeerCertificates()[0];
+  }
+
+  /** Waits for EOF or for the reset that results from closing with unread bytes. */
+  private static void awaitClose(TestSocket client) {
+    await()
+        .atMost(TIMEOUT)
+        .until(
+            () -> {
+              try {
+                return client.read() < 0;
+              } catch (IOException e) {
+                return true;
+              }
+            });
+  }
+}

@@ -1,0 +1,274 @@
+package dev.sluice.proxy.upstream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.MetadataProbe;
+import dev.sluice.proxy.FreePorts;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Routing to brokers that return metadata only to authenticated clients. */
+class BrokerRoutingTest {
+
+  private static final byte[] LOGIN =
+      KafkaFrames.request(ApiKeys.SASL_AUTHENTICATE, 2, 1, new SaslAuthenticateRequestData());
+  private static final byte[] METADATA =
+      KafkaFrames.request(ApiKeys.METADATA, MetadataProbe.VERSION, 2, new MetadataRequestData());
+
+  private final Map<Integer, Endpoint> advertised = new ConcurrentHashMap<>();
+  private final Queue<ApiKeys> bootstrapReceived = new ConcurrentLinkedQueue<>();
+  private final Queue<ApiKeys> otherReceived = new ConcurrentLinkedQueue<>();
+  private final StubBroker bootstrap =
+      new StubBroker(peer -> serve(peer, bootstrapReceived), _ -> {});
+  private final StubBroker other = new StubBroker(peer -> serve(peer, otherReceived), _ -> {});
+
+  @BeforeEach
+  void advertiseBrokers() {
+    advertised.put(1, bootstrap.endpoint());
+    advertised.put(2, other.endpoint());
+  }
+
+  @AfterEach
+  void closeBrokers() throws IOException {
+    bootstrap.close();
+    other.close();
+  }
+
+  static Stream<byte[]> brokerSpecificRequests() {
+    return Stream.of(
+        KafkaFrames.request(ApiKeys.API_VERSIONS, 5, 3, new ApiVersionsRequestData()),
+        KafkaFrames.produce(3, 0, 0),
+        KafkaFrames.produce(3, -1, 0),
+        KafkaFrames.request(ApiKeys.FETCH, 12, 3, new FetchRequestData()),
+        KafkaFrames.heartbeat(3));
+  }
+
+  @ParameterizedTest(name = "request {index}")
+  @MethodSource("brokerSpecificRequests")
+  void shouldNotForwardPipelinedRequestToWrongBroker(byte[] request) throws Exception {
+    try (var proxy = ProxyFixture.serving(bootstrap)) {
+      try (var client = TestSocket.connect(proxy.node(2))) {
+        client.write(KafkaFrames.concat(LOGIN, request)).halfClose();
+        assertThat(client.readToEnd()).isEqualTo(KafkaFrames.echoResponse(LOGIN));
+      }
+      assertThat(bootstrapReceived).isEmpty();
+      assertThat(heartbeat(proxy, 2)).isTrue();
+      assertThat(otherReceived).containsExactly(ApiKeys.HEARTBEAT);
+    }
+  }
+
+  @Test
+  void shouldKeepConnectionIfBootstrapServerIsRequestedBroker() throws Exception {
+    try (var proxy = ProxyFixture.serving(bootstrap)) {
+      assertThat(heartbeat(proxy, 1)).isTrue();
+      assertThat(bootstrap.connectionCount()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void shouldRerouteUnauthenticatedConnectionWithoutClosingIt() throws Exception {
+    try (var proxy = ProxyFixture.serving(bootstrap);
+        var client = TestSocket.connect(proxy.node(2))) {
+      client
+          .write(KafkaFrames.request(ApiKeys.API_VERSIONS, 0, 1, new ApiVersionsRequestData()))
+          .readFrame();
+      client
+          .write(KafkaFrames.concat(KafkaFrames.produce(2, 0, 0), KafkaFrames.heartbeat(3)))
+          .readFrame();
+      assertThat(otherReceived).containsExactly(ApiKeys.PRODUCE, ApiKeys.HEARTBEAT);
+      assertThat(bootstrapReceived).isEmpty();
+    }
+  }
+
+  @Test
+  void shouldServeOnlyMetadataForBrokerThatIsNotInCluster() throws Exception {
+    advertised.remove(2);
+    try (var proxy = ProxyFixture.serving(bootstrap);
+        var client = login(proxy.node(2))) {
+      assertThat(client.write(METADATA).tryReadFrame()).isPresent();
+      assertThat(client.write(KafkaFrames.heartbeat(3)).tryReadFrame()).isEmpty();
+      assertThat(bootstrapReceived).isEmpty();
+    }
+  }
+
+  @Test
+  void shouldServeOnlyMetadataOnOldPortOfBrokerThatIsNoLongerExposed() throws Exception {
+    try (var proxy = ProxyFixture.serving(bootstrap)) {
+      var gateway =
+          new GatewayConfig(
+              "local",
+              Optional.of("127.0.0.1"),
+              proxy.bootstrap(),
+              proxy.node(1).port(),
+              List.of(new NodeIdRange("all", 1, 1)),
+              "127.0.0.1");
+      ProxyOperations.switchTo(
+          proxy, proxy.status().config().withGateways(List.of(gateway)), SwitchMode.HANDOVER);
+      ProxyOperations.awaitReloadComplete(proxy);
+      try (var client = login(proxy.node(2))) {
+        assertThat(client.write(METADATA).tryReadFrame()).isPresent();
+        assertThat(client.write(KafkaFrames.heartbeat(3)).tryReadFrame()).isEmpty();
+      }
+      assertThat(bootstrapReceived).isEmpty();
+    }
+  }
+
+  @Test
+  void shouldCloseConnectionIfMetadataLookupFails() throws Exception {
+    try (var proxy = ProxyFixture.serving(bootstrap);
+        var client = TestSocket.connect(proxy.node(2))) {
+      assertThat(client.write(KafkaFrames.heartbeat(3)).tryReadFrame()).isEmpty();
+      assertThat(bootstrapReceived).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(SwitchMode.class)
+  void shouldKeepBrokerAddressesAcrossReload(SwitchMode mode) throws Exception {
+    try (var proxy = ProxyFixture.serving(bootstrap)) {
+      refreshMetadata(proxy);
+      reload(proxy, mode, bootstrap.endpoint(), other.endpoint());
+      assertThat(heartbeat(proxy, 2)).isTrue();
+      assertThat(otherReceived).containsExactly(ApiKeys.HEARTBEAT);
+    }
+  }
+
+  @Test
+  void shouldDiscardBrokerAddressesWhenTargetClusterChanges() throws Exception {
+    var received = new ConcurrentLinkedQueue<ApiKeys>();
+    try (var newCluster = new StubBroker(peer -> serve(peer, received), _ -> {});
+        var proxy = ProxyFixture.serving(bootstrap)) {
+      refreshMetadata(proxy);
+      advertised.put(2, newCluster.endpoint());
+      reload(proxy, SwitchMode.DRAIN, newCluster.endpoint());
+      assertThat(heartbeat(proxy, 2)).isTrue();
+      assertThat(received).containsExactly(ApiKeys.HEARTBEAT);
+    }
+  }
+
+  @Test
+  void shouldFindMovedBrokerForClientThatNeverBootstrapsAgain() throws Exception {
+    advertised.put(2, new Endpoint("127.0.0.1", FreePorts.consecutive(1)));
+    try (var proxy = ProxyFixture.serving(bootstrap)) {
+      refreshMetadata(proxy);
+      advertised.put(2, other.endpoint());
+      await()
+          .atMost(Duration.ofSeconds(20))
+          .ignoreExceptionsInstanceOf(IOException.class)
+          .until(() -> heartbeat(proxy, 2));
+      assertThat(bootstrapReceived).isEmpty();
+    }
+  }
+
+  @Test
+  void shouldCloseConnectionWhoseAddressNowBelongsToAnotherBroker() throws Exception {
+    try (var proxy = ProxyFixture.serving(bootstrap)) {
+      refreshMetadata(proxy);
+      advertised.putAll(Map.of(1, other.endpoint(), 2, bootstrap.endpoint()));
+      try (var client = login(proxy.node(2))) {
+        refreshMetadata(proxy);
+        assertThat(client.write(KafkaFrames.heartbeat(3)).tryReadFrame()).isEmpty();
+      }
+      assertThat(heartbeat(proxy, 2)).isTrue();
+      assertThat(otherReceived).isEmpty();
+    }
+  }
+
+  private static void reload(ProxyFixture proxy, SwitchMode mode, Endpoint... bootstrapServers) {
+    ProxyOperations.switchTo(
+        proxy,
+        proxy.status().config().withUpstream(List.of(bootstrapServers), Optional.empty()),
+        mode);
+    ProxyOperations.awaitReloadComplete(proxy);
+  }
+
+  private static TestSocket login(Endpoint endpoint) throws IOException {
+    var client = TestSocket.connect(endpoint);
+    try {
+      client.write(LOGIN).readFrame();
+      return client;
+    } catch (IOException e) {
+      client.close();
+      throw e;
+    }
+  }
+
+  private static void refreshMetadata(ProxyFixture proxy) throws IOException {
+    try (var client = login(proxy.bootstrap())) {
+      client.write(METADATA).readFrame();
+    }
+  }
+
+  /** Returns whether a request on a new, authenticated connection to the node gets a response. */
+  private static boolean heartbeat(ProxyFixture proxy, int node) throws IOException {
+    try (var client = login(proxy.node(node))) {
+      return client.write(KafkaFrames.heartbeat(3)).tryReadFrame().isPresent();
+    }
+  }
+
+  private void serve(TestSocket peer, Queue<ApiKeys> received) throws IOException {
+    for (var next = peer.tryReadFrame(); next.isPresent(); next = peer.tryReadFrame()) {
+      var frame = next.get();
+      var api = ApiKeys.forId(ByteBuffer.wrap(frame).getShort(Integer.BYTES));
+      int correlationId = KafkaFrames.correlationIdOfRequest(frame);
+      switch (api) {
+        case API_VERSIONS ->
+            peer.write(KafkaFrames.response(api, 0, correlationId, new ApiVersionsResponseData()));
+        case SASL_AUTHENTICATE -> peer.write(KafkaFrames.echoResponse(frame));
+        case METADATA ->
+            peer.write(KafkaFrames.response(api, MetadataProbe.VERSION, correlationId, metadata()));
+        case HEARTBEAT -> {
+          received.add(api);
+          peer.write(KafkaFrames.echoResponse(frame));
+        }
+        default -> received.add(api);
+      }
+    }
+  }
+
+  private MetadataResponseData metadata() {
+    var metadata = new MetadataResponseData();
+    advertised.forEach(
+        (node, address) ->
+            metadata
+                .brokers()
+                .add(
+                    new MetadataResponseBroker()
+                        .setNodeId(node)
+                        .setHost(address.host())
+                        .setPort(address.port())));
+    return metadata;
+  }
+}

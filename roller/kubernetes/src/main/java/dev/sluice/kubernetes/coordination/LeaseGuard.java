@@ -1,0 +1,12 @@
+package dev.sluice.kubernetes.coordination;
+
+/** Checks that this roller holds the lease before it changes the cluster. */
+@FunctionalInterface
+public interface LeaseGuard {
+
+  /** A guard for use without a lease. */
+  LeaseGuard ALWAYS_HELD = () -> true;
+
+  /** Returns whether the lease is currently held. */
+  boolean isHeld();
+}

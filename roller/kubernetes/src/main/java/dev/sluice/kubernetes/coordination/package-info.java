@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.kubernetes.coordination;
+
+import org.jspecify.annotations.NullMarked;

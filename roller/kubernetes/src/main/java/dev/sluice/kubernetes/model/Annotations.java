@@ -1,0 +1,25 @@
+package dev.sluice.kubernetes.model;
+
+/** Annotation and label keys that Sluice reads from pods and their owners. */
+public final class Annotations {
+
+  /** Strimzi annotation; {@code true} requests a restart. */
+  public static final String MANUAL_ROLLING_UPDATE = "strimzi.io/manual-rolling-update";
+
+  /** Requests a restart. The value is a timestamp or a free-form reason. */
+  public static final String RESTART = "sluice.dev/restart";
+
+  /** Locates the desired config, as {@code configmap/NAME/KEY} or {@code secret/NAME/KEY}. */
+  public static final String CONFIGURATION = "sluice.dev/configuration";
+
+  /** Strimzi annotation that holds a pod's current or desired revision. */
+  public static final String STRIMZI_REVISION = "strimzi.io/revision";
+
+  /** Strimzi annotation; {@code true} on a Kafka resource pauses its reconciliation. */
+  public static final String PAUSE_RECONCILIATION = "strimzi.io/pause-reconciliation";
+
+  /** Kubernetes label that holds the StatefulSet revision a pod was created from. */
+  public static final String STATEFUL_SET_REVISION = "controller-revision-hash";
+
+  private Annotations() {}
+}

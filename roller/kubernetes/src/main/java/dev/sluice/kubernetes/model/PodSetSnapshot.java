@@ -1,0 +1,122 @@
+package dev.sluice.kubernetes.model;
+
+import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.roller.NodeConfig;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * A snapshot of the Kafka pods and their related resources.
+ *
+ * @param owners the pod owners, by UID
+ * @param budgets the disruption budgets; empty if pods are deleted instead of evicted
+ * @param notReadyNodes the Kubernetes nodes that host Kafka pods and are not ready, by name
+ */
+public record PodSetSnapshot(
+    List<PodSelection> selections,
+    List<PodInfo> pods,
+    Map<String, OwnerInfo> owners,
+    List<DisruptionBudgetInfo> budgets,
+    Map<String, KubernetesNodeInfo> notReadyNodes) {
+
+  public PodSetSnapshot {
+    pods = List.copyOf(pods);
+    owners = Collections.unmodifiableMap(new TreeMap<>(owners));
+    budgets = List.copyOf(budgets);
+    notReadyNodes = Map.copyOf(notReadyNodes);
+  }
+
+  public Optional<OwnerInfo> ownerOf(PodInfo pod) {
+    return pod.owner().map(PodInfo.Owner::uid).map(owners::get);
+  }
+
+  /**
+   * Returns the pod of a Kafka node.
+   *
+   * @throws IOException if several pods that are not terminating have this node ID
+   */
+  public Optional<PodInfo> podOf(int nodeId) throws IOException {
+    List<PodInfo> matching = new ArrayList<>();
+    for (PodInfo pod : pods) {
+      if (nodeIdOf(pod).filter(id -> id == nodeId).isPresent()) {
+        matching.add(pod);
+      }
+    }
+    List<PodInfo> active =
+        matching.stream().filter(pod -> pod.deletionRequestedAt().isEmpty()).toList();
+    if (active.size() > 1) {
+      throw new IOException(
+          "expected one pod of server %d, found %s; narrow the selection"
+              .formatted(nodeId, active.stream().map(PodInfo::name).toList()));
+    }
+    return active.stream()
+        .findFirst()
+        .or(() -> matching.stream().max(Comparator.comparing(PodInfo::createdAt)));
+  }
+
+  private Optional<Integer> nodeIdOf(PodInfo pod) {
+    return selections.stream()
+        .filter(selection -> selection.matches(pod.labels()))
+        .findFirst()
+        .flatMap(selection -> selection.nodeIdOf(pod.name(), pod.labels(), pod.annotations()));
+  }
+
+  /** Returns the owner that declares a node's pod, even if the pod does not exist. */
+  public Optional<OwnerInfo> ownerOf(int nodeId) {
+    return owners.values().stream()
+        .filter(
+            owner ->
+                owner.podLabels().entrySet().stream()
+                    .anyMatch(
+                        entry ->
+                            toNodeConfig(entry.getKey(), entry.getValue())
+                                .filter(node -> node.id() == nodeId)
+                                .isPresent()))
+        .findFirst();
+  }
+
+  /** Returns all Kafka nodes whose pod exists or is declared by an owner. */
+  public List<NodeConfig> nodes() {
+    SortedMap<Integer, NodeConfig> nodes = new TreeMap<>();
+    owners
+        .values()
+        .forEach(
+            owner ->
+                owner
+                    .podLabels()
+                    .forEach(
+                        (name, labels) ->
+                            toNodeConfig(name, labels)
+                                .ifPresent(node -> nodes.put(node.id(), node))));
+    for (PodInfo pod : pods) {
+      toNodeConfig(pod.name(), pod.labels(), pod.annotations())
+          .ifPresent(node -> nodes.put(node.id(), node));
+    }
+    return List.copyOf(nodes.values());
+  }
+
+  private Optional<NodeConfig> toNodeConfig(String name, Map<String, String> labels) {
+    return toNodeConfig(name, labels, Map.of());
+  }
+
+  private Optional<NodeConfig> toNodeConfig(
+      String name, Map<String, String> labels, Map<String, String> annotations) {
+    for (PodSelection selection : selections) {
+      if (selection.matches(labels)) {
+        Set<NodeRole> roles = selection.rolesOf(labels);
+        return selection
+            .nodeIdOf(name, labels, annotations)
+            .map(id -> new NodeConfig(id, roles, Optional.empty()));
+      }
+    }
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,55 @@
+package dev.sluice.kubernetes.observe;
+
+import dev.sluice.kubernetes.client.KubernetesApiException;
+import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.model.ContainerInfo;
+import dev.sluice.kubernetes.model.PodInfo;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Reads the log of a pod's Kafka container. */
+public final class PodLogReader {
+
+  private static final int MAX_LOG_BYTES = 64 << 10;
+
+  private final NamespacedApi api;
+  private final String containerName;
+
+  public PodLogReader(NamespacedApi api, String containerName) {
+    this.api = api;
+    this.containerName = containerName;
+  }
+
+  /**
+   * Returns termination details and the log tail, using the previous instance's log if the
+   * container is waiting.
+   */
+  public List<String> logTail(PodInfo pod, int maxLines) {
+    List<String> lines = new ArrayList<>();
+    ContainerInfo kafkaContainer = pod.kafkaContainer();
+    kafkaContainer.lastTermination().map(ContainerInfo.Termination::describe).ifPresent(lines::add);
+    if (kafkaContainer.state() instanceof ContainerInfo.State.Terminated(var termination)) {
+      lines.add(termination.describe());
+    }
+    boolean hasStarted =
+        kafkaContainer.restartCount() > 0
+            || !(kafkaContainer.state() instanceof ContainerInfo.State.Waiting);
+    if (hasStarted && !(kafkaContainer.state() instanceof ContainerInfo.State.Unknown)) {
+      boolean previous = kafkaContainer.state() instanceof ContainerInfo.State.Waiting;
+      lines.addAll(readLog(pod, maxLines, previous));
+    }
+    return lines;
+  }
+
+  private List<String> readLog(PodInfo pod, int maxLines, boolean previous) {
+    try {
+      String name =
+          pod.kafkaContainer().name().isEmpty() ? containerName : pod.kafkaContainer().name();
+      Optional<String> log = api.readLog(pod.name(), name, maxLines, MAX_LOG_BYTES, previous);
+      return log.map(text -> text.lines().toList()).orElse(List.of());
+    } catch (KubernetesApiException e) {
+      return List.of("(its log could not be read: " + e.getMessage() + ")");
+    }
+  }
+}

@@ -1,0 +1,206 @@
+package dev.sluice.kubernetes.observe;
+
+import dev.sluice.kubernetes.client.KubernetesApiException;
+import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.client.NamespacedApi.ResourceType;
+import dev.sluice.kubernetes.model.DisruptionBudgetInfo;
+import dev.sluice.kubernetes.model.KubernetesNodeInfo;
+import dev.sluice.kubernetes.model.KubernetesSettings;
+import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
+import dev.sluice.kubernetes.model.OwnerInfo;
+import dev.sluice.kubernetes.model.OwnerKinds;
+import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.PodSelection;
+import dev.sluice.kubernetes.model.PodSetSnapshot;
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.PodList;
+import io.fabric8.kubernetes.api.model.apps.StatefulSetList;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads snapshots of the Kafka pods from the API server.
+ *
+ * <p>A snapshot is cached briefly so that all nodes in one observation share it. Thread-safe.
+ */
+public final class PodSnapshotReader {
+
+  /** The maximum age of a cached snapshot, measured from the start of its fetch. */
+  public static final Duration CACHE_TTL = Duration.ofMillis(200);
+
+  /** The maximum number of Kubernetes nodes fetched per snapshot. */
+  private static final int MAX_NODE_LOOKUPS = 20;
+
+  private static final String STRIMZI_VERSION = "v1beta2";
+  private static final Logger LOG = LoggerFactory.getLogger(PodSnapshotReader.class);
+
+  private final NamespacedApi api;
+  private final KubernetesSettings settings;
+  private final StrimziGuard strimziGuard;
+  private final RestartRequestTracker requestTracker = new RestartRequestTracker();
+  private final ReentrantLock lock = new ReentrantLock();
+  private @Nullable PodSetSnapshot cachedSnapshot;
+  private long cachedAtNanos;
+  private long cacheEpoch;
+  private @Nullable ResourceType budgetType;
+  private boolean nodesForbidden;
+
+  public PodSnapshotReader(NamespacedApi api, KubernetesSettings settings) {
+    this.api = api;
+    this.settings = settings;
+    this.strimziGuard = new StrimziGuard(api);
+  }
+
+  /** Returns the cached snapshot, or fetches a new one if it has expired. */
+  public PodSetSnapshot read() throws KubernetesApiException, InterruptedException {
+    long nowNanos = System.nanoTime();
+    lock.lockInterruptibly();
+    try {
+      PodSetSnapshot cached = cachedSnapshot;
+      if (cached != null && cachedAtNanos - nowNanos > -CACHE_TTL.toNanos()) {
+        return cached;
+      }
+      long epoch = cacheEpoch;
+      long startNanos = System.nanoTime();
+      PodSetSnapshot fresh = fetch();
+      if (epoch == cacheEpoch) {
+        cachedSnapshot = fresh;
+        cachedAtNanos = startNanos;
+      }
+      return fresh;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns when a restart annotation without a timestamp was first observed. */
+  public Instant firstSeen(String uid, String annotation, String value) {
+    return requestTracker.firstSeen(uid, annotation, value, Clock.systemUTC());
+  }
+
+  /** Discards the cached snapshot. Must be called after evicting or deleting a pod. */
+  public void invalidate() throws InterruptedException {
+    lock.lockInterruptibly();
+    try {
+      cacheEpoch++;
+      cachedSnapshot = null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private PodSetSnapshot fetch() throws KubernetesApiException {
+    Map<String, PodInfo> pods = new LinkedHashMap<>();
+    for (PodSelection selection : settings.selections()) {
+      for (var pod : api.list(ResourceType.PODS, selection.labelSelector(), PodList.class)) {
+        PodInfo podInfo = ResourceMapper.toPodInfo(pod, settings.container());
+        if (selection.matches(podInfo.labels())) {
+          pods.putIfAbsent(podInfo.uid(), podInfo);
+        }
+      }
+    }
+    List<PodInfo> selectedPods = List.copyOf(pods.values());
+    return new PodSetSnapshot(
+        settings.selections(),
+        selectedPods,
+        fetchOwners(selectedPods),
+        fetchBudgets(),
+        fetchNotReadyNodes(selectedPods));
+  }
+
+  private Map<String, OwnerInfo> fetchOwners(List<PodInfo> pods) throws KubernetesApiException {
+    Map<String, OwnerInfo> owners = new TreeMap<>();
+    for (String cluster : strimziClusters(pods)) {
+      Optional<String> forbiddenReason = strimziGuard.forbiddenReason(cluster);
+      ResourceType podSetType =
+          api.preferredType(OwnerKinds.STRIMZI_GROUP, "strimzipodsets", STRIMZI_VERSION);
+      String selector = PodSelection.strimzi(cluster).labelSelector();
+      for (GenericKubernetesResource set : api.listGeneric(podSetType, selector)) {
+        OwnerInfo owner = ResourceMapper.toOwnerInfo(set).withForbiddenReason(forbiddenReason);
+        owners.put(owner.uid(), owner);
+      }
+    }
+    if (settings.selections().stream().anyMatch(selection -> selection.strimziCluster().isEmpty())
+        || pods.stream().anyMatch(pod -> pod.isOwnedByStatefulSet())) {
+      for (var set : api.list(ResourceType.STATEFUL_SETS, "", StatefulSetList.class)) {
+        OwnerInfo owner = StatefulSetMapper.toOwnerInfo(set);
+        owners.put(owner.uid(), owner);
+      }
+    }
+    return owners;
+  }
+
+  /** Returns the Strimzi clusters that are selected by name or own a selected pod. */
+  private Set<String> strimziClusters(List<PodInfo> pods) {
+    Set<String> clusters = new TreeSet<>();
+    settings.selections().forEach(selection -> selection.strimziCluster().ifPresent(clusters::add));
+    pods.stream()
+        .filter(PodInfo::isOwnedByStrimzi)
+        .flatMap(pod -> PodSelection.strimziCluster(pod.labels()).stream())
+        .forEach(clusters::add);
+    return clusters;
+  }
+
+  private List<DisruptionBudgetInfo> fetchBudgets() throws KubernetesApiException {
+    if (settings.action() == RestartMethod.DELETE) {
+      return List.of();
+    }
+    ResourceType kind = budgetType;
+    if (kind == null) {
+      kind = api.preferredType("policy", "poddisruptionbudgets", "v1");
+      budgetType = kind;
+    }
+    List<DisruptionBudgetInfo> result = new ArrayList<>();
+    for (GenericKubernetesResource budget : api.listGeneric(kind, "")) {
+      result.add(ResourceMapper.toBudgetInfo(budget));
+    }
+    return result;
+  }
+
+  /**
+   * Checks the Kubernetes nodes of unready or terminating pods. The result is only diagnostic, so
+   * failures are tolerated.
+   */
+  private Map<String, KubernetesNodeInfo> fetchNotReadyNodes(List<PodInfo> pods) {
+    List<String> names =
+        pods.stream()
+            .filter(pod -> !pod.ready() || pod.deletionRequestedAt().isPresent())
+            .map(PodInfo::nodeName)
+            .filter(name -> !name.isEmpty())
+            .distinct()
+            .limit(MAX_NODE_LOOKUPS)
+            .toList();
+    Map<String, KubernetesNodeInfo> notReady = new TreeMap<>();
+    for (String name : names) {
+      if (nodesForbidden) {
+        break;
+      }
+      try {
+        api.getByPath("nodes", "/api/v1/nodes/" + name, Node.class)
+            .flatMap(ResourceMapper::toNotReadyNode)
+            .ifPresent(node -> notReady.put(name, node));
+      } catch (KubernetesApiException e) {
+        nodesForbidden = e.statusCode() == KubernetesApiException.FORBIDDEN;
+        LOG.atInfo()
+            .addKeyValue("node", name)
+            .addKeyValue("why", e.getMessage())
+            .log("Node not looked at");
+      }
+    }
+    return notReady;
+  }
+}

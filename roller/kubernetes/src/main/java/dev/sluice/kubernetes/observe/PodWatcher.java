@@ -1,0 +1,189 @@
+package dev.sluice.kubernetes.observe;
+
+import dev.sluice.kubernetes.client.KubernetesApiException;
+import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.client.NamespacedApi.ResourceType;
+import dev.sluice.kubernetes.model.PodSelection;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodList;
+import io.fabric8.kubernetes.client.informers.ResourceEventHandler;
+import io.fabric8.kubernetes.client.informers.SharedIndexInformer;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Watches pods and runs a callback on every change.
+ *
+ * <p>An informer reconnects when its watch closes, but cannot distinguish a dead connection from an
+ * idle one. This class periodically compares each informer's cache with a fresh listing and
+ * replaces informers that have missed a change.
+ */
+public final class PodWatcher implements AutoCloseable {
+
+  private static final Duration RESYNC_INTERVAL = Duration.ofMinutes(5);
+
+  private static final Logger LOG = LoggerFactory.getLogger(PodWatcher.class);
+
+  private final NamespacedApi api;
+  private final Runnable onChange;
+  private final Timing timing;
+  private final List<SelectionWatch> watches;
+  private final Thread checkThread;
+  private volatile boolean closed;
+
+  /**
+   * Controls how quickly a stalled watch is detected.
+   *
+   * @param checkInterval the interval between checks
+   * @param maxLag how long a healthy watch may lag behind a listing
+   */
+  public record Timing(Duration checkInterval, Duration maxLag) {
+    public static final Timing DEFAULT = new Timing(Duration.ofSeconds(30), Duration.ofSeconds(5));
+  }
+
+  private PodWatcher(
+      NamespacedApi api, List<PodSelection> selections, Runnable onChange, Timing timing) {
+    this.api = api;
+    this.onChange = onChange;
+    this.timing = timing;
+    this.watches = selections.stream().map(SelectionWatch::new).toList();
+    this.checkThread = Thread.ofVirtual().name("pod-watch").unstarted(this::runChecks);
+  }
+
+  public static PodWatcher start(
+      NamespacedApi api, List<PodSelection> selections, Runnable onChange, Timing timing) {
+    var watcher = new PodWatcher(api, selections, onChange, timing);
+    watcher.watches.forEach(SelectionWatch::start);
+    watcher.checkThread.start();
+    return watcher;
+  }
+
+  private void runChecks() {
+    try {
+      while (!closed) {
+        Thread.sleep(timing.checkInterval());
+        for (SelectionWatch watch : watches) {
+          checkWatch(watch);
+        }
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt(); // Interrupted by close().
+    }
+  }
+
+  private static void checkWatch(SelectionWatch watch) throws InterruptedException {
+    try {
+      watch.restartIfStale();
+    } catch (RuntimeException e) {
+      LOG.atWarn().setCause(e).log("A watch of pods could not be checked; it is tried again soon");
+    }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    checkThread.interrupt();
+    watches.forEach(SelectionWatch::stop);
+  }
+
+  /** Watches the pods of one selection. */
+  private final class SelectionWatch {
+
+    private final PodSelection selection;
+    private SharedIndexInformer<Pod> informer;
+
+    SelectionWatch(PodSelection selection) {
+      this.selection = selection;
+      this.informer = createInformer();
+    }
+
+    private SharedIndexInformer<Pod> createInformer() {
+      return api.client()
+          .pods()
+          .inNamespace(api.namespace())
+          .withLabels(selection.labels())
+          .runnableInformer(RESYNC_INTERVAL.toMillis())
+          .addEventHandler(new ChangeNotifier(onChange))
+          .exceptionHandler((_, failure) -> onWatchFailure(failure));
+    }
+
+    synchronized void start() {
+      var _ = informer.start();
+    }
+
+    synchronized void stop() {
+      informer.stop();
+    }
+
+    private synchronized Map<String, String> cachedVersions() {
+      return versions(informer.getStore().list());
+    }
+
+    private synchronized void restart() {
+      if (!closed) {
+        informer.stop();
+        informer = createInformer();
+        start();
+      }
+    }
+
+    void restartIfStale() throws InterruptedException {
+      Map<String, String> cached = cachedVersions();
+      if (cached.equals(listVersions(cached))) {
+        return;
+      }
+      Thread.sleep(timing.maxLag());
+      if (cachedVersions().equals(cached)) {
+        LOG.atWarn()
+            .addKeyValue("pods", selection.labelSelector())
+            .log("A watch of pods missed what a list shows; it is begun again");
+        restart();
+      }
+    }
+
+    /** Lists the current resource versions by pod UID, or returns the fallback on failure. */
+    private Map<String, String> listVersions(Map<String, String> fallback) {
+      try {
+        return versions(api.list(ResourceType.PODS, selection.labelSelector(), PodList.class));
+      } catch (KubernetesApiException | RuntimeException _) {
+        return fallback; // Polling and the informer already report API failures.
+      }
+    }
+
+    private static Map<String, String> versions(Collection<Pod> pods) {
+      Map<String, String> versions = new TreeMap<>();
+      pods.forEach(
+          pod -> versions.put(pod.getMetadata().getUid(), pod.getMetadata().getResourceVersion()));
+      return versions;
+    }
+  }
+
+  private boolean onWatchFailure(Throwable failure) {
+    LOG.atWarn()
+        .addKeyValue("why", NamespacedApi.describeWatchFailure(failure, api.namespace()))
+        .log("Pods are not watched; they are looked at all the same, and watched again soon");
+    return true;
+  }
+
+  private record ChangeNotifier(Runnable onChange) implements ResourceEventHandler<Pod> {
+    @Override
+    public void onAdd(Pod pod) {
+      onChange.run();
+    }
+
+    @Override
+    public void onUpdate(Pod oldPod, Pod pod) {
+      onChange.run();
+    }
+
+    @Override
+    public void onDelete(Pod pod, boolean finalStateUnknown) {
+      onChange.run();
+    }
+  }
+}

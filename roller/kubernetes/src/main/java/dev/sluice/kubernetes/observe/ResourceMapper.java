@@ -1,0 +1,289 @@
+package dev.sluice.kubernetes.observe;
+
+import static java.util.Objects.requireNonNullElse;
+
+import dev.sluice.kubernetes.model.Annotations;
+import dev.sluice.kubernetes.model.ContainerInfo;
+import dev.sluice.kubernetes.model.ContainerInfo.State;
+import dev.sluice.kubernetes.model.ContainerInfo.Termination;
+import dev.sluice.kubernetes.model.DisruptionBudgetInfo;
+import dev.sluice.kubernetes.model.KubernetesNodeInfo;
+import dev.sluice.kubernetes.model.OwnerInfo;
+import dev.sluice.kubernetes.model.OwnerKinds;
+import dev.sluice.kubernetes.model.PodInfo;
+import io.fabric8.kubernetes.api.model.ContainerState;
+import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
+import io.fabric8.kubernetes.api.model.ContainerStatus;
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import io.fabric8.kubernetes.api.model.ManagedFieldsEntry;
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodCondition;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Maps Kubernetes API objects to model types, replacing missing fields with empty values. */
+final class ResourceMapper {
+
+  private static final String MANAGED_FIELD_PREFIX = "f:";
+
+  private ResourceMapper() {}
+
+  /**
+   * Maps a pod.
+   *
+   * @param containerName the name of the Kafka container; the first container is used if none
+   *     matches
+   */
+  static PodInfo toPodInfo(Pod pod, String containerName) {
+    ObjectMeta metadata = pod.getMetadata();
+    var status = pod.getStatus();
+    List<PodCondition> conditions =
+        status == null ? List.of() : requireNonNullElse(status.getConditions(), List.of());
+    List<ContainerStatus> containers =
+        status == null ? List.of() : requireNonNullElse(status.getContainerStatuses(), List.of());
+    List<ContainerStatus> initContainers =
+        status == null
+            ? List.of()
+            : requireNonNullElse(status.getInitContainerStatuses(), List.of());
+    return new PodInfo(
+        metadata.getName(),
+        nullToEmpty(metadata.getUid()),
+        parseInstant(metadata.getCreationTimestamp()).orElse(Instant.EPOCH),
+        deletionRequestedAt(metadata),
+        status == null ? "" : nullToEmpty(status.getPhase()),
+        status == null ? "" : nullToEmpty(status.getReason()),
+        status == null ? "" : nullToEmpty(status.getMessage()),
+        pod.getSpec() == null ? "" : nullToEmpty(pod.getSpec().getNodeName()),
+        unschedulableCause(conditions),
+        conditions.stream().anyMatch(entry -> matches(entry, "Ready", "True")),
+        conditions.stream()
+            .filter(entry -> matches(entry, "Ready", "False"))
+            .findFirst()
+            .map(ResourceMapper::toCause),
+        initContainers.stream().map(ResourceMapper::toContainerInfo).toList(),
+        containers.stream()
+            .filter(entry -> entry.getName().equals(containerName))
+            .findFirst()
+            .or(() -> containers.stream().findFirst())
+            .map(ResourceMapper::toContainerInfo)
+            .orElse(new ContainerInfo(containerName, new State.Unknown(), Optional.empty(), 0)),
+        controllerOwner(metadata),
+        requireNonNullElse(metadata.getLabels(), Map.of()),
+        requireNonNullElse(metadata.getAnnotations(), Map.of()),
+        annotationTimes(metadata));
+  }
+
+  /** Maps a StrimziPodSet, which lists its desired pods and their revisions. */
+  static OwnerInfo toOwnerInfo(GenericKubernetesResource podSet) {
+    SortedMap<String, Map<String, String>> podLabels = new TreeMap<>();
+    SortedMap<String, String> revisions = new TreeMap<>();
+    List<Map<String, Object>> pods =
+        requireNonNullElse(podSet.<List<Map<String, Object>>>get("spec", "pods"), List.of());
+    for (Map<String, Object> pod : pods) {
+      if (pod.get("metadata") instanceof Map<?, ?> metadata
+          && metadata.get("name") instanceof String name) {
+        podLabels.put(name, toStringMap(metadata.get("labels")));
+        Optional.ofNullable(
+                toStringMap(metadata.get("annotations")).get(Annotations.STRIMZI_REVISION))
+            .ifPresent(revision -> revisions.put(name, revision));
+      }
+    }
+    ObjectMeta metadata = podSet.getMetadata();
+    return new OwnerInfo(
+        podSet.getApiVersion(),
+        OwnerKinds.STRIMZI_POD_SET,
+        metadata.getName(),
+        nullToEmpty(metadata.getUid()),
+        podLabels,
+        revisions,
+        Optional.empty(),
+        Optional.empty(),
+        requireNonNullElse(metadata.getAnnotations(), Map.of()),
+        annotationTimes(metadata));
+  }
+
+  /** Maps a {@code policy/v1} or {@code policy/v1beta1} PodDisruptionBudget. */
+  static DisruptionBudgetInfo toBudgetInfo(GenericKubernetesResource budget) {
+    return new DisruptionBudgetInfo(
+        budget.getMetadata().getName(),
+        toSelector(budget),
+        statusInt(budget, "disruptionsAllowed"),
+        statusInt(budget, "currentHealthy"),
+        statusInt(budget, "desiredHealthy"));
+  }
+
+  private static DisruptionBudgetInfo.Selector toSelector(GenericKubernetesResource budget) {
+    List<DisruptionBudgetInfo.Expression> expressions = new ArrayList<>();
+    List<Map<String, Object>> matchExpressions =
+        requireNonNullElse(
+            budget.<List<Map<String, Object>>>get("spec", "selector", "matchExpressions"),
+            List.of());
+    for (Map<String, Object> expression : matchExpressions) {
+      List<String> values = new ArrayList<>();
+      if (expression.get("values") instanceof List<?> list) {
+        list.forEach(value -> values.add(String.valueOf(value)));
+      }
+      expressions.add(
+          new DisruptionBudgetInfo.Expression(
+              String.valueOf(expression.get("key")),
+              String.valueOf(expression.get("operator")),
+              values));
+    }
+    return new DisruptionBudgetInfo.Selector(
+        toStringMap(budget.get("spec", "selector", "matchLabels")), expressions);
+  }
+
+  private static int statusInt(GenericKubernetesResource budget, String key) {
+    Object value = budget.get("status", key);
+    return value instanceof Number number ? number.intValue() : 0;
+  }
+
+  /** Maps a Kubernetes node, or returns empty if it is ready. */
+  static Optional<KubernetesNodeInfo> toNotReadyNode(Node node) {
+    var status = node.getStatus();
+    return status == null || status.getConditions() == null
+        ? Optional.empty()
+        : status.getConditions().stream()
+            .filter(
+                condition ->
+                    "Ready".equals(condition.getType()) && !"True".equals(condition.getStatus()))
+            .findFirst()
+            .map(
+                condition ->
+                    new KubernetesNodeInfo(
+                        node.getMetadata().getName(),
+                        parseInstant(condition.getLastTransitionTime()).orElse(Instant.EPOCH),
+                        nullToEmpty(condition.getReason()),
+                        nullToEmpty(condition.getMessage())));
+  }
+
+  private static Optional<Instant> deletionRequestedAt(ObjectMeta metadata) {
+    long gracePeriodSeconds = requireNonNullElse(metadata.getDeletionGracePeriodSeconds(), 0L);
+    return parseInstant(metadata.getDeletionTimestamp())
+        .map(deadline -> deadline.minusSeconds(gracePeriodSeconds));
+  }
+
+  private static Optional<PodInfo.Cause> unschedulableCause(List<PodCondition> conditions) {
+    return conditions.stream()
+        .filter(condition -> matches(condition, "PodScheduled", "False"))
+        .filter(condition -> "Unschedulable".equals(condition.getReason()))
+        .findFirst()
+        .map(ResourceMapper::toCause);
+  }
+
+  private static PodInfo.Cause toCause(PodCondition condition) {
+    return new PodInfo.Cause(
+        nullToEmpty(condition.getReason()), nullToEmpty(condition.getMessage()));
+  }
+
+  private static boolean matches(PodCondition condition, String type, String status) {
+    return type.equals(condition.getType()) && status.equals(condition.getStatus());
+  }
+
+  private static ContainerInfo toContainerInfo(ContainerStatus status) {
+    return new ContainerInfo(
+        status.getName(),
+        toState(status.getState()),
+        status.getLastState() == null
+            ? Optional.empty()
+            : Optional.ofNullable(status.getLastState().getTerminated())
+                .map(ResourceMapper::toTermination),
+        requireNonNullElse(status.getRestartCount(), 0));
+  }
+
+  private static State toState(@Nullable ContainerState state) {
+    if (state == null) {
+      return new State.Unknown();
+    }
+    if (state.getRunning() != null) {
+      return new State.Running(
+          parseInstant(state.getRunning().getStartedAt()).orElse(Instant.EPOCH));
+    }
+    if (state.getTerminated() != null) {
+      return new State.Terminated(toTermination(state.getTerminated()));
+    }
+    return state.getWaiting() == null
+        ? new State.Unknown()
+        : new State.Waiting(
+            nullToEmpty(state.getWaiting().getReason()),
+            nullToEmpty(state.getWaiting().getMessage()));
+  }
+
+  private static Termination toTermination(ContainerStateTerminated terminated) {
+    return new Termination(
+        requireNonNullElse(terminated.getExitCode(), 0),
+        nullToEmpty(terminated.getReason()),
+        nullToEmpty(terminated.getMessage()),
+        parseInstant(terminated.getFinishedAt()).orElse(Instant.EPOCH));
+  }
+
+  private static Optional<PodInfo.Owner> controllerOwner(ObjectMeta metadata) {
+    return requireNonNullElse(
+            metadata.getOwnerReferences(),
+            List.<io.fabric8.kubernetes.api.model.OwnerReference>of())
+        .stream()
+        .filter(reference -> Boolean.TRUE.equals(reference.getController()))
+        .findFirst()
+        .map(
+            reference ->
+                new PodInfo.Owner(
+                    reference.getApiVersion(),
+                    reference.getKind(),
+                    reference.getName(),
+                    nullToEmpty(reference.getUid())));
+  }
+
+  /**
+   * Returns the last write time of each annotation's field manager. This is an upper bound for when
+   * the annotation was set, and is usually exact.
+   */
+  static Map<String, Instant> annotationTimes(ObjectMeta metadata) {
+    Map<String, Instant> times = new HashMap<>();
+    for (ManagedFieldsEntry entry :
+        requireNonNullElse(metadata.getManagedFields(), List.<ManagedFieldsEntry>of())) {
+      Optional<Instant> time = parseInstant(entry.getTime());
+      if (time.isPresent()
+          && entry.getFieldsV1() != null
+          && entry.getFieldsV1().getAdditionalProperties().get("f:metadata")
+              instanceof Map<?, ?> fields
+          && fields.get("f:annotations") instanceof Map<?, ?> annotations) {
+        annotations.keySet().stream()
+            .map(String::valueOf)
+            .filter(key -> key.startsWith(MANAGED_FIELD_PREFIX)) // "." denotes the map itself.
+            .forEach(key -> times.put(key.substring(MANAGED_FIELD_PREFIX.length()), time.get()));
+      }
+    }
+    return times;
+  }
+
+  private static Map<String, String> toStringMap(@Nullable Object value) {
+    Map<String, String> strings = new HashMap<>();
+    if (value instanceof Map<?, ?> map) {
+      map.forEach(
+          (key, entryValue) -> strings.put(String.valueOf(key), String.valueOf(entryValue)));
+    }
+    return strings;
+  }
+
+  static Optional<Instant> parseInstant(@Nullable String text) {
+    return text == null ? Optional.empty() : Optional.of(OffsetDateTime.parse(text).toInstant());
+  }
+
+  static Optional<String> nonEmpty(@Nullable String text) {
+    return Optional.ofNullable(text).filter(value -> !value.isEmpty());
+  }
+
+  static String nullToEmpty(@Nullable String text) {
+    return text == null ? "" : text;
+  }
+}

@@ -1,0 +1,68 @@
+package dev.sluice.kubernetes.observe;
+
+import dev.sluice.kubernetes.client.KubernetesApiException;
+import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.model.Annotations;
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Prevents restarts of pods that the Strimzi operator might roll concurrently. */
+final class StrimziGuard {
+
+  private static final String GROUP = "kafka.strimzi.io";
+  private static final String VERSION = "v1beta2";
+  private static final String PAUSED_CONDITION = "ReconciliationPaused";
+
+  private final NamespacedApi api;
+
+  StrimziGuard(NamespacedApi api) {
+    this.api = api;
+  }
+
+  /**
+   * Returns why a cluster's pods must not be restarted, or empty if its reconciliation is paused.
+   */
+  Optional<String> forbiddenReason(String cluster) throws KubernetesApiException {
+    return forbiddenReason(
+        cluster,
+        api.namespace(),
+        api.get(
+            api.preferredType(GROUP, "kafkas", VERSION), cluster, GenericKubernetesResource.class));
+  }
+
+  /**
+   * Requires both the annotation, which requests a pause, and the condition, which the operator
+   * sets once its current reconciliation has finished.
+   */
+  static Optional<String> forbiddenReason(
+      String cluster, String namespace, Optional<GenericKubernetesResource> kafka) {
+    if (kafka.isEmpty()) {
+      return Optional.of(
+          "expected a Kafka resource %s in namespace %s that says whether Strimzi acts on its pods, found none"
+              .formatted(cluster, namespace));
+    }
+    Map<String, String> annotations = kafka.get().getMetadata().getAnnotations();
+    if (annotations == null || !"true".equals(annotations.get(Annotations.PAUSE_RECONCILIATION))) {
+      return Optional.of(
+          "Strimzi's operator restarts the pods of Kafka %s itself, and two must not; pause it: kubectl annotate kafka %s -n %s %s=true"
+              .formatted(cluster, cluster, namespace, Annotations.PAUSE_RECONCILIATION));
+    }
+    return hasPausedCondition(kafka.get())
+        ? Optional.empty()
+        : Optional.of(
+            "Strimzi has not confirmed the pause of Kafka %s and may still restart pods; wait for it: kubectl wait kafka %s -n %s --for=condition=%s"
+                .formatted(cluster, cluster, namespace, PAUSED_CONDITION));
+  }
+
+  private static boolean hasPausedCondition(GenericKubernetesResource kafka) {
+    return kafka.<Object>get("status", "conditions") instanceof List<?> conditions
+        && conditions.stream()
+            .anyMatch(
+                entry ->
+                    entry instanceof Map<?, ?> condition
+                        && PAUSED_CONDITION.equals(condition.get("type"))
+                        && "True".equals(condition.get("status")));
+  }
+}

@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.kubernetes.observe;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,88 @@
+package dev.sluice.kubernetes.restart;
+
+import dev.sluice.kubernetes.client.KubernetesApiException;
+import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.client.NamespacedApi.ResourceType;
+import dev.sluice.kubernetes.model.ContainerInfo;
+import dev.sluice.kubernetes.model.OwnerInfo;
+import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.PodSetSnapshot;
+import dev.sluice.kubernetes.observe.PodSnapshotReader;
+import dev.sluice.kubernetes.observe.RestartAnnotations;
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Removes a restart annotation from an owner once all its pods have restarted. */
+public final class RestartAnnotationCleaner {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RestartAnnotationCleaner.class);
+
+  private final NamespacedApi api;
+  private final PodSnapshotReader reader;
+
+  public RestartAnnotationCleaner(NamespacedApi api, PodSnapshotReader reader) {
+    this.api = api;
+    this.reader = reader;
+  }
+
+  /**
+   * Removes completed annotations on a best-effort basis. A leftover annotation has no effect on
+   * pods that started after it.
+   */
+  public void removeCompleted() {
+    try {
+      PodSetSnapshot snapshot = reader.read();
+      for (OwnerInfo owner : snapshot.owners().values()) {
+        List<PodInfo> pods =
+            snapshot.pods().stream()
+                .filter(
+                    pod ->
+                        pod.owner()
+                            .filter(reference -> reference.uid().equals(owner.uid()))
+                            .isPresent())
+                .toList();
+        for (RestartAnnotations.Request request : RestartAnnotations.parse(owner.annotations())) {
+          if (!pods.isEmpty() && pods.stream().allMatch(pod -> isCompleted(pod, owner, request))) {
+            removeAnnotation(owner, request);
+          }
+        }
+      }
+    } catch (IOException e) {
+      LOG.atWarn().addKeyValue("why", e.getMessage()).log("Requests that are met not taken away");
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private boolean isCompleted(PodInfo pod, OwnerInfo owner, RestartAnnotations.Request request) {
+    Instant requestedAt = RestartAnnotations.requestedAt(owner, request, reader::firstSeen);
+    return pod.isRunning()
+        && pod.kafkaContainer().state() instanceof ContainerInfo.State.Running(Instant startedAt)
+        && startedAt.isAfter(requestedAt);
+  }
+
+  /** Removes the annotation unless a newer request has changed its value. */
+  private void removeAnnotation(OwnerInfo owner, RestartAnnotations.Request request)
+      throws KubernetesApiException {
+    String apiPrefix = owner.apiVersion().contains("/") ? "/apis/" : "/api/";
+    ResourceType kind =
+        new ResourceType(
+            apiPrefix + owner.apiVersion(), owner.kind().toLowerCase(Locale.ROOT) + "s");
+    var resource = api.get(kind, owner.name(), GenericKubernetesResource.class);
+    if (resource.isEmpty()) {
+      return;
+    }
+    Map<String, String> annotations = new HashMap<>(resource.get().getMetadata().getAnnotations());
+    if (annotations.remove(request.annotation(), request.value())) {
+      resource.get().getMetadata().setAnnotations(annotations);
+      api.replace(kind, resource.get(), GenericKubernetesResource.class);
+    }
+  }
+}

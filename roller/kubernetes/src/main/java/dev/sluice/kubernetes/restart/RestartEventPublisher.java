@@ -1,0 +1,177 @@
+package dev.sluice.kubernetes.restart;
+
+import dev.sluice.kubernetes.client.KubernetesApiException;
+import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.client.NamespacedApi.ResourceType;
+import dev.sluice.kubernetes.model.MessageFormats;
+import dev.sluice.kubernetes.model.OwnerInfo;
+import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.PodSetSnapshot;
+import dev.sluice.kubernetes.observe.PodSnapshotReader;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollOutcome;
+import io.fabric8.kubernetes.api.model.Event;
+import io.fabric8.kubernetes.api.model.EventBuilder;
+import java.io.IOException;
+import java.time.Clock;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Publishes a Kubernetes event on the pod and its owner for every restart, and removes completed
+ * restart annotations. Failures are logged and never stop a roll.
+ */
+public final class RestartEventPublisher implements RollListener, AutoCloseable {
+
+  /** The API server's size limit for an event message. */
+  public static final int MAX_MESSAGE_BYTES = 1_024;
+
+  private static final long CLOSE_TIMEOUT_SECONDS = 10;
+  private static final String COMPONENT = "sluice";
+  private static final Logger LOG = LoggerFactory.getLogger(RestartEventPublisher.class);
+
+  private final NamespacedApi api;
+  private final PodSnapshotReader reader;
+  private final RestartAnnotationCleaner annotationCleaner;
+  private final Clock clock;
+  private final ExecutorService executor =
+      Executors.newSingleThreadExecutor(Thread.ofVirtual().name("roll-events").factory());
+  private final AtomicLong sequence = new AtomicLong();
+
+  public RestartEventPublisher(NamespacedApi api, PodSnapshotReader reader, Clock clock) {
+    this.api = api;
+    this.reader = reader;
+    this.annotationCleaner = new RestartAnnotationCleaner(api, reader);
+    this.clock = clock;
+  }
+
+  @Override
+  public void onBatchStarted(RollDecision.Execute batch) {
+    List<Event> events = new ArrayList<>();
+    try {
+      PodSetSnapshot snapshot = reader.read();
+      for (var target : batch.targets().entrySet()) {
+        if (target.getValue() instanceof RequiredAction.Restart restart) {
+          snapshot
+              .podOf(target.getKey())
+              .ifPresent(
+                  pod -> events.addAll(restartEvents(target.getKey(), restart, pod, snapshot)));
+        }
+      }
+    } catch (IOException e) {
+      logFailure("events", e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+    events.forEach(this::publish);
+  }
+
+  @Override
+  public void onRollEnded(RollOutcome outcome) {
+    if (outcome instanceof RollOutcome.Halted halted) {
+      try {
+        PodSetSnapshot snapshot = reader.read();
+        snapshot.pods().stream()
+            .flatMap(pod -> snapshot.ownerOf(pod).stream())
+            .distinct()
+            .forEach(
+                owner ->
+                    publish(newEvent("Warning", "RollHalted", halted.message(), reference(owner))));
+      } catch (IOException e) {
+        logFailure("events", e);
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
+      }
+    }
+    if (outcome instanceof RollOutcome.Finished) {
+      annotationCleaner.removeCompleted();
+    }
+  }
+
+  private List<Event> restartEvents(
+      int nodeId, RequiredAction.Restart restart, PodInfo pod, PodSetSnapshot snapshot) {
+    String message = "server %d: %s".formatted(nodeId, restart.message());
+    List<Event> events = new ArrayList<>();
+    events.add(
+        newEvent(
+            "Normal", "RollRestart", message, new Reference("v1", "Pod", pod.name(), pod.uid())));
+    snapshot
+        .ownerOf(pod)
+        .ifPresent(
+            owner -> events.add(newEvent("Normal", "RollRestart", message, reference(owner))));
+    return events;
+  }
+
+  private record Reference(String apiVersion, String kind, String name, String uid) {}
+
+  private static Reference reference(OwnerInfo owner) {
+    return new Reference(owner.apiVersion(), owner.kind(), owner.name(), owner.uid());
+  }
+
+  private Event newEvent(String type, String reason, String message, Reference involvedObject) {
+    String timestamp = clock.instant().truncatedTo(ChronoUnit.SECONDS).toString();
+    String suffix =
+        Long.toHexString(clock.instant().toEpochMilli())
+            + Long.toHexString(sequence.getAndIncrement());
+    return new EventBuilder()
+        .withNewMetadata()
+        .withName(involvedObject.name() + "." + suffix)
+        .withNamespace(api.namespace())
+        .endMetadata()
+        .withNewInvolvedObject()
+        .withApiVersion(involvedObject.apiVersion())
+        .withKind(involvedObject.kind())
+        .withName(involvedObject.name())
+        .withNamespace(api.namespace())
+        .withUid(involvedObject.uid())
+        .endInvolvedObject()
+        .withType(type)
+        .withReason(reason)
+        .withMessage(MessageFormats.truncateUtf8(message, MAX_MESSAGE_BYTES))
+        .withFirstTimestamp(timestamp)
+        .withLastTimestamp(timestamp)
+        .withCount(1)
+        .withNewSource()
+        .withComponent(COMPONENT)
+        .endSource()
+        .build();
+  }
+
+  private void publish(Event event) {
+    executor.execute(
+        () -> {
+          try {
+            api.create(ResourceType.EVENTS, event, Event.class);
+          } catch (KubernetesApiException e) {
+            logFailure("event", e);
+          }
+        });
+  }
+
+  private static void logFailure(String resource, IOException e) {
+    LOG.atWarn()
+        .addKeyValue("what", resource)
+        .addKeyValue("why", e.getMessage())
+        .log("Not written");
+  }
+
+  /** Waits a bounded time for pending events to be published. */
+  @Override
+  public void close() {
+    executor.shutdown();
+    try {
+      boolean _ = executor.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,109 @@
+package dev.sluice.kubernetes;
+
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.kubernetes.PodRollHarness.Step;
+import dev.sluice.kubernetes.model.ResourceNames;
+import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
+import io.fabric8.kubernetes.api.model.coordination.v1.LeaseBuilder;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/** Takes over the lease at a given step and blocks the roll until it has detected the loss. */
+public final class LeaseTakeoverInjector implements PodRollHarness.StepListener {
+
+  static final String IDENTITY = "thief";
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+
+  private final KubernetesClient admin;
+  private final Step step;
+  private final int occurrence;
+  private final CountDownLatch lossDetected = new CountDownLatch(1);
+  private int stepCount;
+  private int completedBatches;
+  private int expectedRestarts = -1;
+
+  LeaseTakeoverInjector(KubernetesClient admin, Step step, int occurrence) {
+    this.admin = admin;
+    this.step = step;
+    this.occurrence = occurrence;
+  }
+
+  /** Picks a step that every three-node roll reaches before its last restart. */
+  static LeaseTakeoverInjector random(KubernetesClient admin, long seed) {
+    var random = new Random(seed);
+    List<Step> steps = List.copyOf(EnumSet.allOf(Step.class));
+    Step step = steps.get(random.nextInt(steps.size()));
+    int maxOccurrence =
+        switch (step) {
+          case OBSERVED -> 6;
+          case DECIDED, BATCH_STARTED -> 3;
+          case LEASE_CHECKED, BATCH_EXECUTED -> 2;
+        };
+    return new LeaseTakeoverInjector(admin, step, 1 + random.nextInt(maxOccurrence));
+  }
+
+  /** Overwrites the lease holder, retrying on conflicts with a concurrent renewal. */
+  public static void takeOver(KubernetesClient admin) {
+    await("the lease is taken")
+        .atMost(TIMEOUT)
+        .ignoreExceptions()
+        .until(
+            () ->
+                admin
+                    .leases()
+                    .inNamespace(SimKubelet.NAMESPACE)
+                    .withName(ResourceNames.forCluster("c"))
+                    .edit(LeaseTakeoverInjector::withNewHolder)
+                    .getSpec()
+                    .getHolderIdentity()
+                    .equals(IDENTITY));
+  }
+
+  private static Lease withNewHolder(Lease lease) {
+    return new LeaseBuilder(lease).editSpec().withHolderIdentity(IDENTITY).endSpec().build();
+  }
+
+  /** Returns the number of restarts that were completed or in progress at the takeover. */
+  int expectedRestarts() {
+    return expectedRestarts;
+  }
+
+  @Override
+  public void onStep(Step current) {
+    stepCount += current == step ? 1 : 0;
+    completedBatches += current == Step.BATCH_EXECUTED ? 1 : 0;
+    if (expectedRestarts < 0 && stepCount == occurrence) {
+      expectedRestarts = completedBatches + (current == Step.LEASE_CHECKED ? 1 : 0);
+      takeOverAndAwaitLoss();
+    }
+  }
+
+  private void takeOverAndAwaitLoss() {
+    takeOver(admin);
+    try {
+      if (!lossDetected.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+        throw new AssertionError("expected the roll to notice that its lease is taken");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new AssertionError(e);
+    }
+  }
+
+  @Override
+  public void onLeaseLost(String reason) {
+    lossDetected.countDown();
+  }
+
+  @Override
+  public String toString() {
+    return "the lease is taken at %s, time %d".formatted(step, occurrence);
+  }
+}

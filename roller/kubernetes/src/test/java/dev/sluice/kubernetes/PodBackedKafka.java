@@ -1,0 +1,152 @@
+package dev.sluice.kubernetes;
+
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.RecoveryStatus;
+import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.Observation;
+import dev.sluice.roller.Platform;
+import dev.sluice.roller.RollExecutor;
+import dev.sluice.roller.RollObserver;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Simulates brokers that share one partition and are healthy exactly when their pods are ready.
+ *
+ * <p>The clock runs fast while a pod cannot start, so that tests need not wait for policy timeouts.
+ */
+final class PodBackedKafka implements RollObserver, RollExecutor {
+
+  private static final int CONTROLLER_ID = 100;
+  private static final Duration CLOCK_STEP = Duration.ofMinutes(1);
+
+  private final Platform platform;
+  private final List<NodeConfig> nodes;
+  private final SortedMap<Integer, PlatformStatus> statuses = new TreeMap<>();
+  private Duration clockOffset = Duration.ZERO;
+
+  PodBackedKafka(Platform platform, List<NodeConfig> nodes) {
+    this.platform = platform;
+    this.nodes = List.copyOf(nodes);
+  }
+
+  /** Returns the last observed statuses, by node ID. */
+  SortedMap<Integer, PlatformStatus> statuses() {
+    return statuses;
+  }
+
+  @Override
+  public Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException {
+    try {
+      for (NodeConfig node : nodes) {
+        statuses.put(node.id(), platform.status(node));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    if (statuses.values().stream()
+        .anyMatch(status -> status.processState() == ProcessState.CANNOT_START)) {
+      clockOffset = clockOffset.plus(CLOCK_STEP);
+    }
+    Instant now = Instant.now().plus(clockOffset);
+    SortedMap<Integer, NodeStatus> nodeStatuses = new TreeMap<>();
+    statuses.forEach((id, status) -> nodeStatuses.put(id, nodeStatus(id, status, now)));
+    return Observation.of(
+        new ClusterSnapshot(
+            now,
+            nodeStatuses,
+            Observed.known(quorum(now), now),
+            Observed.known(partitions(), now),
+            Observed.known(Reassignments.NONE, now),
+            Optional.empty()));
+  }
+
+  private static NodeStatus nodeStatus(int id, PlatformStatus status, Instant now) {
+    return new NodeStatus(
+        id,
+        Set.of(NodeRole.BROKER),
+        Observed.known(status, now),
+        Observed.known(RecoveryStatus.NOT_RECOVERING, now),
+        Observed.known(status.ready(), now),
+        Observed.known(!status.ready(), now),
+        Observed.known(ConfigDiff.NONE, now));
+  }
+
+  private static QuorumStatus quorum(Instant now) {
+    return new QuorumStatus(
+        OptionalInt.of(CONTROLLER_ID),
+        List.of(new Replica(CONTROLLER_ID, QuorumStatus.NO_DIRECTORY_ID, now.toEpochMilli())),
+        List.of(),
+        Duration.ofSeconds(2));
+  }
+
+  private PartitionTable partitions() {
+    int[] replicas = statuses.keySet().stream().mapToInt(id -> id).toArray();
+    int[] isr =
+        statuses.entrySet().stream()
+            .filter(entry -> entry.getValue().ready())
+            .mapToInt(Map.Entry::getKey)
+            .toArray();
+    return PartitionTable.builder()
+        .topic("t", replicas.length - 1)
+        .partition(0, replicas, isr)
+        .build();
+  }
+
+  @Override
+  public List<ActionResult> execute(RollDecision.Execute batch) throws InterruptedException {
+    List<ActionResult> results = new ArrayList<>();
+    for (NodeConfig node : nodes) {
+      PlatformStatus status = statuses.get(node.id());
+      if (status != null && batch.targets().containsKey(node.id())) {
+        results.add(new ActionResult(node.id(), tryRestart(node, status)));
+      }
+    }
+    return results;
+  }
+
+  private Optional<String> tryRestart(NodeConfig node, PlatformStatus status)
+      throws InterruptedException {
+    try {
+      platform.restart(node, Optional.of(status.since()));
+      return Optional.empty();
+    } catch (IOException e) {
+      return Optional.of(String.valueOf(e.getMessage()));
+    }
+  }
+
+  @Override
+  public void electPreferredLeaders(List<Observation.NonPreferredLeader> partitions) {}
+
+  @Override
+  public List<String> logTail(int nodeId) {
+    return nodes.stream()
+        .filter(node -> node.id() == nodeId)
+        .findFirst()
+        .map(node -> platform.logTail(node, 10))
+        .orElse(List.of());
+  }
+}

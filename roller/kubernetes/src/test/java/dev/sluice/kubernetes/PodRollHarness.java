@@ -1,0 +1,159 @@
+package dev.sluice.kubernetes;
+
+import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.coordination.ConfigMapJournal;
+import dev.sluice.kubernetes.coordination.LeaseAcquirer;
+import dev.sluice.kubernetes.coordination.LeaseGuard;
+import dev.sluice.kubernetes.model.KubernetesSettings;
+import dev.sluice.kubernetes.observe.PodSnapshotReader;
+import dev.sluice.kubernetes.restart.RestartEventPublisher;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.policy.RollTimeouts;
+import dev.sluice.roller.Observation;
+import dev.sluice.roller.RollExecutor;
+import dev.sluice.roller.RollJournal;
+import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollLoop;
+import dev.sluice.roller.RollLoopConfig;
+import dev.sluice.roller.RollOutcome;
+import dev.sluice.roller.RollRequest;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * Runs complete rolls with the real loop, platform, journal and event publisher against simulated
+ * Kafka nodes.
+ */
+final class PodRollHarness {
+
+  /** Renewed every two seconds, which tolerates a delay of over four seconds on a busy machine. */
+  private static final Duration LEASE_DURATION = Duration.ofSeconds(10);
+
+  private static final String CLUSTER_ID = "c";
+
+  private static final RollLoopConfig FAST_POLLING =
+      new RollLoopConfig(Duration.ofMillis(50), Duration.ofMinutes(2), Optional.empty());
+
+  /** Waits only for readiness, with no minimum ready time. */
+  private static final RollPolicy POLICY =
+      RollPolicy.DEFAULT.withTimeouts(
+          new RollTimeouts(
+              Duration.ofSeconds(30),
+              Duration.ofMinutes(5),
+              Duration.ofMinutes(10),
+              Duration.ZERO,
+              Duration.ofMinutes(3),
+              Duration.ofSeconds(10),
+              Duration.ofSeconds(5),
+              Duration.ofMinutes(30)));
+
+  private PodRollHarness() {}
+
+  /** The steps of one iteration of the roll loop. */
+  enum Step {
+    OBSERVED,
+    DECIDED,
+    BATCH_STARTED,
+    /** The lease has been checked, but the pod has not been terminated yet. */
+    LEASE_CHECKED,
+    BATCH_EXECUTED
+  }
+
+  /** Receives every step synchronously on the roll thread. */
+  interface StepListener {
+    void onStep(Step step);
+
+    /** Called on the lease renewal thread. */
+    default void onLeaseLost(String reason) {}
+  }
+
+  /** Runs a roll without a lease until it finishes or halts. */
+  static RollOutcome run(NamespacedApi api, KubernetesSettings settings) throws Exception {
+    return roll(api, settings, LeaseGuard.ALWAYS_HELD, _ -> {}, new AtomicReference<>());
+  }
+
+  /** Acquires the lease and runs a roll, resuming an unfinished one if present. */
+  static RollOutcome runWithLease(
+      String identity, NamespacedApi api, KubernetesSettings settings, StepListener stepListener)
+      throws Exception {
+    var loop = new AtomicReference<RollLoop>();
+    try (var lease =
+        new LeaseAcquirer(api, CLUSTER_ID, identity, LEASE_DURATION)
+            .tryAcquire(
+                reason -> {
+                  loop.get().stopAfterBatch(reason);
+                  stepListener.onLeaseLost(reason);
+                })
+            .orElseThrow()) {
+      LeaseGuard leaseGuard =
+          () -> {
+            boolean held = lease.isHeld();
+            stepListener.onStep(Step.LEASE_CHECKED);
+            return held;
+          };
+      return roll(api, settings, leaseGuard, stepListener, loop);
+    }
+  }
+
+  private static RollOutcome roll(
+      NamespacedApi api,
+      KubernetesSettings settings,
+      LeaseGuard leaseGuard,
+      StepListener stepListener,
+      AtomicReference<RollLoop> loopRef)
+      throws Exception {
+    var reader = new PodSnapshotReader(api, settings);
+    var platform = new KubernetesPlatform(api, reader, settings, leaseGuard, Clock.systemUTC());
+    var kafka = new PodBackedKafka(platform, reader.read().nodes());
+    try (var journal = ConfigMapJournal.open(api, CLUSTER_ID);
+        var eventPublisher = new RestartEventPublisher(api, reader, Clock.systemUTC())) {
+      var listener = new StepNotifier(eventPublisher, stepListener);
+      var loop = new RollLoop(kafka, kafka, journal, listener, FAST_POLLING);
+      loopRef.set(loop);
+      var unfinished = journal.unfinishedRoll();
+      if (unfinished.isEmpty()) {
+        journal.appendRequest(new RollRequest(Instant.now(), Optional.empty(), Set.of()));
+      }
+      return loop.run(
+          unfinished.map(RollJournal.UnfinishedRoll::history).orElse(RollHistory.EMPTY), POLICY);
+    }
+  }
+
+  private record StepNotifier(RestartEventPublisher eventPublisher, StepListener stepListener)
+      implements RollListener {
+
+    @Override
+    public void onObservation(Duration duration) {
+      stepListener.onStep(Step.OBSERVED);
+    }
+
+    @Override
+    public void onDecision(Observation observation, RollDecision decision) {
+      stepListener.onStep(Step.DECIDED);
+    }
+
+    @Override
+    public void onBatchStarted(RollDecision.Execute batch) {
+      eventPublisher.onBatchStarted(batch);
+      stepListener.onStep(Step.BATCH_STARTED);
+    }
+
+    @Override
+    public void onBatchExecuted(
+        RollDecision.Execute batch, List<RollExecutor.ActionResult> results) {
+      stepListener.onStep(Step.BATCH_EXECUTED);
+    }
+
+    @Override
+    public void onRollEnded(RollOutcome outcome) {
+      eventPublisher.onRollEnded(outcome);
+    }
+  }
+}

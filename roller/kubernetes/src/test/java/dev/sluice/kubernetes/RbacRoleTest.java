@@ -1,0 +1,199 @@
+package dev.sluice.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.coordination.LeaseGuard;
+import dev.sluice.kubernetes.model.Annotations;
+import dev.sluice.kubernetes.model.KubernetesSettings;
+import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
+import dev.sluice.kubernetes.model.PodSelection;
+import dev.sluice.kubernetes.observe.PodSnapshotReader;
+import dev.sluice.kubernetes.restart.RestartAnnotationCleaner;
+import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.roller.NodeConfig;
+import io.fabric8.kubernetes.api.model.apps.StatefulSetBuilder;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.utils.Serialization;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Checks that the Role in the manifests grants exactly the permissions that the roller uses. */
+class RbacRoleTest {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+  private static final Path ROLE = Path.of("manifests", "base", "role.yaml");
+  private static final NodeConfig FIRST_NODE =
+      new NodeConfig(0, Set.of(NodeRole.BROKER), Optional.empty());
+  private static final String ROLLER = "roller";
+  private static final String LONG_AGO = "2020-01-01T00:00:00Z";
+
+  /** Captures the method, API group, resource, name, subresource and query. */
+  private static final Pattern REQUEST =
+      Pattern.compile(
+          "(?<method>[A-Z]+)"
+              + " /(?:api/v1|apis/(?<group>[^/]+)/[^/]+)/namespaces/[^/]+/(?<kind>[^/?]+)"
+              + "(?:/(?<name>[^/?]+)(?:/(?<below>[^/?]+))?)?(?:\\?(?<query>.*))?");
+
+  private final SimApiServer apiServer = new SimApiServer();
+  private final KubernetesClient admin = apiServer.client();
+  private final KubernetesClient roller = apiServer.client(ROLLER);
+  private final NamespacedApi api = new NamespacedApi(roller, SimKubelet.NAMESPACE);
+  private final SimKubelet kubelet = new SimKubelet(admin, SimKubelet.Processes.NONE);
+
+  @BeforeEach
+  void setUp() {
+    kubelet.createStatefulSet("kafka", 2, "broker");
+    await("both are ready")
+        .atMost(TIMEOUT)
+        .ignoreExceptions()
+        .until(
+            () ->
+                platform(RestartMethod.EVICT).status(FIRST_NODE).ready()
+                    && platform(RestartMethod.EVICT)
+                        .status(new NodeConfig(1, Set.of(NodeRole.BROKER), Optional.empty()))
+                        .ready());
+  }
+
+  @AfterEach
+  void tearDown() {
+    kubelet.close();
+    roller.close();
+    admin.close();
+    apiServer.close();
+  }
+
+  @Test
+  void shouldGrantExactlyThePermissionsUsed() throws Exception {
+    var notified = new java.util.concurrent.CountDownLatch(1);
+    // Keep the watch open: the mock server hangs for 30 seconds if a watch is closed while
+    // starting.
+    try (var cluster =
+            KubernetesCluster.of(apiServer.client(ROLLER), settings(RestartMethod.EVICT));
+        var _ = cluster.watch(notified::countDown)) {
+      await("pods are watched")
+          .atMost(TIMEOUT)
+          .until(() -> usedPermissions().contains("core pods watch") && notified.getCount() == 0);
+      annotate();
+      kubelet.setUpdateRevision("kafka", "two");
+      PodRollHarness.runWithLease("first", api, settings(RestartMethod.EVICT), _ -> {});
+      platform(RestartMethod.DELETE).restart(FIRST_NODE, Optional.empty());
+      await("it runs, and may have said something")
+          .atMost(TIMEOUT)
+          .until(() -> platform(RestartMethod.DELETE).status(FIRST_NODE).ready());
+      platform(RestartMethod.DELETE).logTail(FIRST_NODE, 10);
+      var strimziResources = new SimStrimzi(admin);
+      strimziResources.applyKafka(true);
+      strimziResources.createBrokerPodSet();
+      new RestartAnnotationCleaner(api, new PodSnapshotReader(api, strimziSettings()))
+          .removeCompleted();
+
+      assertThat(usedPermissions()).containsExactlyElementsOf(grantedPermissions());
+    }
+  }
+
+  /** Returns permissions as {@code group resource verb}. */
+  private Set<String> usedPermissions() {
+    Set<String> permissions = new TreeSet<>();
+    for (String line : apiServer.requestsOf(ROLLER)) {
+      var request = REQUEST.matcher(line);
+      if (request.matches()) { // Other requests are not namespaced.
+        String group = request.group("group");
+        String subresource = request.group("below");
+        permissions.add(
+            "%s %s %s"
+                .formatted(
+                    group == null ? "core" : group,
+                    request.group("kind") + (subresource == null ? "" : "/" + subresource),
+                    verb(
+                        request.group("method"),
+                        request.group("name") != null,
+                        String.valueOf(request.group("query")))));
+      }
+    }
+    return permissions;
+  }
+
+  private static String verb(String method, boolean named, String query) {
+    return switch (method) {
+      case "GET" -> query.contains("watch=true") ? "watch" : named ? "get" : "list";
+      case "POST" -> "create";
+      case "PUT" -> "update";
+      case "DELETE" -> "delete";
+      default -> method;
+    };
+  }
+
+  private static Set<String> grantedPermissions() throws Exception {
+    var role =
+        Serialization.unmarshal(
+            Files.readString(ROLE), io.fabric8.kubernetes.api.model.rbac.Role.class);
+    Set<String> permissions = new TreeSet<>();
+    for (var rule : role.getRules()) {
+      for (String group : rule.getApiGroups()) {
+        for (String kind : rule.getResources()) {
+          for (String verb : rule.getVerbs()) {
+            permissions.add("%s %s %s".formatted(group.isEmpty() ? "core" : group, kind, verb));
+          }
+        }
+      }
+    }
+    return permissions;
+  }
+
+  private void annotate() {
+    admin
+        .apps()
+        .statefulSets()
+        .inNamespace(SimKubelet.NAMESPACE)
+        .withName("kafka")
+        .edit(
+            set ->
+                new StatefulSetBuilder(set)
+                    .editMetadata()
+                    .addToAnnotations(Annotations.RESTART, LONG_AGO)
+                    .endMetadata()
+                    .build());
+  }
+
+  private KubernetesPlatform platform(RestartMethod action) {
+    var settings = settings(action);
+    return new KubernetesPlatform(
+        api,
+        new PodSnapshotReader(api, settings),
+        settings,
+        LeaseGuard.ALWAYS_HELD,
+        Clock.systemUTC());
+  }
+
+  private static KubernetesSettings settings(RestartMethod action) {
+    return settings(
+        action,
+        new PodSelection(
+            new TreeMap<>(Map.of("app", "kafka")),
+            Set.of(NodeRole.BROKER),
+            new PodSelection.NodeIdSource.Ordinal(0)));
+  }
+
+  private static KubernetesSettings strimziSettings() {
+    return settings(RestartMethod.EVICT, PodSelection.strimzi(SimStrimzi.CLUSTER));
+  }
+
+  private static KubernetesSettings settings(RestartMethod action, PodSelection pods) {
+    return new KubernetesSettings(
+        Optional.empty(), Optional.empty(), List.of(pods), "kafka", action, Optional.empty());
+  }
+}

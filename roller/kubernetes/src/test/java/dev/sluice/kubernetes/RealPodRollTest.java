@@ -1,0 +1,242 @@
+package dev.sluice.kubernetes;
+
+import static dev.sluice.kubernetes.RealKubernetesFixture.FIRST_NODE;
+import static dev.sluice.kubernetes.RealKubernetesFixture.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.kubernetes.client.KubernetesApiException;
+import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.coordination.ConfigMapJournal;
+import dev.sluice.kubernetes.coordination.LeaseAcquirer;
+import dev.sluice.kubernetes.coordination.LeaseGuard;
+import dev.sluice.kubernetes.model.Annotations;
+import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
+import dev.sluice.kubernetes.restart.PodEvictor;
+import dev.sluice.kubernetes.restart.RestartAnnotationCleaner;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.RollOutcome;
+import dev.sluice.roller.RollRequest;
+import io.fabric8.kubernetes.api.model.SecretList;
+import io.fabric8.kubernetes.api.model.rbac.RoleBuilder;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.Resources;
+
+/** Rolls pods on a real API server with the permissions granted by the manifests. */
+@ExtendWith(RealKubernetesExtension.class)
+@ResourceLock(RealKubernetesFixture.RESOURCE_LOCK)
+@ResourceLock(Resources.SYSTEM_PROPERTIES)
+class RealPodRollTest {
+
+  @TempDir private Path dir;
+
+  private final RealKubernetesFixture cluster;
+
+  RealPodRollTest(RealKubernetesFixture cluster) {
+    this.cluster = cluster;
+  }
+
+  @BeforeEach
+  void setUp() {
+    cluster.startTwoBrokers();
+  }
+
+  @AfterEach
+  void tearDown() {
+    cluster.deleteWorkloads();
+  }
+
+  @Test
+  void shouldReplacePodWithDesiredRevisionOnEviction() throws Exception {
+    cluster.kubelet().setUpdateRevision("kafka", "two");
+    var before =
+        cluster.awaitStatus(FIRST_NODE, status -> status.desiredRevision().endsWith("two"));
+    assertThat(before.runningRevision()).endsWith("one");
+
+    cluster.platform(RestartMethod.EVICT).restart(FIRST_NODE, Optional.of(before.since()));
+
+    var after = cluster.awaitStatus(FIRST_NODE, PlatformStatus::ready);
+    assertThat(after.runningRevision()).isEqualTo(after.desiredRevision()).endsWith("two");
+    assertThat(cluster.kubelet().creationCount("kafka-0")).isEqualTo(2);
+    assertThat(cluster.kubelet().creationCount("kafka-1")).isEqualTo(1);
+  }
+
+  @Test
+  void shouldCompleteRollWithManifestRole() throws Exception {
+    cluster.kubelet().setUpdateRevision("kafka", "two");
+
+    var outcome =
+        PodRollHarness.run(cluster.api(), RealKubernetesFixture.settings(RestartMethod.EVICT));
+
+    assertThat(outcome).as(outcome.message()).isInstanceOf(RollOutcome.Finished.class);
+    assertThat(cluster.kubelet().creationCount("kafka-0")).isEqualTo(2);
+    assertThat(cluster.kubelet().creationCount("kafka-1")).isEqualTo(2);
+  }
+
+  @Test
+  void shouldNotEvictWhenBudgetIsExhausted() throws Exception {
+    cluster.createBudget(0);
+
+    assertThat(
+            cluster.platform(RestartMethod.EVICT).status(FIRST_NODE).forbiddenReason().orElse(""))
+        .contains("the disruption budget kafka allows no eviction now");
+    var pod = cluster.reader(RestartMethod.EVICT).read().podOf(0).orElseThrow();
+    var retryPolicy = new PodEvictor.RetryPolicy(Duration.ofSeconds(1), Duration.ofMillis(100));
+    assertThatThrownBy(
+            () -> new PodEvictor(cluster.api(), LeaseGuard.ALWAYS_HELD, retryPolicy).evict(pod))
+        .hasMessageContaining("no eviction of pod kafka-0 was allowed for 1s");
+    assertThat(cluster.kubelet().creationCount("kafka-0")).isEqualTo(1);
+  }
+
+  @Test
+  void shouldNotDeleteReplacementPodWithSameName() throws Exception {
+    var first = cluster.reader(RestartMethod.DELETE).read().podOf(0).orElseThrow();
+    cluster.platform(RestartMethod.DELETE).restart(FIRST_NODE, Optional.empty());
+    cluster.awaitStatus(FIRST_NODE, PlatformStatus::ready);
+
+    assertThatThrownBy(
+            () ->
+                cluster
+                    .api()
+                    .delete(
+                        NamespacedApi.ResourceType.PODS,
+                        first.name(),
+                        KubernetesPlatform.uidPrecondition(first)))
+        .isInstanceOfSatisfying(
+            KubernetesApiException.class,
+            e -> assertThat(e.statusCode()).isEqualTo(KubernetesApiException.CONFLICT));
+    assertThat(cluster.kubelet().creationCount("kafka-0")).isEqualTo(2);
+  }
+
+  @Test
+  void shouldDateAnnotationByManagedFieldsAndRemoveItWhenCompleted() throws Exception {
+    var before = Instant.now().minusSeconds(2);
+    cluster.annotate(Map.of(Annotations.RESTART, "new disks"));
+
+    assertThat(cluster.platform(RestartMethod.EVICT).status(FIRST_NODE).restartRequests())
+        .singleElement()
+        .satisfies(
+            request -> {
+              assertThat(request.requestedAt()).isBetween(before, Instant.now().plusSeconds(1));
+              assertThat(request.detail()).contains("new disks");
+            });
+    new RestartAnnotationCleaner(cluster.api(), cluster.reader(RestartMethod.EVICT))
+        .removeCompleted();
+    assertThat(cluster.annotations()).as("not met yet").containsKey(Annotations.RESTART);
+    cluster.annotate(Map.of(Annotations.RESTART, "2020-01-01T00:00:00Z"));
+    new RestartAnnotationCleaner(cluster.api(), cluster.reader(RestartMethod.EVICT))
+        .removeCompleted();
+    assertThat(cluster.annotations()).as("met").doesNotContainKey(Annotations.RESTART);
+  }
+
+  @Test
+  void shouldAllowOnlyOneLeaseHolderAndJournalWriter() throws Exception {
+    var lossReasons = new ArrayList<String>();
+    var other = new LeaseAcquirer(cluster.api(), "c", "other", LeaseAcquirer.LEASE_DURATION);
+    try (var lease =
+        new LeaseAcquirer(cluster.api(), "c", "one", LeaseAcquirer.LEASE_DURATION)
+            .tryAcquire(lossReasons::add)
+            .orElseThrow()) {
+      assertThat(lease.isHeld()).isTrue();
+      assertThat(other.tryAcquire(lossReasons::add)).isEmpty();
+    }
+    other.tryAcquire(lossReasons::add).orElseThrow().close();
+
+    var request = new RollRequest(Instant.EPOCH, Optional.empty(), Set.of());
+    ConfigMapJournal.open(cluster.api(), "c").appendRequest(request);
+    var firstJournal = ConfigMapJournal.open(cluster.api(), "c");
+    var secondJournal = ConfigMapJournal.open(cluster.api(), "c");
+    firstJournal.appendRequest(new RollRequest(Instant.EPOCH, Optional.of("another"), Set.of()));
+    assertThatThrownBy(() -> secondJournal.appendRequest(request))
+        .isInstanceOf(UncheckedIOException.class);
+  }
+
+  @Test
+  void shouldReportMissingPermission() throws Exception {
+    cluster
+        .admin()
+        .rbac()
+        .roles()
+        .inNamespace(SimKubelet.NAMESPACE)
+        .withName("sluice-roll")
+        .edit(role -> new RoleBuilder(role).editRule(0).withVerbs("get").endRule().build());
+    try {
+      await("it is taken away")
+          .atMost(TIMEOUT)
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> cluster.platform(RestartMethod.EVICT).status(FIRST_NODE))
+                      .hasMessageStartingWith(
+                          "expected the permission to list pods in namespace kafka, found that it is missing"));
+    } finally {
+      cluster.apply("base/role", "");
+      cluster.awaitStatus(FIRST_NODE, PlatformStatus::ready);
+    }
+  }
+
+  @Test
+  void shouldNotEvictAfterLosingLeaseAndLetNewHolderFinish() throws Exception {
+    var takeover = new LeaseTakeoverInjector(cluster.admin(), PodRollHarness.Step.LEASE_CHECKED, 1);
+    cluster.kubelet().setUpdateRevision("kafka", "two");
+
+    var outcome =
+        PodRollHarness.runWithLease(
+            "first", cluster.api(), RealKubernetesFixture.settings(RestartMethod.EVICT), takeover);
+
+    assertThat(outcome).as(outcome.message()).isInstanceOf(RollOutcome.Stopped.class);
+    assertThat(outcome.message()).contains("thief took it");
+    assertThat(
+            cluster.kubelet().creationCount("kafka-0") + cluster.kubelet().creationCount("kafka-1"))
+        .isEqualTo(2);
+    var resumedOutcome =
+        PodRollHarness.runWithLease(
+            LeaseTakeoverInjector.IDENTITY,
+            cluster.api(),
+            RealKubernetesFixture.settings(RestartMethod.EVICT),
+            _ -> {});
+    assertThat(resumedOutcome)
+        .as(resumedOutcome.message())
+        .isInstanceOf(RollOutcome.Finished.class);
+    assertThat(cluster.kubelet().creationCount("kafka-0")).isEqualTo(2);
+    assertThat(cluster.kubelet().creationCount("kafka-1")).isEqualTo(2);
+  }
+
+  @Test
+  void shouldRollWithServiceAccountThatCannotListSecrets() throws Exception {
+    String token = RealApiServer.createToken(cluster.admin(), "sluice-roll");
+    cluster.kubelet().setUpdateRevision("kafka", "two");
+    try (var _ =
+            new InClusterEnvironment(dir, token, "127.0.0.1", cluster.apiServer().port())
+                .withCaCertificate(cluster.apiServer().caCertificate());
+        var inCluster =
+            KubernetesCluster.open(RealKubernetesFixture.settings(RestartMethod.EVICT))) {
+      var outcome =
+          PodRollHarness.runWithLease(
+              "inside",
+              inCluster.api(),
+              RealKubernetesFixture.settings(RestartMethod.EVICT),
+              _ -> {});
+
+      assertThat(outcome).as(outcome.message()).isInstanceOf(RollOutcome.Finished.class);
+      assertThat(cluster.kubelet().creationCount("kafka-0")).isEqualTo(2);
+      assertThat(cluster.kubelet().creationCount("kafka-1")).isEqualTo(2);
+      assertThatThrownBy(
+              () -> inCluster.api().list(NamespacedApi.ResourceType.SECRETS, "", SecretList.class))
+          .hasMessageContaining("expected the permission to list secrets in namespace kafka");
+    }
+  }
+}

@@ -1,0 +1,134 @@
+package dev.sluice.kubernetes.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.kubernetes.LeaseTakeoverInjector;
+import dev.sluice.kubernetes.SimApiServer;
+import dev.sluice.kubernetes.SimKubelet;
+import dev.sluice.kubernetes.client.KubernetesApiException;
+import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.coordination.LeaseTakeoverRule.LeaseState;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RollLeaseTest {
+
+  private static final Duration LONG_DURATION = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+
+  private final SimApiServer apiServer = new SimApiServer();
+  private final KubernetesClient client = apiServer.client();
+  private final NamespacedApi api = new NamespacedApi(client, SimKubelet.NAMESPACE);
+  private final List<String> lossReasons = new CopyOnWriteArrayList<>();
+
+  @AfterEach
+  void tearDown() {
+    client.close();
+    apiServer.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'',      1, 1,  0, FREE",
+    "me,      1, 1,  0, FREE",
+    "another, 1, 1,  0, UNDECIDED",
+    "another, 1, 1, 29, UNDECIDED",
+    "another, 1, 1, 31, FREE",
+    "another, 2, 1,  0, HELD",
+    "another, 2, 1, 31, FREE"
+  })
+  void shouldAllowTakeoverOnlyWhenUnownedOwnOrExpired(
+      String holder, String version, String first, int seconds, LeaseState expected) {
+    assertThat(
+            new LeaseTakeoverRule(holder, version, LONG_DURATION)
+                .evaluate("me", first, Duration.ofSeconds(seconds)))
+        .isEqualTo(expected);
+  }
+
+  @Test
+  void shouldAcquireLeaseAfterRelease() throws Exception {
+    var second = acquirer("second", LONG_DURATION);
+    try (var first = acquirer("first", LONG_DURATION).tryAcquire(lossReasons::add).orElseThrow()) {
+      assertThat(first.isHeld()).isTrue();
+      assertThat(second.tryAcquire(lossReasons::add)).isEmpty();
+      assertThat(second.holder()).isEqualTo("first");
+    }
+    try (var lease = second.tryAcquire(lossReasons::add).orElseThrow()) {
+      assertThat(lease.isHeld()).isTrue();
+    }
+    assertThat(lossReasons).isEmpty();
+  }
+
+  @Test
+  void shouldReportHolderAfterObservingRenewal() throws Exception {
+    var second = acquirer("second", LONG_DURATION);
+    try (var _ =
+        acquirer("first", Duration.ofSeconds(5)).tryAcquire(lossReasons::add).orElseThrow()) {
+      assertThat(second.tryAcquire(lossReasons::add)).isEmpty();
+      await("a renewal is seen")
+          .atMost(TIMEOUT)
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> second.tryAcquire(lossReasons::add))
+                      .isInstanceOf(LeaseAcquirer.LeaseHeldException.class)
+                      .hasMessageContaining("found that first holds the lease"));
+    }
+  }
+
+  @Test
+  void shouldLoseLeaseWhenRenewalsFail() throws Exception {
+    try (var lease =
+        acquirer("first", Duration.ofSeconds(3)).tryAcquire(lossReasons::add).orElseThrow()) {
+      apiServer.reject("PUT /apis/coordination", KubernetesApiException.FORBIDDEN, "no");
+
+      await("is told").atMost(TIMEOUT).until(() -> !lossReasons.isEmpty());
+      assertThat(lease.isHeld()).isFalse();
+      assertThat(lossReasons)
+          .singleElement()
+          .asString()
+          .contains("the permission to update leases");
+    }
+  }
+
+  @Test
+  void shouldLoseLeaseWhenHolderChanges() throws Exception {
+    try (var lease =
+        acquirer("first", Duration.ofSeconds(5)).tryAcquire(lossReasons::add).orElseThrow()) {
+      LeaseTakeoverInjector.takeOver(client);
+
+      await("is told").atMost(TIMEOUT).until(() -> !lossReasons.isEmpty());
+      assertThat(lease.isHeld()).isFalse();
+      assertThat(lossReasons).containsExactly("the lease of this cluster was lost: thief took it");
+    }
+  }
+
+  @Test
+  void shouldAcquireExpiredLease() throws Exception {
+    var dead = acquirer("dead", Duration.ofSeconds(1)).tryAcquire(lossReasons::add).orElseThrow();
+    apiServer.reject("PUT /apis/coordination", KubernetesApiException.FORBIDDEN, "it is dead");
+    await("it has given up").atMost(TIMEOUT).until(() -> !dead.isHeld());
+    var second = acquirer("second", LONG_DURATION);
+    assertThat(second.tryAcquire(lossReasons::add)).isEmpty();
+    apiServer.allow("PUT /apis/coordination");
+    dead.close();
+
+    await("the second has it")
+        .atMost(TIMEOUT)
+        .until(() -> second.tryAcquire(lossReasons::add), Optional::isPresent)
+        .orElseThrow()
+        .close();
+  }
+
+  private LeaseAcquirer acquirer(String identity, Duration duration) {
+    return new LeaseAcquirer(api, "c", identity, duration);
+  }
+}

@@ -1,0 +1,98 @@
+package dev.sluice.planner.history;
+
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RollDecision;
+import java.util.Collections;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The state of the cluster after a halt. An unattended roller starts a new roll only when the cause
+ * is resolved or the required actions change.
+ *
+ * @param failedNodeId the node that caused the halt; empty if no node's recovery would resolve it
+ * @param blocked whether the roll halted because all actions were blocked
+ * @param requiredActions the required actions by node ID, omitting nodes that require none
+ */
+public record HaltSnapshot(
+    Optional<Integer> failedNodeId, boolean blocked, SortedMap<Integer, String> requiredActions) {
+
+  public HaltSnapshot {
+    requiredActions = Collections.unmodifiableSortedMap(new TreeMap<>(requiredActions));
+  }
+
+  /**
+   * Captures the state after a halt.
+   *
+   * @param decision a decision made after the halt, with an empty history
+   */
+  public static HaltSnapshot of(HaltReason reason, RollDecision decision) {
+    Optional<Integer> failedNodeId =
+        switch (reason) {
+          case HaltReason.RestartTimedOut(int nodeId, _, _) -> Optional.of(nodeId);
+          case HaltReason.UpToDateNodeDown(int nodeId, _) -> Optional.of(nodeId);
+          default -> Optional.empty();
+        };
+    boolean blocked =
+        reason instanceof HaltReason.BlockedTimeout || reason instanceof HaltReason.MissingAcls;
+    return new HaltSnapshot(failedNodeId, blocked, requiredActions(decision));
+  }
+
+  /**
+   * Returns whether a new roll may start.
+   *
+   * @param decision a decision made from a new snapshot, with an empty history
+   */
+  public boolean isResolved(RollDecision decision) {
+    boolean recovered =
+        failedNodeId.isPresent()
+            && decision.nodes().stream()
+                .anyMatch(node -> node.nodeId() == failedNodeId.get() && node.isReady());
+    boolean unblocked =
+        blocked
+            && !(decision instanceof RollDecision.Wait)
+            && !(decision instanceof RollDecision.Halt(_, _, HaltReason.MissingAcls _));
+
+    return recovered || unblocked || requiredActionsChanged(decision);
+  }
+
+  /** A failed observation is not a change; otherwise every timeout would reset the retry limits. */
+  private boolean requiredActionsChanged(RollDecision decision) {
+    var before = new TreeMap<>(requiredActions);
+    var after = new TreeMap<>(requiredActions(decision));
+    for (NodeAssessment node : decision.nodes()) {
+      if (node.requiredAction() instanceof RequiredAction.Undetermined
+          || (node.isReady() && node.configDiff().isEmpty())) {
+        before.remove(node.nodeId());
+        after.remove(node.nodeId());
+      }
+    }
+    return !before.equals(after);
+  }
+
+  /** Describes the required actions by node ID, omitting nodes that require none. */
+  public static SortedMap<Integer, String> requiredActions(RollDecision decision) {
+    SortedMap<Integer, String> requiredActions = new TreeMap<>();
+    for (NodeAssessment node : decision.nodes()) {
+      if (node.requiredAction() instanceof RequiredAction.Restart
+          || node.requiredAction() instanceof RequiredAction.Reconfigure) {
+        requiredActions.put(node.nodeId(), node.requiredAction().message());
+      }
+    }
+    if (decision instanceof RollDecision.Halt(_, _, HaltReason.ConfigRejected _)) {
+      // An approval or a corrected value ends this halt without changing what any node needs.
+      for (NodeAssessment node : decision.nodes()) {
+        if (!node.configChanges().isEmpty()) {
+          requiredActions.merge(
+              node.nodeId(),
+              "config rejected",
+              (requiredAction, suffix) -> requiredAction + "; " + suffix);
+        }
+      }
+    }
+    return requiredActions;
+  }
+}

@@ -1,0 +1,59 @@
+package dev.sluice.planner.history;
+
+import dev.sluice.planner.model.NodeState;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * The furthest point that a restarting node has reached. Only passing that point counts as
+ * progress, so a node in a crash loop makes none.
+ *
+ * @param stage the rank of the node's state; higher is closer to ready
+ * @param remaining the work remaining in that state
+ * @param reachedAt when the node reached this point
+ */
+public record RestartProgress(int stage, long remaining, Instant reachedAt) {
+
+  static RestartProgress none(Instant time) {
+    return new RestartProgress(0, Long.MAX_VALUE, time);
+  }
+
+  /** Returns the furthest progress after observing the given state. */
+  public static Optional<RestartProgress> after(
+      Optional<RestartProgress> furthest, NodeState state, Instant time) {
+    int stage = stage(state);
+    if (stage == 0) {
+      return furthest;
+    }
+    RestartProgress current = new RestartProgress(stage, remaining(state), time);
+    return furthest.filter(previous -> !current.isAheadOf(previous)).or(() -> Optional.of(current));
+  }
+
+  private boolean isAheadOf(RestartProgress other) {
+    return stage > other.stage || (stage == other.stage && remaining < other.remaining);
+  }
+
+  private static int stage(NodeState state) {
+    return switch (state) {
+      case NodeState.Unknown _, NodeState.NotRunning _, NodeState.NotReady _ -> 0;
+      case NodeState.Starting _ -> 1;
+      case NodeState.Recovering _ -> 2;
+      case NodeState.CatchingUp _ -> 3;
+      case NodeState.Ready _ -> 4;
+    };
+  }
+
+  private static long remaining(NodeState state) {
+    return switch (state) {
+      case NodeState.Recovering(int logs, int segments, _) -> ((long) logs << 32) + segments;
+      case NodeState.CatchingUp(boolean fenced, int outOfSyncCount, _) ->
+          fenced || outOfSyncCount < 0 ? Long.MAX_VALUE - 1 : outOfSyncCount;
+      case NodeState.Unknown _,
+          NodeState.NotRunning _,
+          NodeState.Starting _,
+          NodeState.NotReady _,
+          NodeState.Ready _ ->
+          0;
+    };
+  }
+}

@@ -1,0 +1,83 @@
+package dev.sluice.planner.history;
+
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeAssessment.RestartStatus;
+import dev.sluice.planner.model.RollDecision;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The immutable state that the planner carries between decisions. Its size depends only on the
+ * number of nodes. After a crash, it is rebuilt from the journal.
+ *
+ * @param nodes the history by node ID, omitting nodes that have none
+ * @param lastActionAt the time of the last action; earlier observations are stale
+ * @param blockedSince when all actions became blocked; empty if the roll can proceed
+ * @param managedConfigs the dynamic configs that Sluice set in this roll or an earlier one
+ */
+public record RollHistory(
+    SortedMap<Integer, NodeHistory> nodes,
+    Optional<Instant> lastActionAt,
+    Optional<Instant> blockedSince,
+    ManagedConfigs managedConfigs) {
+
+  public static final RollHistory EMPTY =
+      new RollHistory(new TreeMap<>(), Optional.empty(), Optional.empty());
+
+  public RollHistory {
+    nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
+  }
+
+  public RollHistory(
+      SortedMap<Integer, NodeHistory> nodes,
+      Optional<Instant> lastActionAt,
+      Optional<Instant> blockedSince) {
+    this(nodes, lastActionAt, blockedSince, ManagedConfigs.NONE);
+  }
+
+  public RollHistory withManagedConfigs(ManagedConfigs configs) {
+    return new RollHistory(nodes, lastActionAt, blockedSince, configs);
+  }
+
+  public NodeHistory forNode(int nodeId) {
+    return nodes.getOrDefault(nodeId, NodeHistory.EMPTY);
+  }
+
+  /** Returns the history that includes the decision. Call this before executing the decision. */
+  public RollHistory after(RollDecision decision) {
+    SortedMap<Integer, NodeHistory> next = new TreeMap<>();
+    boolean progressed = false;
+    for (NodeAssessment node : decision.nodes()) {
+      NodeHistory before = forNode(node.nodeId());
+      NodeHistory after = before.after(node, decision.time());
+      progressed |=
+          after.hasProgressedSince(before) || node.restartStatus() == RestartStatus.COMPLETED;
+      if (decision instanceof RollDecision.Execute action
+          && action.targets().containsKey(node.nodeId())) {
+        after = after.afterAction(node, action.actionFor(node.nodeId()), decision.time());
+      }
+      if (!after.equals(NodeHistory.EMPTY)) {
+        next.put(node.nodeId(), after);
+      }
+    }
+    Optional<Instant> newLastActionAt =
+        decision instanceof RollDecision.Execute ? Optional.of(decision.time()) : lastActionAt;
+    boolean blocked =
+        decision instanceof RollDecision.Wait wait && wait.reason().isBlocked() && !progressed;
+    boolean halted = decision instanceof RollDecision.Halt;
+    return new RollHistory(
+        next,
+        newLastActionAt,
+        blocked || halted ? blockedSince.or(() -> Optional.of(decision.time())) : Optional.empty(),
+        managedConfigs.after(decision));
+  }
+
+  /** Returns the node's average restart time, or empty if no restart has completed. */
+  public Optional<Duration> averageRestartTime(int nodeId) {
+    return forNode(nodeId).averageRestartTime();
+  }
+}

@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.planner.history;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,53 @@
+package dev.sluice.planner.model;
+
+import java.time.Duration;
+import java.util.List;
+
+/** An availability impact of an action that is nevertheless allowed. */
+public sealed interface AvailabilityWarning {
+
+  String message();
+
+  /** A quorum of one or two voters loses its majority during the restart. */
+  record QuorumUnavailable(Duration estimatedDuration) implements AvailabilityWarning {
+    @Override
+    public String message() {
+      return "no quorum for about " + PlanFormat.duration(estimatedDuration);
+    }
+  }
+
+  /**
+   * Partitions whose replication factor does not exceed min ISR reject writes during the restart.
+   *
+   * @param examples a sample of the partition names
+   * @param partitionCount the total number of affected partitions
+   */
+  record PartitionsUnavailable(
+      List<String> examples, int partitionCount, Duration estimatedDuration)
+      implements AvailabilityWarning {
+    public PartitionsUnavailable {
+      examples = List.copyOf(examples);
+    }
+
+    @Override
+    public String message() {
+      return "%s with no replica to spare will be unavailable for about %s: %s%s"
+          .formatted(
+              PlanFormat.count(partitionCount, "partition"),
+              PlanFormat.duration(estimatedDuration),
+              String.join(", ", examples),
+              partitionCount > examples.size()
+                  ? " and " + (partitionCount - examples.size()) + " more"
+                  : "");
+    }
+  }
+
+  /** The replication factor of some partitions is too low for the requested min ISR margin. */
+  record MarginReduced(int partitionCount, int requestedMargin) implements AvailabilityWarning {
+    @Override
+    public String message() {
+      return "a margin of %d does not fit the replication factor of %s, which get less"
+          .formatted(requestedMargin, PlanFormat.count(partitionCount, "partition"));
+    }
+  }
+}

@@ -1,0 +1,274 @@
+package dev.sluice.planner.model;
+
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** The reason why a node's required action cannot be taken now. */
+public sealed interface BlockReason {
+
+  /** Returns the rule that blocks the action. */
+  SafetyRule rule();
+
+  /** Returns a clause to print after the node's name. */
+  String message();
+
+  /**
+   * The restart would leave partitions with too few in-sync replicas.
+   *
+   * @param examples a sample of the partitions
+   * @param count the total number of affected partitions
+   */
+  record InsufficientIsr(List<PartitionIsrStatus> examples, int count) implements BlockReason {
+    public InsufficientIsr {
+      examples = List.copyOf(examples);
+    }
+
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.PARTITION_MINIMUM;
+    }
+
+    @Override
+    public String message() {
+      return "is needed by " + formatPartitions(examples, count);
+    }
+  }
+
+  /** The node may hold the only complete log of a partition that is below min ISR (KIP-966). */
+  record EligibleLeaderReplica(List<PartitionIsrStatus> examples, int count)
+      implements BlockReason {
+    public EligibleLeaderReplica {
+      examples = List.copyOf(examples);
+    }
+
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.ELIGIBLE_LEADER;
+    }
+
+    @Override
+    public String message() {
+      return "is an eligible leader of " + formatPartitions(examples, count);
+    }
+  }
+
+  /** The restart would leave too few caught-up voters. */
+  record InsufficientVoters(List<Integer> caughtUpVoters, int voterCount) implements BlockReason {
+    public InsufficientVoters {
+      caughtUpVoters = List.copyOf(caughtUpVoters);
+    }
+
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.QUORUM;
+    }
+
+    @Override
+    public String message() {
+      return "is needed by the quorum: of %d voters only %s are caught up and well"
+          .formatted(voterCount, PlanFormat.set(caughtUpVoters));
+    }
+  }
+
+  /** It is unknown whether there is an active controller. */
+  record QuorumUnknown(String reason) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.QUORUM;
+    }
+
+    @Override
+    public String message() {
+      return "waits until the metadata quorum can be seen: " + reason;
+    }
+  }
+
+  /** Every controller reports that the quorum has no leader. */
+  record QuorumLost() implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.QUORUM;
+    }
+
+    @Override
+    public String message() {
+      return "waits for an active controller: every controller says that there is none";
+    }
+  }
+
+  /** The active controller restarts after the other controllers, to avoid repeated elections. */
+  record OtherControllersPending(List<Integer> controllerIds) implements BlockReason {
+    public OtherControllersPending {
+      controllerIds = List.copyOf(controllerIds);
+    }
+
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.QUORUM;
+    }
+
+    @Override
+    public String message() {
+      return "is the active controller and goes after " + PlanFormat.set(controllerIds);
+    }
+  }
+
+  /** The partitions could not be described. */
+  record PartitionsUnknown(String reason) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.PARTITION_MINIMUM;
+    }
+
+    @Override
+    public String message() {
+      return "waits until its partitions can be seen: " + reason;
+    }
+  }
+
+  /** The broker may host partitions that are missing from the observation. */
+  record IncompleteVisibility(String reason) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.VISIBILITY;
+    }
+
+    @Override
+    public String message() {
+      return "may host partitions that cannot be checked: " + reason;
+    }
+  }
+
+  /** A partition reassignment involves the node, or reassignments could not be listed. */
+  record ReassignmentInProgress(String detail) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.REASSIGNMENT;
+    }
+
+    @Override
+    public String message() {
+      return "waits for reassignments: " + detail;
+    }
+  }
+
+  /** The platform would reject the restart. */
+  record ForbiddenByPlatform(String reason) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.PLATFORM;
+    }
+
+    @Override
+    public String message() {
+      return "may not be restarted: " + reason;
+    }
+  }
+
+  /** The node's own state does not allow the action. */
+  record UnsafeState(NodeState state) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return switch (state) {
+        case NodeState.Unknown _ -> SafetyRule.UNKNOWN;
+        case NodeState.Recovering _ -> SafetyRule.RECOVERING;
+        case NodeState.Starting _, NodeState.CatchingUp _ -> SafetyRule.UNSETTLED;
+        case NodeState.NotRunning _, NodeState.NotReady _, NodeState.Ready _ ->
+            throw new IllegalArgumentException(
+                "expected a condition that forbids to act, found " + state);
+      };
+    }
+
+    @Override
+    public String message() {
+      return "is " + state.message();
+    }
+  }
+
+  /** It is unknown whether the node requires an action. */
+  record RequiredActionUnknown(String reason) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.UNKNOWN;
+    }
+
+    @Override
+    public String message() {
+      return "may need something: " + reason;
+    }
+  }
+
+  /** The effect of an action cannot be checked without the configuration of the given node. */
+  record ConfigUnknown(int nodeId, String reason) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.UNKNOWN;
+    }
+
+    @Override
+    public String message() {
+      return "is blocked until the configuration of node %d can be checked: %s"
+          .formatted(nodeId, reason);
+    }
+  }
+
+  /** A dynamic config update has not had time to take effect. */
+  record ReconfigurationInProgress() implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.UNSETTLED;
+    }
+
+    @Override
+    public String message() {
+      return "is applying a dynamic config update";
+    }
+  }
+
+  /** The planned action no longer matches the latest observation. */
+  record StaleDecision(RollStage plannedStage) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.UNSETTLED;
+    }
+
+    @Override
+    public String message() {
+      return "has changed since it was planned to " + plannedStage.description();
+    }
+  }
+
+  /** The nodes of the batch can restart individually, but no longer together. */
+  record UnsafeBatch() implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.PARTITION_MINIMUM;
+    }
+
+    @Override
+    public String message() {
+      return "may no longer go together with the others of its batch";
+    }
+  }
+
+  /** The operator excluded the node from the roll. */
+  record Skipped() implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.FROZEN;
+    }
+
+    @Override
+    public String message() {
+      return "is frozen by policy";
+    }
+  }
+
+  private static String formatPartitions(List<PartitionIsrStatus> examples, int count) {
+    String joined =
+        examples.stream().map(PartitionIsrStatus::message).collect(Collectors.joining("; "));
+    return count > examples.size()
+        ? joined + "; and " + (count - examples.size()) + " more"
+        : joined;
+  }
+}

@@ -1,0 +1,93 @@
+package dev.sluice.planner.model;
+
+import java.time.Duration;
+import java.util.List;
+
+/** The reason why a roll halted. */
+public sealed interface HaltReason {
+
+  String message();
+
+  /** A restarted node stopped making progress before it became ready. */
+  record RestartTimedOut(int nodeId, NodeState state, Duration stalledFor) implements HaltReason {
+    @Override
+    public String message() {
+      return "server %d did not come back after its restart: no progress for %s; it is %s"
+          .formatted(nodeId, PlanFormat.duration(stalledFor), state.message());
+    }
+  }
+
+  /** The reason for a restart is still present after the restart. */
+  record RestartLoop(int nodeId, RestartReason reason) implements HaltReason {
+    @Override
+    public String message() {
+      return "restarting server %d did not change it: it still %s"
+          .formatted(nodeId, reason.message());
+    }
+  }
+
+  /** A node reached the restart limit for one kind of reason. */
+  record TooManyRestarts(int nodeId, RestartReason reason, int restarts) implements HaltReason {
+    @Override
+    public String message() {
+      return "server %d was restarted %d times for one reason, and no more: it %s"
+          .formatted(nodeId, restarts, reason.message());
+    }
+  }
+
+  /** The principal is not authorized to read what the safety checks need. */
+  record MissingAcls(List<String> acls) implements HaltReason {
+    public MissingAcls {
+      acls = List.copyOf(acls);
+    }
+
+    @Override
+    public String message() {
+      return "cannot verify that the roll is safe because the Kafka principal lacks these ACLs: "
+          + String.join("; ", acls)
+          + ". Grant them and remove any matching DENY ACL.";
+    }
+  }
+
+  /**
+   * A node is down although it is up to date, so other nodes may also fail if they are restarted.
+   */
+  record UpToDateNodeDown(int nodeId, NodeState state) implements HaltReason {
+    @Override
+    public String message() {
+      return "server %d is %s, and starts from what is desired already; restarting others might lead them the same way"
+          .formatted(nodeId, state.message());
+    }
+  }
+
+  /** A node's configuration keeps diverging although each update took effect. */
+  record TooManyReconfigurations(int nodeId, List<String> keys, int attempts)
+      implements HaltReason {
+    public TooManyReconfigurations {
+      keys = List.copyOf(keys);
+    }
+
+    @Override
+    public String message() {
+      return "Node %d was reconfigured %d times and differs again in %s. Check whether another tool is changing its configuration."
+          .formatted(nodeId, attempts, String.join(", ", keys));
+    }
+  }
+
+  /** A config change lacks the operator's approval or cannot be applied as requested. */
+  record ConfigRejected(String message) implements HaltReason {}
+
+  /** All required actions were blocked, and no node made progress within the timeout. */
+  record BlockedTimeout(Duration blockedFor, List<BlockedNode> blocked) implements HaltReason {
+    public BlockedTimeout {
+      blocked = List.copyOf(blocked);
+    }
+
+    @Override
+    public String message() {
+      return "nothing moved for "
+          + PlanFormat.duration(blockedFor)
+          + BlockedNode.formatSuffix(blocked);
+    }
+  }
+}

@@ -1,0 +1,78 @@
+package dev.sluice.planner.model;
+
+import dev.sluice.planner.config.ConfigChange;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.model.NodeState.Ready;
+import dev.sluice.planner.snapshot.NodeRole;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The state and required action of one node.
+ *
+ * @param configDiff the difference from the desired configuration; empty if unknown
+ * @param processStartedAt when the process started or entered its current state; identifies the
+ *     process
+ * @param outOfSyncCount the number of the node's replicas that are not in the ISR
+ * @param fenced whether the broker is known to be fenced
+ * @param restartStatus the status of the roller's pending restart of this node
+ */
+public record NodeAssessment(
+    int nodeId,
+    Set<NodeRole> roles,
+    NodeState state,
+    RequiredAction requiredAction,
+    Optional<ConfigDiff> configDiff,
+    Optional<Instant> processStartedAt,
+    int outOfSyncCount,
+    boolean fenced,
+    RestartStatus restartStatus) {
+
+  /** The status of a restart that the roller initiated. */
+  public enum RestartStatus {
+    /** No restart is pending. */
+    NONE,
+    /** The node is not ready yet. */
+    IN_PROGRESS,
+    /** The node made no progress within the timeout. */
+    TIMED_OUT,
+    /** The restart was recorded but never started, for example because the roller crashed. */
+    NOT_STARTED,
+    /** The node restarted and is ready. */
+    COMPLETED
+  }
+
+  /** Returns the pending dynamic updates, or empty if the configuration is unknown. */
+  public Optional<List<ConfigOperation>> operations() {
+    return configDiff.map(ConfigDiff::operations);
+  }
+
+  public List<ConfigChange> configChanges() {
+    return configDiff.map(ConfigDiff::changes).orElse(List.of());
+  }
+
+  public boolean isBroker() {
+    return roles.contains(NodeRole.BROKER);
+  }
+
+  public boolean isController() {
+    return roles.contains(NodeRole.CONTROLLER);
+  }
+
+  public boolean isReady() {
+    return state instanceof Ready;
+  }
+
+  /** Returns whether the node is known not to be serving. False if its state is unknown. */
+  public boolean isConfirmedDown() {
+    return state instanceof NodeState.NotRunning || state instanceof NodeState.NotReady;
+  }
+
+  /** Returns a one-line summary of the state and the required action. */
+  public String message() {
+    return "server %d is %s; %s".formatted(nodeId, state.message(), requiredAction.message());
+  }
+}

@@ -1,0 +1,103 @@
+package dev.sluice.planner.model;
+
+import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+
+/** The reason why a node must be restarted. */
+public sealed interface RestartReason {
+
+  /** Describes the reason in one clause. */
+  String message();
+
+  /**
+   * Returns the key under which the journal counts attempts. It is persisted and must not change.
+   */
+  default String kind() {
+    return switch (this) {
+      case RevisionChanged _ -> "RevisionDiffers";
+      case StaticConfigChanged _ -> "KeysDiffer";
+      case ReconfigurationFailed _ -> "ChangeHadNoEffect";
+      case Requested _ -> "Asked";
+      case NotServing _ -> "DoesNotServe";
+    };
+  }
+
+  /**
+   * Returns whether this reason has the same cause as a previous one, meaning that the restart did
+   * not help.
+   */
+  default boolean repeats(RestartReason previous) {
+    return switch (this) {
+      case StaticConfigChanged(List<String> keys) ->
+          previous instanceof StaticConfigChanged(List<String> previousKeys)
+              && !Collections.disjoint(keys, previousKeys);
+      case ReconfigurationFailed(List<String> keys) ->
+          previous instanceof ReconfigurationFailed(List<String> previousKeys)
+              && !Collections.disjoint(keys, previousKeys);
+      // The node served in between, so this is not a loop. The restart limit still applies.
+      case NotServing _ -> false;
+      case RevisionChanged _, Requested _ -> equals(previous);
+    };
+  }
+
+  /** The running revision differs from the desired one. */
+  record RevisionChanged(String running, String desired) implements RestartReason {
+    @Override
+    public String message() {
+      return "runs revision '%s', desired is '%s'".formatted(running, desired);
+    }
+  }
+
+  /** Configs changed that take effect only at startup. */
+  record StaticConfigChanged(List<String> keys) implements RestartReason {
+    public StaticConfigChanged {
+      keys = List.copyOf(keys);
+    }
+
+    @Override
+    public String message() {
+      return "differs in keys that only a start changes: " + String.join(", ", keys);
+    }
+  }
+
+  /** A dynamic config update did not take effect within the allowed attempts. */
+  record ReconfigurationFailed(List<String> keys) implements RestartReason {
+    public ReconfigurationFailed {
+      keys = List.copyOf(keys);
+    }
+
+    @Override
+    public String message() {
+      return "needs configs whose dynamic update failed or had no effect: "
+          + String.join(", ", keys);
+    }
+  }
+
+  /** The operator or the platform requested a restart. */
+  record Requested(RestartTrigger trigger, String detail, Instant requestedAt)
+      implements RestartReason {
+    @Override
+    public String kind() {
+      return "Asked " + trigger;
+    }
+
+    @Override
+    public String message() {
+      return switch (trigger) {
+        case BY_HAND -> "asked for by hand at " + requestedAt + ": " + detail;
+        case CERTIFICATE -> "a certificate changed: " + detail;
+        case VOLUME -> "a volume is resized: " + detail;
+      };
+    }
+  }
+
+  /** The node is running but not ready, and is known not to be in log recovery. */
+  record NotServing(String reason) implements RestartReason {
+    @Override
+    public String message() {
+      return "does not serve: " + reason;
+    }
+  }
+}

@@ -1,0 +1,121 @@
+package dev.sluice.planner.model;
+
+import dev.sluice.planner.ConfigChecks;
+import dev.sluice.planner.config.ConfigChange;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** The next step of a roll and the reason for it. */
+public sealed interface RollDecision {
+
+  /** Returns the time of the snapshot on which the decision is based. */
+  Instant time();
+
+  /** Returns the assessment of every node, ordered by node ID. */
+  List<NodeAssessment> nodes();
+
+  /** Describes the decision in one line. */
+  String message();
+
+  /**
+   * The roll is complete.
+   *
+   * @param skippedNodes nodes that require an action but are excluded by the policy
+   */
+  record Done(Instant time, List<NodeAssessment> nodes, List<BlockedNode> skippedNodes)
+      implements RollDecision {
+    public Done {
+      nodes = List.copyOf(nodes);
+      skippedNodes = List.copyOf(skippedNodes);
+    }
+
+    @Override
+    public String message() {
+      List<String> drift = ConfigChecks.keys(nodes, ConfigChange.Action.DRIFT);
+      return "done"
+          + BlockedNode.formatSuffix(skippedNodes)
+          + (drift.isEmpty()
+              ? ""
+              : "; dynamic config drift left unchanged: " + String.join(", ", drift));
+    }
+  }
+
+  /** The roller must wait and observe the cluster again. */
+  record Wait(Instant time, List<NodeAssessment> nodes, WaitReason reason) implements RollDecision {
+    public Wait {
+      nodes = List.copyOf(nodes);
+    }
+
+    @Override
+    public String message() {
+      return "hold: " + reason.message();
+    }
+  }
+
+  /**
+   * The roller must act on the target nodes concurrently.
+   *
+   * @param targets the actions by node ID; either restarts or a single reconfiguration
+   * @param warnings the expected impact on availability
+   * @param exempted the rule violations that the operator's exemptions allow
+   * @param blocked the nodes that were passed over
+   */
+  record Execute(
+      Instant time,
+      List<NodeAssessment> nodes,
+      RollStage stage,
+      SortedMap<Integer, RequiredAction> targets,
+      List<AvailabilityWarning> warnings,
+      List<BlockedNode> exempted,
+      List<BlockedNode> blocked)
+      implements RollDecision {
+
+    public Execute {
+      nodes = List.copyOf(nodes);
+      targets = Collections.unmodifiableSortedMap(new TreeMap<>(targets));
+      warnings = List.copyOf(warnings);
+      exempted = List.copyOf(exempted);
+      blocked = List.copyOf(blocked);
+      if (targets.isEmpty()) {
+        throw new IllegalArgumentException("expected a server to act on, found none; hold instead");
+      }
+    }
+
+    public RequiredAction actionFor(int nodeId) {
+      RequiredAction requiredAction = targets.get(nodeId);
+      if (requiredAction == null) {
+        throw new IllegalArgumentException(
+            "expected one of " + targets.keySet() + ", found server " + nodeId);
+      }
+      return requiredAction;
+    }
+
+    @Override
+    public String message() {
+      StringBuilder message = new StringBuilder(stage.description());
+      targets.forEach(
+          (id, requiredAction) ->
+              message.append("; server ").append(id).append(": ").append(requiredAction.message()));
+      warnings.forEach(warning -> message.append("; ").append(warning.message()));
+      exempted.forEach(
+          exemption ->
+              message.append("; against the rule, because told so: ").append(exemption.message()));
+      return message.toString();
+    }
+  }
+
+  /** The roll must stop until the operator intervenes. */
+  record Halt(Instant time, List<NodeAssessment> nodes, HaltReason reason) implements RollDecision {
+    public Halt {
+      nodes = List.copyOf(nodes);
+    }
+
+    @Override
+    public String message() {
+      return "halt: " + reason.message();
+    }
+  }
+}

@@ -1,0 +1,25 @@
+package dev.sluice.planner.model;
+
+/** A rule that can block an action. Only an exemption for a specific node bypasses a rule. */
+public enum SafetyRule {
+  /** A partition would have fewer in-sync replicas than min ISR plus the margin. */
+  PARTITION_MINIMUM,
+  /** The node is an eligible leader replica of a partition that is below min ISR. */
+  ELIGIBLE_LEADER,
+  /** The broker may host partitions that cannot be described. */
+  VISIBILITY,
+  /** The metadata quorum would lose its majority, has no leader, or is unknown. */
+  QUORUM,
+  /** Partitions of the node are being reassigned. */
+  REASSIGNMENT,
+  /** The node is in log recovery. */
+  RECOVERING,
+  /** The node's state or required action is unknown. */
+  UNKNOWN,
+  /** The node is starting or catching up. */
+  UNSETTLED,
+  /** The platform would reject the restart. No exemption applies. */
+  PLATFORM,
+  /** The operator excluded the node from the roll. */
+  FROZEN
+}

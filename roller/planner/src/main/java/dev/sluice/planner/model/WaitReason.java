@@ -1,0 +1,59 @@
+package dev.sluice.planner.model;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** The reason why a roll is waiting. */
+public sealed interface WaitReason {
+
+  String message();
+
+  /** Returns whether the wait counts toward the blocked timeout. */
+  default boolean isBlocked() {
+    return this instanceof AllBlocked;
+  }
+
+  /** Restarted nodes are not ready yet. */
+  record RestartInProgress(List<NodeAssessment> nodes) implements WaitReason {
+    public RestartInProgress {
+      nodes = List.copyOf(nodes);
+    }
+
+    @Override
+    public String message() {
+      return "waiting for "
+          + nodes.stream()
+              .map(node -> "server " + node.nodeId() + ", " + node.state().message())
+              .collect(Collectors.joining("; "));
+    }
+  }
+
+  /** All required actions are blocked. */
+  record AllBlocked(List<BlockedNode> blocked) implements WaitReason {
+    public AllBlocked {
+      blocked = List.copyOf(blocked);
+    }
+
+    @Override
+    public String message() {
+      return "nothing may be done now" + BlockedNode.formatSuffix(blocked);
+    }
+  }
+
+  /** No maintenance window is open. */
+  record OutOfWindow(Instant nextOpening) implements WaitReason {
+    @Override
+    public String message() {
+      return "no maintenance window is open; the next opens at " + nextOpening;
+    }
+  }
+
+  /** Another tool or operator is restarting nodes of this cluster. */
+  record ConcurrentRoll(String owner) implements WaitReason {
+    @Override
+    public String message() {
+      return "another roll is under way: " + owner;
+    }
+  }
+}

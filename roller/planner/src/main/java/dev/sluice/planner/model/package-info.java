@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.planner.model;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,190 @@
+package dev.sluice.planner.policy;
+
+import dev.sluice.planner.config.ConfigApprovals;
+import dev.sluice.planner.model.SafetyRule;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * The operator's settings for a roll.
+ *
+ * @param maxParallel the maximum number of brokers restarted together, at least 1; does not apply
+ *     to controllers
+ * @param minIsrMargin the number of in-sync replicas to keep above min ISR, where the replication
+ *     factor allows
+ * @param maxRestarts the maximum number of restarts per node and kind of reason
+ * @param maxReconfigurations the maximum number of dynamic config updates per node
+ * @param continueWithNodesDown whether to continue while an up-to-date node is down, for cases
+ *     where completing the roll fixes it
+ * @param skippedNodes the IDs of the nodes that the roll excludes
+ * @param exemptions the safety rules that the operator bypasses
+ * @param maintenanceWindows the periods in which actions may start; empty means any time
+ * @param estimates the default duration estimates
+ * @param configApprovals the config changes that the operator explicitly allowed
+ */
+public record RollPolicy(
+    RollTimeouts timeouts,
+    int maxParallel,
+    int minIsrMargin,
+    int maxRestarts,
+    int maxReconfigurations,
+    boolean continueWithNodesDown,
+    Set<Integer> skippedNodes,
+    Set<Exemption> exemptions,
+    List<MaintenanceWindow> maintenanceWindows,
+    RestartEstimates estimates,
+    ConfigApprovals configApprovals) {
+
+  public static final RollPolicy DEFAULT =
+      new RollPolicy(
+          RollTimeouts.DEFAULT,
+          1,
+          0,
+          3,
+          3,
+          false,
+          Set.of(),
+          Set.of(),
+          List.of(),
+          RestartEstimates.DEFAULT,
+          ConfigApprovals.NONE);
+
+  public RollPolicy {
+    if (maxParallel < 1 || minIsrMargin < 0 || maxRestarts < 1 || maxReconfigurations < 1) {
+      throw new IllegalArgumentException(
+          "expected maxParallel, maxRestarts and maxReconfigurations of at least 1 and a margin of at"
+              + " least 0, found %d, %d, %d and %d"
+                  .formatted(maxParallel, maxRestarts, maxReconfigurations, minIsrMargin));
+    }
+    skippedNodes = Collections.unmodifiableSet(new TreeSet<>(skippedNodes));
+    exemptions = Set.copyOf(exemptions);
+    maintenanceWindows = List.copyOf(maintenanceWindows);
+  }
+
+  public RollPolicy withMaxParallel(int brokerCount) {
+    return new RollPolicy(
+        timeouts,
+        brokerCount,
+        minIsrMargin,
+        maxRestarts,
+        maxReconfigurations,
+        continueWithNodesDown,
+        skippedNodes,
+        exemptions,
+        maintenanceWindows,
+        estimates,
+        configApprovals);
+  }
+
+  public RollPolicy withMinIsrMargin(int replicas) {
+    return new RollPolicy(
+        timeouts,
+        maxParallel,
+        replicas,
+        maxRestarts,
+        maxReconfigurations,
+        continueWithNodesDown,
+        skippedNodes,
+        exemptions,
+        maintenanceWindows,
+        estimates,
+        configApprovals);
+  }
+
+  public RollPolicy withTimeouts(RollTimeouts newTimeouts) {
+    return new RollPolicy(
+        newTimeouts,
+        maxParallel,
+        minIsrMargin,
+        maxRestarts,
+        maxReconfigurations,
+        continueWithNodesDown,
+        skippedNodes,
+        exemptions,
+        maintenanceWindows,
+        estimates,
+        configApprovals);
+  }
+
+  public RollPolicy withSkippedNodes(Set<Integer> nodeIds) {
+    return new RollPolicy(
+        timeouts,
+        maxParallel,
+        minIsrMargin,
+        maxRestarts,
+        maxReconfigurations,
+        continueWithNodesDown,
+        nodeIds,
+        exemptions,
+        maintenanceWindows,
+        estimates,
+        configApprovals);
+  }
+
+  public RollPolicy withExemptions(Set<Exemption> newExemptions) {
+    return new RollPolicy(
+        timeouts,
+        maxParallel,
+        minIsrMargin,
+        maxRestarts,
+        maxReconfigurations,
+        continueWithNodesDown,
+        skippedNodes,
+        newExemptions,
+        maintenanceWindows,
+        estimates,
+        configApprovals);
+  }
+
+  public RollPolicy withMaintenanceWindows(List<MaintenanceWindow> newWindows) {
+    return new RollPolicy(
+        timeouts,
+        maxParallel,
+        minIsrMargin,
+        maxRestarts,
+        maxReconfigurations,
+        continueWithNodesDown,
+        skippedNodes,
+        exemptions,
+        newWindows,
+        estimates,
+        configApprovals);
+  }
+
+  public RollPolicy withConfigApprovals(ConfigApprovals approvals) {
+    return new RollPolicy(
+        timeouts,
+        maxParallel,
+        minIsrMargin,
+        maxRestarts,
+        maxReconfigurations,
+        continueWithNodesDown,
+        skippedNodes,
+        exemptions,
+        maintenanceWindows,
+        estimates,
+        approvals);
+  }
+
+  /** Returns a policy that continues the roll while an up-to-date node is down. */
+  public RollPolicy withContinueWithNodesDown() {
+    return new RollPolicy(
+        timeouts,
+        maxParallel,
+        minIsrMargin,
+        maxRestarts,
+        maxReconfigurations,
+        true,
+        skippedNodes,
+        exemptions,
+        maintenanceWindows,
+        estimates,
+        configApprovals);
+  }
+
+  public boolean isExempt(int nodeId, SafetyRule rule) {
+    return exemptions.contains(new Exemption(nodeId, rule));
+  }
+}

@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.planner.policy;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,165 @@
+package dev.sluice.planner.safety;
+
+import dev.sluice.planner.model.BlockReason;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Observed.Known;
+import dev.sluice.planner.snapshot.Observed.Missing;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/** Checks that a restart leaves the metadata quorum with a majority of caught-up voters. */
+public final class QuorumSafety {
+
+  private final Observed<QuorumStatus> quorum;
+  private final Map<Integer, NodeAssessment> nodes;
+
+  public QuorumSafety(Observed<QuorumStatus> quorum, Map<Integer, NodeAssessment> nodes) {
+    this.quorum = quorum;
+    this.nodes = nodes;
+  }
+
+  /**
+   * Returns whether the quorum is known to be lost: either every controller reports no leader, or
+   * every controller is confirmed down. A failed observation alone is not enough.
+   */
+  public boolean isLost() {
+    return quorum instanceof Known<QuorumStatus>(QuorumStatus status, _)
+        ? status.leader().isEmpty()
+        : allControllersDown();
+  }
+
+  /** Returns whether the quorum could not be described. It may still be healthy. */
+  public boolean isUnknown() {
+    return quorum instanceof Missing<QuorumStatus>;
+  }
+
+  /** Returns whether every controller responded and reported no leader. */
+  public boolean isConfirmedLeaderless() {
+    return isLost() && quorum instanceof Known<QuorumStatus>;
+  }
+
+  private boolean allControllersDown() {
+    List<NodeAssessment> controllers =
+        nodes.values().stream().filter(NodeAssessment::isController).toList();
+    return !controllers.isEmpty() && controllers.stream().allMatch(NodeAssessment::isConfirmedDown);
+  }
+
+  /** Returns the active controller, if known. */
+  public OptionalInt leader() {
+    return quorum instanceof Known<QuorumStatus>(QuorumStatus status, _)
+        ? status.leader()
+        : OptionalInt.empty();
+  }
+
+  /** Returns true if the controller is a voter or the quorum is unknown. */
+  public boolean mayBeVoter(int nodeId) {
+    return !(quorum instanceof Known<QuorumStatus>(QuorumStatus status, _))
+        || findVoter(status, nodeId).isPresent();
+  }
+
+  /** Returns the reason why a running node cannot be restarted now, if any. */
+  Optional<BlockReason> checkRestart(NodeAssessment node) {
+    if (isLost() && node.isController() && node.isConfirmedDown()) {
+      return Optional.empty();
+    }
+    return switch (quorum) {
+      case Missing<QuorumStatus>(String reason) ->
+          Optional.of(new BlockReason.QuorumUnknown(reason));
+      case Known<QuorumStatus>(QuorumStatus status, _) when status.leader().isEmpty() ->
+          Optional.of(new BlockReason.QuorumLost());
+      case Known<QuorumStatus>(QuorumStatus status, _) ->
+          node.isController() ? checkMajority(status, node) : Optional.empty();
+    };
+  }
+
+  /** Returns whether the node is a voter in a quorum too small to stay available without it. */
+  public boolean losesQuorumOnRestart(NodeAssessment node) {
+    return node.isController()
+        && quorum instanceof Known<QuorumStatus>(QuorumStatus status, _)
+        && status.voters().size() <= 2
+        && findVoter(status, node.nodeId()).isPresent();
+  }
+
+  private Optional<BlockReason> checkMajority(QuorumStatus status, NodeAssessment node) {
+    Optional<Replica> voter = findVoter(status, node.nodeId());
+    if (voter.isEmpty() || (node.isConfirmedDown() && !isWithinFetchTimeout(status, voter.get()))) {
+      return Optional.empty(); // The node does not contribute to the majority.
+    }
+    SortedSet<Integer> remaining = caughtUpVoters(status);
+    List<Integer> caughtUp = List.copyOf(remaining);
+    remaining.remove(node.nodeId());
+    int voterCount = status.voters().size();
+    boolean safe =
+        switch (voterCount) {
+          case 1 -> true; // The outage is unavoidable and is reported as a warning.
+          case 2 -> remaining.size() == 1; // The other voter has all committed records.
+          default -> remaining.size() >= voterCount / 2 + 1;
+        };
+    return safe
+        ? Optional.empty()
+        : Optional.of(new BlockReason.InsufficientVoters(caughtUp, voterCount));
+  }
+
+  /** Returns the healthy voters that are within the fetch timeout of the leader. */
+  private SortedSet<Integer> caughtUpVoters(QuorumStatus status) {
+    SortedSet<Integer> caughtUp = new TreeSet<>();
+    for (Replica voter : status.voters()) {
+      if (isWithinFetchTimeout(status, voter)
+          && !hasReplacedDirectory(status, voter)
+          && canVote(voter.id())) {
+        caughtUp.add(voter.id());
+      }
+    }
+    return caughtUp;
+  }
+
+  private static boolean isWithinFetchTimeout(QuorumStatus status, Replica voter) {
+    long leaderTimeMs = leaderTimeMs(status);
+    return leaderTimeMs != QuorumStatus.UNKNOWN_TIMESTAMP
+        && voter.lastCaughtUpTimeMs() != QuorumStatus.UNKNOWN_TIMESTAMP
+        && leaderTimeMs - voter.lastCaughtUpTimeMs() <= status.fetchTimeout().toMillis();
+  }
+
+  private static long leaderTimeMs(QuorumStatus status) {
+    return status.voters().stream()
+        .filter(voter -> status.leader().isPresent() && voter.id() == status.leader().getAsInt())
+        .mapToLong(Replica::lastCaughtUpTimeMs)
+        .findFirst()
+        .orElse(QuorumStatus.UNKNOWN_TIMESTAMP);
+  }
+
+  /** A combined node can vote while its broker is in log recovery. */
+  private boolean canVote(int nodeId) {
+    NodeAssessment node = nodes.get(nodeId);
+    return node != null
+        && (node.state().isServing() || node.state() instanceof NodeState.Recovering);
+  }
+
+  private static Optional<Replica> findVoter(QuorumStatus status, int nodeId) {
+    return status.voters().stream()
+        .filter(voter -> voter.id() == nodeId && !hasReplacedDirectory(status, voter))
+        .findFirst();
+  }
+
+  /**
+   * A node that fetches with a different directory ID has lost the voter's log and is only an
+   * observer.
+   */
+  private static boolean hasReplacedDirectory(QuorumStatus status, Replica voter) {
+    return !voter.directoryId().equals(QuorumStatus.NO_DIRECTORY_ID)
+        && status.observers().stream()
+            .anyMatch(
+                observer ->
+                    observer.id() == voter.id()
+                        && !observer.directoryId().equals(QuorumStatus.NO_DIRECTORY_ID)
+                        && !observer.directoryId().equals(voter.directoryId()));
+  }
+}

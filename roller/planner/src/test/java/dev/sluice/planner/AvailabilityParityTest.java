@@ -1,0 +1,170 @@
+package dev.sluice.planner;
+
+import static dev.sluice.planner.MockCluster.replicas;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.BlockReason;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.policy.RollPolicy;
+import java.util.List;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+/** Tests which outdated brokers the ISR checks allow to restart (checklist items A1 to A11). */
+class AvailabilityParityTest {
+
+  private static List<Integer> restartableNodes(MockCluster cluster, RollPolicy policy) {
+    List<NodeAssessment> nodes = Planner.assess(cluster.snapshot(), RollHistory.EMPTY, policy);
+    TreeSet<Integer> restartableNodes = new TreeSet<>();
+    nodes.forEach(node -> restartableNodes.add(node.nodeId()));
+    RollPlan plan = Planner.plan(cluster.snapshot(), RollHistory.EMPTY, policy);
+    plan.blocked().forEach(blocked -> restartableNodes.remove(blocked.nodeId()));
+    return List.copyOf(restartableNodes);
+  }
+
+  private static List<Integer> restartableNodes(MockCluster cluster) {
+    return restartableNodes(cluster, RollPolicy.DEFAULT);
+  }
+
+  private static MockCluster brokers() {
+    return MockCluster.create().brokers(0, 1, 2, 3, 4).allOutdated();
+  }
+
+  @Test
+  @StrimziParity("A1")
+  void shouldBlockAllReplicasWhenBelowMinIsr() {
+    assertThat(restartableNodes(brokers().topic("b", 2, replicas(0, 1, 3), 1)))
+        .containsExactly(2, 4);
+  }
+
+  @Test
+  @StrimziParity("A2")
+  void shouldWarnButNotBlockWithoutSpareReplica() {
+    MockCluster cluster = brokers().topic("a", 2, replicas(0, 1), 0, 1);
+    assertThat(restartableNodes(cluster)).containsExactly(0, 1, 2, 3, 4);
+    assertThat(Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT).message())
+        .contains("1 partition with no replica to spare will be unavailable for about 2m10s");
+  }
+
+  @Test
+  @StrimziParity("A3")
+  void shouldNotBlockWhenAboveMinIsr() {
+    assertThat(restartableNodes(brokers().topic("a", 1, replicas(0, 1, 2), 0, 1, 2)))
+        .containsExactly(0, 1, 2, 3, 4);
+  }
+
+  @Test
+  @StrimziParity("A4")
+  void shouldNotBlockWhenReplicationFactorEqualsMinIsr() {
+    assertThat(restartableNodes(brokers().topic("a", 3, replicas(0, 1, 2), 0, 1, 2)))
+        .containsExactly(0, 1, 2, 3, 4);
+  }
+
+  @Test
+  @StrimziParity("A5")
+  void shouldNotBlockUnderReplicatedPartitionWithoutSpareReplica() {
+    assertThat(restartableNodes(brokers().topic("a", 3, replicas(0, 1, 2), 0, 1)))
+        .containsExactly(0, 1, 2, 3, 4);
+  }
+
+  @Test
+  @StrimziParity("A6")
+  void shouldNotBlockWhenMinIsrExceedsReplicationFactor() {
+    assertThat(restartableNodes(brokers().topic("a", 2, replicas(0), 0)))
+        .containsExactly(0, 1, 2, 3, 4);
+  }
+
+  @Test
+  @StrimziParity("A7")
+  void shouldBlockLastInSyncReplica() {
+    assertThat(
+            restartableNodes(
+                brokers().topic("a", 1, replicas(0, 1, 2), 1, 2).topic("b", 1, replicas(0, 1), 0)))
+        .containsExactly(1, 2, 3, 4);
+  }
+
+  @Test
+  @StrimziParity(
+      value = "A8",
+      difference = "A topic without a minimum of its own has Kafka's: one must stay in sync.")
+  void shouldKeepOneReplicaInSyncWithDefaultMinIsr() {
+    assertThat(restartableNodes(brokers().topic("a", 1, replicas(0, 1), 0, 1)))
+        .containsExactly(0, 1, 2, 3, 4);
+    assertThat(restartableNodes(brokers().topic("a", 1, replicas(0, 1), 0)))
+        .containsExactly(1, 2, 3, 4);
+  }
+
+  @Test
+  @StrimziParity(
+      value = {"A9", "A10", "A11"},
+      difference = "A look that fails holds what depends on it, says why, and is made again.")
+  void shouldWaitWhenPartitionsCannotBeDescribed() {
+    RollDecision decision =
+        Planner.decide(
+            brokers().partitionsUnavailable(true).snapshot(),
+            RollHistory.EMPTY,
+            RollPolicy.DEFAULT);
+    assertThat(decision).isInstanceOf(RollDecision.Wait.class);
+    assertThat(decision.message())
+        .contains("waits until its partitions can be seen: the listing of topics failed");
+  }
+
+  @Test
+  void shouldApplyMarginAndWarnWhenReplicationFactorIsTooLow() {
+    RollPolicy policy = RollPolicy.DEFAULT.withMinIsrMargin(1);
+    assertThat(restartableNodes(brokers().topic("a", 2, replicas(0, 1, 2, 3), 0, 1, 2), policy))
+        .containsExactly(3, 4);
+    MockCluster threeReplicas = brokers().topic("a", 2, replicas(0, 1, 2), 0, 1, 2);
+    assertThat(restartableNodes(threeReplicas, policy)).containsExactly(0, 1, 2, 3, 4);
+    assertThat(Planner.decide(threeReplicas.snapshot(), RollHistory.EMPTY, policy).message())
+        .contains("a margin of 1 does not fit the replication factor of 1 partition");
+  }
+
+  @Test
+  void shouldNotCountIsrMemberThatIsDown() {
+    MockCluster cluster =
+        brokers().upToDate(2).notRunning("it crashed", 2).topic("a", 1, replicas(0, 2), 0, 2);
+    assertThat(restartableNodes(cluster, RollPolicy.DEFAULT.withContinueWithNodesDown()))
+        .doesNotContain(0);
+  }
+
+  @Test
+  void shouldBlockEligibleLeaderWhenBelowMinIsr() {
+    MockCluster cluster = brokers().topicWithElr("a", 2, replicas(0, 1, 2), replicas(0), 1);
+    RollPlan plan = Planner.plan(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(plan.blocked())
+        .anyMatch(
+            blocked ->
+                blocked.nodeId() == 1
+                    && blocked.reason() instanceof BlockReason.EligibleLeaderReplica);
+  }
+
+  @Test
+  void shouldStartStoppedBrokerWhenBelowMinIsr() {
+    MockCluster cluster = brokers().notRunning("no memory", 1).topic("a", 2, replicas(0, 1, 2), 0);
+    RollDecision decision =
+        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(((RollDecision.Execute) decision).targets()).containsOnlyKeys(1);
+  }
+
+  @Test
+  void shouldBlockBrokerDuringReassignment() {
+    RollTestDriver roll = RollTestDriver.run(brokers().reassigning(1, "orders-3"));
+    assertThat(roll.restartOrder()).containsExactly(0, 2, 3, 4);
+    assertThat(roll.lastMessage()).contains("server 1 waits for reassignments: orders-3");
+  }
+
+  @Test
+  void shouldRestartTwoReplicasTogetherWhenIsrAllows() {
+    MockCluster cluster =
+        MockCluster.create()
+            .brokers(0, 1, 2, 3)
+            .allOutdated()
+            .topic("a", 2, replicas(0, 1, 2, 3), 0, 1, 2, 3);
+    assertThat(RollTestDriver.run(cluster, RollPolicy.DEFAULT.withMaxParallel(9)).batches)
+        .containsExactly(List.of(0, 1), List.of(2, 3));
+  }
+}

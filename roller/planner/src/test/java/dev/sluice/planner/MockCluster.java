@@ -1,0 +1,460 @@
+package dev.sluice.planner;
+
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.PlatformStatus.RestartRequest;
+import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.RecoveryStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/** A mutable cluster fixture in which actions take effect immediately. */
+public final class MockCluster {
+
+  static final Instant START = Instant.parse("2026-03-01T00:00:00Z");
+  static final Duration FETCH_TIMEOUT = Duration.ofSeconds(2);
+
+  private static final class MockNode {
+    int id;
+    Set<NodeRole> roles = EnumSet.noneOf(NodeRole.class);
+    ProcessState processState = ProcessState.RUNNING;
+    Instant since = START.minus(Duration.ofDays(1));
+    boolean ready = true;
+    boolean neverReady;
+    boolean stuckAtStart;
+    boolean keepsRevision;
+    String reason = "";
+    String runningRevision = "1";
+    String desiredRevision = "1";
+    final List<RestartRequest> restartRequests = new ArrayList<>();
+    Optional<RecoveryStatus> recovery = Optional.of(RecoveryStatus.NOT_RECOVERING);
+    boolean platformUnavailable;
+    boolean responsive = true;
+    boolean fenced;
+    boolean configUnreadable;
+    boolean rejectsConfigUpdates;
+    List<ConfigOperation> operations = List.of();
+    List<String> restartKeys = List.of();
+  }
+
+  private record MockTopic(
+      String name,
+      int minIsr,
+      List<Integer> replicas,
+      TreeSet<Integer> isr,
+      List<Integer> eligible) {}
+
+  private final SortedMap<Integer, MockNode> nodes = new TreeMap<>();
+  private final SortedMap<Integer, ConfigDiff> configDiffs = new TreeMap<>();
+  private final SortedMap<Integer, Long> voterLagMs = new TreeMap<>();
+  private final List<MockTopic> topics = new ArrayList<>();
+  private final SortedMap<Integer, String> reassignments = new TreeMap<>();
+  private int activeController = -1;
+  private boolean quorumUnavailable;
+  private Optional<String> concurrentRoll = Optional.empty();
+  private Optional<QuorumStatus> quorum = Optional.empty();
+  private boolean partitionsUnavailable;
+  Instant now = START;
+
+  public static MockCluster create() {
+    return new MockCluster();
+  }
+
+  public MockCluster brokers(int... ids) {
+    return addNodes(EnumSet.of(NodeRole.BROKER), ids);
+  }
+
+  MockCluster controllers(int... ids) {
+    return addNodes(EnumSet.of(NodeRole.CONTROLLER), ids);
+  }
+
+  MockCluster combined(int... ids) {
+    return addNodes(EnumSet.of(NodeRole.BROKER, NodeRole.CONTROLLER), ids);
+  }
+
+  private MockCluster addNodes(Set<NodeRole> roles, int... ids) {
+    for (int id : ids) {
+      MockNode node = new MockNode();
+      node.id = id;
+      node.roles = roles;
+      nodes.put(id, node);
+      if (roles.contains(NodeRole.CONTROLLER)) {
+        voterLagMs.put(id, 0L);
+        activeController = activeController < 0 ? id : activeController;
+      }
+    }
+    return this;
+  }
+
+  MockCluster activeController(int id) {
+    activeController = id;
+    return this;
+  }
+
+  MockCluster noLeader() {
+    activeController = -1;
+    return this;
+  }
+
+  MockCluster quorumUnavailable(boolean unavailable) {
+    quorumUnavailable = unavailable;
+    return this;
+  }
+
+  MockCluster quorum(QuorumStatus status) {
+    quorum = Optional.of(status);
+    return this;
+  }
+
+  /** Sets the lag of a voter. A negative value means unknown. */
+  MockCluster voterLag(int id, long lagMs) {
+    voterLagMs.put(id, lagMs);
+    return this;
+  }
+
+  MockCluster allOutdated() {
+    nodes.values().forEach(node -> node.desiredRevision = "2");
+    return this;
+  }
+
+  public MockCluster outdated(int... ids) {
+    updateNodes(ids, node -> node.desiredRevision = "2");
+    return this;
+  }
+
+  MockCluster upToDate(int... ids) {
+    updateNodes(ids, node -> node.desiredRevision = node.runningRevision);
+    return this;
+  }
+
+  MockCluster desiredRevision(String revision) {
+    nodes.values().forEach(node -> node.desiredRevision = revision);
+    return this;
+  }
+
+  MockCluster requestRestart(String reason, int... ids) {
+    updateNodes(
+        ids,
+        node -> node.restartRequests.add(new RestartRequest(RestartTrigger.BY_HAND, reason, now)));
+    return this;
+  }
+
+  MockCluster notReady(int... ids) {
+    updateNodes(ids, node -> node.ready = false);
+    return this;
+  }
+
+  MockCluster neverReadyAgain(int... ids) {
+    updateNodes(ids, node -> node.neverReady = true);
+    return this;
+  }
+
+  MockCluster readyAgain(int... ids) {
+    updateNodes(
+        ids,
+        node -> {
+          node.neverReady = false;
+          node.ready = true;
+          node.processState = ProcessState.RUNNING;
+          node.stuckAtStart = false;
+          node.platformUnavailable = false;
+          node.recovery = Optional.of(RecoveryStatus.NOT_RECOVERING);
+        });
+    return this;
+  }
+
+  MockCluster notRunning(String reason, int... ids) {
+    updateNodes(
+        ids,
+        node -> {
+          node.processState = reason.isEmpty() ? ProcessState.ABSENT : ProcessState.CANNOT_START;
+          node.ready = false;
+          node.reason = reason;
+        });
+    return this;
+  }
+
+  MockCluster staysDown(int... ids) {
+    updateNodes(ids, node -> node.stuckAtStart = true);
+    return this;
+  }
+
+  MockCluster keepsRevision(int... ids) {
+    updateNodes(ids, node -> node.keepsRevision = true);
+    return this;
+  }
+
+  MockCluster recovering(int id, int logs, int segments) {
+    node(id).recovery = Optional.of(new RecoveryStatus(true, logs, segments));
+    node(id).ready = false;
+    return this;
+  }
+
+  MockCluster recovered(int id) {
+    node(id).recovery = Optional.of(RecoveryStatus.NOT_RECOVERING);
+    node(id).ready = true;
+    return this;
+  }
+
+  MockCluster agentUnavailable(int... ids) {
+    updateNodes(ids, node -> node.recovery = Optional.empty());
+    return this;
+  }
+
+  MockCluster platformUnavailable(int... ids) {
+    updateNodes(ids, node -> node.platformUnavailable = true);
+    return this;
+  }
+
+  MockCluster unresponsive(int... ids) {
+    updateNodes(ids, node -> node.responsive = false);
+    return this;
+  }
+
+  MockCluster fenced(boolean fenced, int... ids) {
+    updateNodes(ids, node -> node.fenced = fenced);
+    return this;
+  }
+
+  MockCluster startedNow(int... ids) {
+    updateNodes(ids, node -> node.since = now);
+    return this;
+  }
+
+  public MockCluster configUnreadable(boolean unreadable, int... ids) {
+    updateNodes(ids, node -> node.configUnreadable = unreadable);
+    return this;
+  }
+
+  MockCluster pendingUpdates(int id, ConfigOperation... operations) {
+    node(id).operations = List.of(operations);
+    return this;
+  }
+
+  MockCluster configDiff(int id, ConfigDiff config) {
+    configDiffs.put(id, config);
+    return this;
+  }
+
+  public MockCluster readOnlyKeys(int id, String... keys) {
+    node(id).restartKeys = List.of(keys);
+    return this;
+  }
+
+  MockCluster rejectsConfigUpdates(int... ids) {
+    updateNodes(ids, node -> node.rejectsConfigUpdates = true);
+    return this;
+  }
+
+  MockCluster topic(String name, int minIsr, int[] replicas, int... isr) {
+    TreeSet<Integer> isrSet = new TreeSet<>();
+    for (int nodeId : isr) {
+      isrSet.add(nodeId);
+    }
+    topics.add(new MockTopic(name, minIsr, toList(replicas), isrSet, List.of()));
+    return this;
+  }
+
+  MockCluster topicWithElr(String name, int minIsr, int[] replicas, int[] isr, int... eligible) {
+    topic(name, minIsr, replicas, isr);
+    topics.set(
+        topics.size() - 1,
+        new MockTopic(name, minIsr, toList(replicas), topics.getLast().isr(), toList(eligible)));
+    return this;
+  }
+
+  MockCluster expandIsr(String topic, int nodeId) {
+    topics.stream()
+        .filter(candidate -> candidate.name().equals(topic))
+        .forEach(candidate -> candidate.isr().add(nodeId));
+    return this;
+  }
+
+  MockCluster shrinkIsr(String topic, int nodeId) {
+    topics.stream()
+        .filter(candidate -> candidate.name().equals(topic))
+        .forEach(candidate -> candidate.isr().remove((Integer) nodeId));
+    return this;
+  }
+
+  MockCluster reassigning(int nodeId, String partitionName) {
+    reassignments.put(nodeId, partitionName);
+    return this;
+  }
+
+  MockCluster clearReassignments() {
+    reassignments.clear();
+    return this;
+  }
+
+  MockCluster partitionsUnavailable(boolean unavailable) {
+    partitionsUnavailable = unavailable;
+    return this;
+  }
+
+  MockCluster concurrentRoll(String owner) {
+    concurrentRoll = Optional.of(owner);
+    return this;
+  }
+
+  MockCluster advanceTime(Duration duration) {
+    now = now.plus(duration);
+    return this;
+  }
+
+  static int[] replicas(int... nodeIds) {
+    return nodeIds;
+  }
+
+  public ClusterSnapshot snapshot() {
+    SortedMap<Integer, NodeStatus> statuses = new TreeMap<>();
+    nodes.forEach((id, node) -> statuses.put(id, nodeStatus(node)));
+    return new ClusterSnapshot(
+        now,
+        statuses,
+        quorumUnavailable
+            ? Observed.missing("no controller answered within 10s")
+            : Observed.known(quorumStatus(), now),
+        partitionsUnavailable
+            ? Observed.missing("the listing of topics failed")
+            : Observed.known(partitions(), now),
+        Observed.known(new Reassignments(reassignments), now),
+        concurrentRoll);
+  }
+
+  void execute(RollDecision.Execute action) {
+    for (Map.Entry<Integer, RequiredAction> target : action.targets().entrySet()) {
+      switch (target.getValue()) {
+        case RequiredAction.Restart _ -> restart(node(target.getKey()));
+        case RequiredAction.Reconfigure _ when !node(target.getKey()).rejectsConfigUpdates ->
+            node(target.getKey()).operations = List.of();
+        case RequiredAction.Reconfigure _,
+            RequiredAction.None _,
+            RequiredAction.Undetermined _ -> {}
+      }
+    }
+  }
+
+  private void restart(MockNode node) {
+    node.since = now.plusMillis(1);
+    node.runningRevision = node.keepsRevision ? node.runningRevision : node.desiredRevision;
+    node.restartKeys = node.keepsRevision ? node.restartKeys : List.of();
+    node.processState = node.stuckAtStart ? ProcessState.CANNOT_START : ProcessState.RUNNING;
+    node.ready =
+        !node.neverReady
+            && !node.stuckAtStart
+            && !node.recovery.map(RecoveryStatus::recovering).orElse(false);
+    node.responsive = true;
+    node.fenced = false;
+  }
+
+  private NodeStatus nodeStatus(MockNode node) {
+    return new NodeStatus(
+        node.id,
+        node.roles,
+        node.platformUnavailable
+            ? Observed.missing("no answer within 10s")
+            : Observed.known(
+                new PlatformStatus(
+                    node.processState,
+                    node.since,
+                    node.ready,
+                    node.reason,
+                    node.runningRevision,
+                    node.desiredRevision,
+                    node.restartRequests),
+                now),
+        node.recovery
+            .map(status -> Observed.known(status, now))
+            .orElseGet(() -> Observed.missing("the agent is silent")),
+        Observed.known(node.responsive, now),
+        Observed.known(node.fenced, now),
+        node.configUnreadable
+            ? Observed.missing("describing it failed")
+            : Observed.known(
+                configDiffs.getOrDefault(node.id, ConfigDiff.of(node.operations, node.restartKeys)),
+                now));
+  }
+
+  private QuorumStatus quorumStatus() {
+    if (quorum.isPresent()) {
+      return quorum.get();
+    }
+    long leaderTimeMs = now.toEpochMilli();
+    List<Replica> voters =
+        voterLagMs.entrySet().stream()
+            .map(
+                entry ->
+                    new Replica(
+                        entry.getKey(),
+                        QuorumStatus.NO_DIRECTORY_ID,
+                        entry.getValue() < 0
+                            ? QuorumStatus.UNKNOWN_TIMESTAMP
+                            : leaderTimeMs - entry.getValue()))
+            .toList();
+    // A cluster with only brokers has its controllers outside the snapshot.
+    boolean externalQuorum = voters.isEmpty();
+    return new QuorumStatus(
+        externalQuorum
+            ? OptionalInt.of(-2)
+            : activeController < 0 ? OptionalInt.empty() : OptionalInt.of(activeController),
+        externalQuorum ? List.of(new Replica(-2, new UUID(0, 0), leaderTimeMs)) : voters,
+        List.of(),
+        FETCH_TIMEOUT);
+  }
+
+  private PartitionTable partitions() {
+    PartitionTable.Builder builder = PartitionTable.builder();
+    for (MockTopic topic : topics) {
+      builder.topic(topic.name(), topic.minIsr());
+      builder.partition(
+          0, toArray(topic.replicas()), toArray(topic.isr()), toArray(topic.eligible()));
+    }
+    return builder.build();
+  }
+
+  private MockNode node(int id) {
+    MockNode node = nodes.get(id);
+    if (node == null) {
+      throw new IllegalArgumentException("expected one of " + nodes.keySet() + ", found " + id);
+    }
+    return node;
+  }
+
+  private void updateNodes(int[] ids, java.util.function.Consumer<MockNode> change) {
+    for (int id : ids) {
+      change.accept(node(id));
+    }
+  }
+
+  private static List<Integer> toList(int... ids) {
+    return java.util.Arrays.stream(ids).boxed().toList();
+  }
+
+  private static int[] toArray(java.util.Collection<Integer> ids) {
+    return ids.stream().mapToInt(Integer::intValue).toArray();
+  }
+}

@@ -1,0 +1,187 @@
+package dev.sluice.planner;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Verifies that every Strimzi checklist item has a test, and generates docs/roller-parity.md. */
+class ParityDocsTest {
+
+  private static final Path TABLE = Path.of("../../docs/roller-parity.md");
+
+  private static final List<Class<?>> TEST_CLASSES =
+      List.of(
+          RollOrderParityTest.class,
+          AvailabilityParityTest.class,
+          QuorumParityTest.class,
+          ConfigParityTest.class,
+          RollerProposalParityTest.class);
+
+  private static final String KUBERNETES_TEST_DIR =
+      "roller/kubernetes/src/test/java/dev/sluice/kubernetes/";
+  private static final String INTEGRATION_TEST_DIR =
+      "tests/integration/src/test/java/dev/sluice/integration/";
+
+  /** Behaviors that involve pods and are tested in other modules. */
+  private static final List<PodRow> POD_ROWS =
+      List.of(
+          sameBehavior(
+              "P42 a pod stuck in CrashLoopBackOff, ImagePullBackOff, InvalidImageName",
+              KUBERNETES_TEST_DIR,
+              "PodStateMapperTest.shouldMapPodToProcessState"),
+          new PodRow(
+              "P42 a pod stuck in ContainerCreating",
+              "It is on its way until `startGrace` is over: time decides, not a list of reasons.",
+              KUBERNETES_TEST_DIR,
+              "PodStateMapperTest.shouldMapPodToProcessState"),
+          sameBehavior(
+              "P43, 3.5 a revision differs, of a set or of each pod",
+              KUBERNETES_TEST_DIR,
+              "PodStateMapperTest.shouldReadStatefulSetRevisionFromLabel"),
+          sameBehavior(
+              "P43, 3.5 another revision of Strimzi's pod set",
+              KUBERNETES_TEST_DIR,
+              "PodStateMapperTest.shouldReadStrimziRevisionFromAnnotation"),
+          sameBehavior(
+              "3.5 manual roll: without an annotation nobody rolls",
+              KUBERNETES_TEST_DIR,
+              "PodStateMapperTest.shouldIgnoreAnnotationsSetToFalse"),
+          sameBehavior(
+              "3.5 manual roll: an annotation of a pod",
+              KUBERNETES_TEST_DIR,
+              "PodStateMapperTest.shouldKeepRequestPendingWhilePodIsAnnotated"),
+          new PodRow(
+              "3.5 manual roll: an annotation of the set",
+              "Each pod that was started since is done, also after a crash of the roller.",
+              KUBERNETES_TEST_DIR,
+              "PodStateMapperTest.shouldUseBestAvailableTimeForOwnerAnnotation"),
+          new PodRow(
+              "3.5 partially rolled after a crash",
+              "Another replica goes on, and restarts nothing twice.",
+              INTEGRATION_TEST_DIR,
+              "PodRollIT.shouldFailOverWithoutRestartingPodTwiceWhenLeaderIsKilled"),
+          sameBehavior(
+              "3.5 an event for every restart, with its reasons",
+              KUBERNETES_TEST_DIR,
+              "KubernetesClusterTest.shouldPublishRestartEventsOnPodAndOwner"),
+          sameBehavior(
+              "S3 a crash loop, S4 an image that cannot be fetched, S5 no node: one pod is down",
+              INTEGRATION_TEST_DIR,
+              "PodRollIT.shouldHaltWithOneNodeDownWhenPodFailsToStart"),
+          sameBehavior(
+              "S3, S4, S5 once that is mended: that pod goes first, and the roll comes to its end",
+              KUBERNETES_TEST_DIR,
+              "PodRollTest.shouldHaltOnFailedPodAndRestartItFirstAfterFix"),
+          sameBehavior(
+              "S5 pending or unschedulable, in the words of the API server",
+              KUBERNETES_TEST_DIR,
+              "KubernetesPlatformTest.shouldReportSchedulerMessageForUnschedulablePod"),
+          sameBehavior(
+              "a disruption budget that allows nothing is waited for",
+              INTEGRATION_TEST_DIR,
+              "PodRollIT.shouldRecreateOutdatedPodsOneByOneWhenBudgetAllows"));
+
+  private static final Comparator<String> ITEM_ORDER =
+      Comparator.<String>comparingInt(item -> "PAQ3".indexOf(item.charAt(0)))
+          .thenComparingInt(item -> item.startsWith("3") ? 0 : Integer.parseInt(item.substring(1)))
+          .thenComparing(Comparator.naturalOrder());
+
+  @Test
+  void shouldCoverEveryChecklistItem() {
+    List<String> numberedItems = new ArrayList<>();
+    IntStream.rangeClosed(1, 43).mapToObj("P%02d"::formatted).forEach(numberedItems::add);
+    IntStream.rangeClosed(1, 11).mapToObj(i -> "A" + i).forEach(numberedItems::add);
+    IntStream.rangeClosed(1, 14).mapToObj(i -> "Q" + i).forEach(numberedItems::add);
+    assertThat(testsByItem()).containsKeys(numberedItems.toArray(String[]::new));
+    assertThat(testsByItem().keySet().stream().filter(item -> item.startsWith("3.4"))).hasSize(35);
+    assertThat(testsByItem().keySet().stream().filter(item -> item.startsWith("3.7")))
+        .hasSizeGreaterThanOrEqualTo(32);
+  }
+
+  @Test
+  void shouldReferenceOnlyExistingPodTests() throws IOException {
+    for (PodRow row : POD_ROWS) {
+      int dot = row.test().indexOf('.');
+      Path source = Path.of("../..", row.dir(), row.test().substring(0, dot) + ".java");
+      assertThat(Files.readString(source))
+          .as(row.behavior())
+          .contains("  void " + row.test().substring(dot + 1) + "(");
+    }
+  }
+
+  @Test
+  void shouldMatchGeneratedTable() throws IOException {
+    List<String> expected = renderTable();
+    if (Boolean.getBoolean("generate")) {
+      Files.write(TABLE, expected);
+    }
+    assertThat(Files.readAllLines(TABLE)).as("written with -Dgenerate=true").isEqualTo(expected);
+  }
+
+  private static List<String> renderTable() {
+    List<String> lines = new ArrayList<>();
+    lines.add("# Parity of the roller");
+    lines.add("");
+    lines.add(
+        "Written by `ParityDocsTest` from the tests themselves; `-Dgenerate=true` writes it anew.");
+    lines.add(
+        "Behaviours of the roller that people run today (Strimzi's `KafkaRoller`): P is the roller,");
+    lines.add(
+        "A availability, Q the quorum, 3.4 configuration, 3.5 small ones, 3.7 the public draft of a new roller,");
+    lines.add("S its tests of whole systems.");
+    lines.add("");
+    lines.add("| behaviour | here | test |");
+    lines.add("| --- | --- | --- |");
+    testsByItem()
+        .forEach(
+            (item, test) -> {
+              String difference = test.getAnnotation(StrimziParity.class).difference();
+              String name = test.getDeclaringClass().getSimpleName() + "." + test.getName();
+              lines.add(renderRow(item, difference, name));
+            });
+    lines.add("");
+    lines.add("## Of pods");
+    lines.add("");
+    lines.add("| behaviour | here | test |");
+    lines.add("| --- | --- | --- |");
+    POD_ROWS.forEach(row -> lines.add(renderRow(row.behavior(), row.difference(), row.test())));
+    return lines;
+  }
+
+  private static String renderRow(String behavior, String difference, String test) {
+    return "| %s | %s | `%s` |"
+        .formatted(
+            behavior, difference.isEmpty() ? "same" : "on purpose, better: " + difference, test);
+  }
+
+  private static PodRow sameBehavior(String behavior, String dir, String test) {
+    return new PodRow(behavior, "", dir, test);
+  }
+
+  private record PodRow(String behavior, String difference, String dir, String test) {}
+
+  private static Map<String, Method> testsByItem() {
+    Map<String, Method> testsByItem = new TreeMap<>(ITEM_ORDER);
+    TEST_CLASSES.stream()
+        .flatMap(testClass -> Stream.of(testClass.getDeclaredMethods()))
+        .filter(method -> method.isAnnotationPresent(StrimziParity.class))
+        .forEach(
+            method -> {
+              for (String item : method.getAnnotation(StrimziParity.class).value()) {
+                assertThat(testsByItem.put(item, method)).as("two tests for " + item).isNull();
+              }
+            });
+    return testsByItem;
+  }
+}

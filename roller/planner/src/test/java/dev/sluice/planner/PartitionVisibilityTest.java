@@ -1,0 +1,95 @@
+package dev.sluice.planner;
+
+import static dev.sluice.planner.MockCluster.replicas;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.planner.history.HaltSnapshot;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.SafetyRule;
+import dev.sluice.planner.policy.Exemption;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PartitionVisibility;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class PartitionVisibilityTest {
+
+  private static final PartitionVisibility DENIED =
+      new PartitionVisibility(List.of("Describe on Topic payments"), Map.of());
+  private static final RollPolicy EXEMPT =
+      RollPolicy.DEFAULT
+          .withMaxParallel(2)
+          .withExemptions(
+              Set.of(
+                  new Exemption(0, SafetyRule.VISIBILITY),
+                  new Exemption(1, SafetyRule.VISIBILITY)));
+
+  private final MockCluster cluster = MockCluster.create().brokers(0, 1, 2).outdated(0, 1);
+  private final PartitionTable.Builder partitions = PartitionTable.builder();
+
+  @Test
+  void shouldHaltBeforeRestartingControllers() {
+    cluster.controllers(10, 11, 12).activeController(10).allOutdated();
+    assertThat(decide(DENIED).message()).startsWith("halt").contains("Describe on Topic payments");
+  }
+
+  @Test
+  void shouldStartStoppedBrokerDespiteMissingAcls() {
+    cluster.notRunning("crashed", 1);
+    assertThat(((RollDecision.Execute) decide(DENIED)).targets()).containsOnlyKeys(1);
+  }
+
+  @Test
+  void shouldBlockOnlyUnverifiedBroker() {
+    var action =
+        (RollDecision.Execute) decide(new PartitionVisibility(List.of(), Map.of(0, "timed out")));
+    assertThat(action.targets()).containsOnlyKeys(1);
+  }
+
+  @Test
+  void shouldDropBatchWhenAclIsRevokedBeforeRecheck() {
+    var action = (RollDecision.Execute) decide(PartitionVisibility.COMPLETE);
+    assertThat(Planner.recheck(action, snapshot(DENIED), RollHistory.EMPTY, RollPolicy.DEFAULT))
+        .isNotEmpty();
+  }
+
+  @Test
+  void shouldRestartExemptBrokersOneAtATime() {
+    var action = (RollDecision.Execute) Planner.decide(snapshot(DENIED), RollHistory.EMPTY, EXEMPT);
+    assertThat(action.targets()).hasSize(1);
+    assertThat(action.exempted())
+        .extracting(blocked -> blocked.reason().rule())
+        .containsExactly(SafetyRule.VISIBILITY);
+  }
+
+  @Test
+  void shouldProtectVisiblePartitionsOfExemptBrokers() {
+    partitions.topic("app", 2).partition(0, replicas(0, 1, 2), replicas(0, 1));
+    assertThat(Planner.decide(snapshot(DENIED), RollHistory.EMPTY, EXEMPT))
+        .isInstanceOf(RollDecision.Wait.class);
+  }
+
+  @Test
+  void shouldStayHaltedUntilAclsAreGranted() {
+    var halt = (RollDecision.Halt) decide(DENIED);
+    var haltSnapshot = HaltSnapshot.of(halt.reason(), halt);
+    assertThat(haltSnapshot.isResolved(decide(DENIED))).isFalse();
+    assertThat(haltSnapshot.isResolved(decide(PartitionVisibility.COMPLETE))).isTrue();
+  }
+
+  private RollDecision decide(PartitionVisibility visibility) {
+    return Planner.decide(snapshot(visibility), RollHistory.EMPTY, RollPolicy.DEFAULT);
+  }
+
+  private ClusterSnapshot snapshot(PartitionVisibility visibility) {
+    ClusterSnapshot snapshot = cluster.snapshot();
+    return snapshot.withPartitions(
+        Observed.known(partitions.visibility(visibility).build(), snapshot.now()));
+  }
+}

@@ -1,0 +1,173 @@
+package dev.sluice.planner;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** Tests whether the quorum checks allow a controller to restart (checklist items Q1 to Q14). */
+class QuorumParityTest {
+
+  private static MockCluster quorum(int size) {
+    MockCluster cluster = MockCluster.create();
+    for (int id = 1; id <= size; id++) {
+      cluster.controllers(id);
+    }
+    return cluster.activeController(1);
+  }
+
+  private static boolean canRestart(MockCluster cluster, int id) {
+    return Planner.decide(cluster.outdated(id).snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT)
+        instanceof RollDecision.Execute;
+  }
+
+  @Test
+  @StrimziParity("Q1")
+  void shouldRestartLeaderOfThreeWhenFollowersAreCaughtUp() {
+    assertThat(canRestart(quorum(3).voterLag(2, 500).voterLag(3, 300), 1)).isTrue();
+  }
+
+  @Test
+  @StrimziParity("Q2")
+  void shouldRestartLeaderOfFourWhenFollowersAreCaughtUp() {
+    assertThat(canRestart(quorum(4).voterLag(2, 500).voterLag(3, 300).voterLag(4, 300), 1))
+        .isTrue();
+  }
+
+  @Test
+  @StrimziParity("Q3")
+  void shouldBlockLeaderOfThreeWhenFollowerLags() {
+    assertThat(canRestart(quorum(3).voterLag(2, 3_000), 1)).isFalse();
+  }
+
+  @Test
+  @StrimziParity("Q4")
+  void shouldBlockLeaderOfFourWhenFollowerLags() {
+    assertThat(canRestart(quorum(4).voterLag(2, 3_000), 1)).isFalse();
+  }
+
+  @Test
+  @StrimziParity("Q5")
+  void shouldRestartLaggingVoter() {
+    assertThat(canRestart(quorum(3).voterLag(2, 3_000), 2)).isTrue();
+  }
+
+  @Test
+  @StrimziParity("Q6")
+  void shouldBlockVoterWhenAnotherLags() {
+    assertThat(canRestart(quorum(3).voterLag(3, 3_000), 2)).isFalse();
+  }
+
+  @Test
+  @StrimziParity("Q7")
+  void shouldBlockWhenAllTimestampsAreUnknown() {
+    assertThat(canRestart(quorum(3).voterLag(1, -1).voterLag(2, -1).voterLag(3, -1), 2)).isFalse();
+  }
+
+  @Test
+  @StrimziParity(
+      value = "Q8",
+      difference = "The look failed, which holds the controllers and says why.")
+  void shouldBlockWhenQuorumCannotBeDescribed() {
+    MockCluster cluster = quorum(3).quorumUnavailable(true).outdated(2);
+    assertThat(Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT).message())
+        .contains("server 2 waits until the metadata quorum can be seen: no controller answered");
+  }
+
+  @Test
+  @StrimziParity("Q9")
+  void shouldWarnWhenRestartingOnlyVoter() {
+    MockCluster cluster = quorum(1).outdated(1);
+    assertThat(Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT).message())
+        .contains("no quorum for about 40s");
+  }
+
+  @Test
+  @StrimziParity("Q10")
+  void shouldRestartOneOfTwoVotersWhenOtherIsCaughtUp() {
+    assertThat(canRestart(quorum(2), 1)).isTrue();
+  }
+
+  @Test
+  @StrimziParity("Q11")
+  void shouldBlockOneOfTwoVotersWhenOtherLags() {
+    assertThat(canRestart(quorum(2).voterLag(2, 3_000), 1)).isFalse();
+  }
+
+  @Test
+  @StrimziParity("Q12")
+  void shouldNotCountVoterWithUnknownTimestamp() {
+    assertThat(canRestart(quorum(3).voterLag(3, -1), 2)).isFalse();
+  }
+
+  @Test
+  @StrimziParity("Q13")
+  void shouldBlockWithoutLeader() {
+    assertThat(canRestart(quorum(3).noLeader(), 2)).isFalse();
+  }
+
+  @Test
+  @StrimziParity("Q14")
+  void shouldUseFetchTimeoutOfQuorum() {
+    assertThat(canRestart(quorum(3).quorum(quorumWithLag(50)), 2)).isTrue();
+    assertThat(canRestart(quorum(3).quorum(quorumWithLag(150)), 2)).isFalse();
+  }
+
+  private static QuorumStatus quorumWithLag(long lagMs) {
+    UUID directoryId = QuorumStatus.NO_DIRECTORY_ID;
+    return new QuorumStatus(
+        OptionalInt.of(1),
+        List.of(
+            new Replica(1, directoryId, 10_000),
+            new Replica(2, directoryId, 10_000),
+            new Replica(3, directoryId, 10_000 - lagMs)),
+        List.of(),
+        Duration.ofMillis(100));
+  }
+
+  @Test
+  void shouldTreatVoterWithNewDirectoryAsObserver() {
+    UUID newDirectoryId = new UUID(7, 7);
+    QuorumStatus status =
+        new QuorumStatus(
+            OptionalInt.of(1),
+            List.of(
+                new Replica(1, new UUID(1, 1), 10_000),
+                new Replica(2, new UUID(2, 2), 10_000),
+                new Replica(3, new UUID(3, 3), 10_000)),
+            List.of(new Replica(3, newDirectoryId, 10_000)),
+            Duration.ofSeconds(2));
+    assertThat(canRestart(quorum(3).quorum(status), 2)).isFalse();
+    assertThat(canRestart(quorum(3).quorum(status), 3)).isTrue();
+  }
+
+  @Test
+  void shouldStartStoppedVotersTogetherWhenQuorumIsLost() {
+    MockCluster cluster = quorum(3).allOutdated().notRunning("bad option", 2, 3).noLeader();
+    RollDecision decision =
+        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(((RollDecision.Execute) decision).targets()).containsOnlyKeys(2, 3);
+    RollDecision withLeader =
+        Planner.decide(
+            cluster.activeController(1).snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(((RollDecision.Execute) withLeader).targets()).containsOnlyKeys(2);
+  }
+
+  /** Running voters are not restarted, because an unknown quorum may be healthy. */
+  @Test
+  void shouldStartStoppedVotersTogetherWhenQuorumIsUnknown() {
+    MockCluster cluster =
+        quorum(5).allOutdated().notRunning("killed", 3, 4, 5).quorumUnavailable(true);
+    RollDecision decision =
+        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(((RollDecision.Execute) decision).targets()).containsOnlyKeys(3, 4, 5);
+  }
+}

@@ -1,0 +1,669 @@
+package dev.sluice.planner;
+
+import static dev.sluice.planner.MockCluster.replicas;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollState;
+import dev.sluice.planner.model.SafetyRule;
+import dev.sluice.planner.policy.Exemption;
+import dev.sluice.planner.policy.MaintenanceWindow;
+import dev.sluice.planner.policy.RollPolicy;
+import java.time.DayOfWeek;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Tests the behaviors in Strimzi's proposal for a new roller (checklist section 3.7). */
+class RollerProposalParityTest {
+
+  private static final ConfigOperation CONFIG_UPDATE =
+      new ConfigOperation.Set("compression.type", ConfigUpdateMode.PER_BROKER, "gzip", false);
+  private static final RollPolicy PARALLEL = RollPolicy.DEFAULT.withMaxParallel(10);
+
+  private static MockCluster dedicatedControllerCluster() {
+    return MockCluster.create().brokers(0, 1, 2).controllers(3, 4, 5).activeController(3);
+  }
+
+  @Test
+  @StrimziParity("3.7 restart: manual roll of brokers and controllers")
+  void shouldRestartEachNodeOnceOnRequest() {
+    RollTestDriver roll =
+        RollTestDriver.run(
+            dedicatedControllerCluster().requestRestart("a new disk", 0, 1, 2, 3, 4, 5));
+    assertThat(roll.restartOrder()).containsExactly(4, 5, 3, 0, 1, 2);
+    assertThat(roll.isDone()).isTrue();
+    assertThat(roll.actions.getFirst().message())
+        .contains("asked for by hand")
+        .contains("a new disk");
+  }
+
+  @Test
+  @StrimziParity("3.7 restart: manual roll of combined servers")
+  void shouldRestartCombinedNodesSinglyWithActiveControllerLast() {
+    RollTestDriver roll =
+        RollTestDriver.run(
+            MockCluster.create()
+                .combined(0, 1, 2)
+                .activeController(0)
+                .requestRestart("why not", 0, 1, 2));
+    assertThat(roll.batches).containsExactly(List.of(1), List.of(2), List.of(0));
+  }
+
+  @Test
+  @StrimziParity("3.7 restart: broker with no topic")
+  void shouldRestartBrokerWithoutPartitions() {
+    MockCluster cluster = MockCluster.create().brokers(0, 1, 2).requestRestart("now", 0);
+    assertThat(RollTestDriver.run(cluster.topic("a", 2, replicas(1, 2, 3), 1)).restartOrder())
+        .containsExactly(0);
+  }
+
+  @Test
+  @StrimziParity("3.7 restart: unready one first with manual reason")
+  void shouldRestartUnreadyNodeFirstOnRequest() {
+    RollTestDriver roll =
+        RollTestDriver.run(
+            MockCluster.create().brokers(0, 1, 2).notReady(2).requestRestart("now", 0, 1, 2));
+    assertThat(roll.restartOrder()).containsExactly(2, 0, 1);
+  }
+
+  @Test
+  @StrimziParity("3.7 restart: not-running servers with an old revision")
+  void shouldStartStoppedControllersTogetherBeforeOtherNodes() {
+    MockCluster cluster =
+        MockCluster.create()
+            .controllers(0, 1, 2)
+            .brokers(3, 4)
+            .allOutdated()
+            .activeController(1)
+            .noLeader();
+    RollTestDriver roll =
+        RollTestDriver.run(
+            cluster.notRunning("bad option", 0, 2, 4),
+            RollPolicy.DEFAULT,
+            RollHistory.EMPTY,
+            (liveCluster, decision) -> {
+              if (decision instanceof RollDecision.Execute) {
+                liveCluster.activeController(1);
+              }
+            });
+    assertThat(roll.batches).containsExactly(List.of(0, 2), List.of(4), List.of(1), List.of(3));
+  }
+
+  @Test
+  @StrimziParity("3.7 restart: unresponsive servers in order of roles")
+  void shouldRestartUnresponsiveNodesInRoleOrder() {
+    MockCluster cluster =
+        MockCluster.create().brokers(0).combined(1).controllers(2, 3, 4, 5).activeController(3);
+    RollTestDriver roll = RollTestDriver.run(cluster.unresponsive(0, 1, 2));
+    assertThat(roll.restartOrder()).containsExactly(2, 1, 0);
+    assertThat(roll.actions.getFirst().message()).contains("does not serve: it does not answer");
+  }
+
+  @Test
+  @StrimziParity("3.7 restart: non-dynamic configuration")
+  void shouldRestartWhenReadOnlyConfigChanges() {
+    RollTestDriver roll =
+        RollTestDriver.run(MockCluster.create().brokers(0, 1).readOnlyKeys(1, "log.dirs"));
+    assertThat(roll.restartOrder()).containsExactly(1);
+    assertThat(roll.actions.getFirst().message()).contains("only a start changes: log.dirs");
+  }
+
+  @Test
+  @StrimziParity("3.7 restart: dynamic configuration failing three times, then restart")
+  void shouldRestartAfterThreeFailedReconfigurations() {
+    RollTestDriver roll =
+        RollTestDriver.run(
+            MockCluster.create()
+                .brokers(0)
+                .pendingUpdates(0, CONFIG_UPDATE)
+                .rejectsConfigUpdates(0));
+    assertThat(roll.reconfigurations).hasSize(3);
+    assertThat(roll.restartOrder()).containsExactly(0);
+  }
+
+  @Test
+  @StrimziParity(
+      value = "3.7 restart: describing the configuration failing, then restart",
+      difference =
+          "A configuration that cannot be read is asked again; it is no reason to restart.")
+  void shouldNotRestartWhenConfigCannotBeDescribed() {
+    assertThat(
+            RollTestDriver.run(MockCluster.create().brokers(0).configUnreadable(true, 0))
+                .restartOrder())
+        .isEmpty();
+  }
+
+  @Test
+  @StrimziParity(
+      value = "3.7 restart: more than three restarts end the roll",
+      difference =
+          "The same reason right after its restart is a loop, and ends the roll at the first.")
+  void shouldHaltWhenReasonPersistsAfterRestart() {
+    RollTestDriver roll =
+        RollTestDriver.run(MockCluster.create().brokers(0, 1).allOutdated().keepsRevision(0));
+    assertThat(roll.restartOrder()).containsExactly(0);
+    assertThat(roll.haltReason()).isInstanceOf(HaltReason.RestartLoop.class);
+    assertThat(roll.lastMessage())
+        .contains("restarting server 0 did not change it: it still runs revision '1', desired is");
+  }
+
+  @Test
+  void shouldHaltAfterThreeRestartsForSameKindOfReason() {
+    int[] revision = {1};
+    RollTestDriver roll =
+        RollTestDriver.run(
+            MockCluster.create().brokers(0),
+            RollPolicy.DEFAULT,
+            RollHistory.EMPTY,
+            (liveCluster, decision) -> {
+              if (decision instanceof RollDecision.Execute || revision[0] == 1) {
+                liveCluster.desiredRevision("r" + ++revision[0]);
+              }
+            });
+    assertThat(roll.isDone()).as("nothing was needed at first").isTrue();
+    RollTestDriver secondRoll =
+        RollTestDriver.run(
+            MockCluster.create().brokers(0).desiredRevision("2"),
+            RollPolicy.DEFAULT,
+            RollHistory.EMPTY,
+            (liveCluster, decision) -> {
+              if (decision instanceof RollDecision.Wait) {
+                liveCluster.desiredRevision("r" + ++revision[0]);
+              }
+            });
+    assertThat(secondRoll.restartOrder()).containsExactly(0, 0, 0);
+    assertThat(secondRoll.haltReason()).isInstanceOf(HaltReason.TooManyRestarts.class);
+  }
+
+  @Test
+  @StrimziParity(
+      value = "3.7 restart: agent unreachable still rolls",
+      difference =
+          "A server that is ready rolls; one that is not ready may be recovering, and waits.")
+  void shouldRestartReadyNodeWhenAgentIsUnreachable() {
+    assertThat(
+            RollTestDriver.run(dedicatedControllerCluster().allOutdated().agentUnavailable(0, 1, 2))
+                .restartOrder())
+        .containsExactly(4, 5, 3, 0, 1, 2);
+  }
+
+  @Test
+  @StrimziParity("3.7 restart: two-node quorum")
+  void shouldRollTwoVoterQuorumWithActiveControllerLast() {
+    assertThat(
+            RollTestDriver.run(
+                    MockCluster.create().controllers(1, 2).activeController(1).allOutdated())
+                .restartOrder())
+        .containsExactly(2, 1);
+  }
+
+  @Test
+  @StrimziParity(
+      value = "3.7 restart: two-node quorum with one behind",
+      difference = "The one that is behind may go: the other holds all that was committed.")
+  void shouldRestartOnlyLaggingVoterOfTwo() {
+    RollTestDriver roll =
+        RollTestDriver.run(
+            MockCluster.create()
+                .controllers(1, 2)
+                .activeController(1)
+                .voterLag(2, 9_000)
+                .allOutdated());
+    assertThat(roll.restartOrder()).containsExactly(2);
+    assertThat(roll.lastMessage()).contains("server 1 is needed by the quorum");
+  }
+
+  @Test
+  @StrimziParity("3.7 restart: single-node quorum")
+  void shouldRollSingleVoterQuorum() {
+    assertThat(RollTestDriver.run(MockCluster.create().controllers(1).allOutdated()).restartOrder())
+        .containsExactly(1);
+  }
+
+  @Test
+  @StrimziParity("3.7 no restart: no reason")
+  void shouldNotRestartWithoutReason() {
+    RollTestDriver roll = RollTestDriver.run(dedicatedControllerCluster());
+    assertThat(roll.decisions).hasSize(1);
+    assertThat(roll.isDone()).isTrue();
+  }
+
+  @Test
+  @StrimziParity("3.7 no restart: not ready after its restart")
+  void shouldHaltWhenNodeIsNotReadyAfterRestart() {
+    RollTestDriver roll =
+        RollTestDriver.run(dedicatedControllerCluster().outdated(0, 1).neverReadyAgain(0));
+    assertThat(roll.restartOrder()).containsExactly(0);
+    assertThat(roll.haltReason()).isInstanceOf(HaltReason.RestartTimedOut.class);
+  }
+
+  @Test
+  @StrimziParity(
+      value = "3.7 no restart: not ready without reason",
+      difference = "Not serving, and positively not recovering, is a reason itself, once.")
+  void shouldRestartUnreadyNodeOnce() {
+    assertThat(RollTestDriver.run(dedicatedControllerCluster().notReady(0)).restartOrder())
+        .containsExactly(0);
+  }
+
+  @Test
+  @StrimziParity("3.7 no restart: quorum check failed")
+  void shouldNotRestartControllerNeededForMajority() {
+    RollTestDriver roll =
+        RollTestDriver.run(
+            dedicatedControllerCluster().requestRestart("now", 4).voterLag(5, 9_000));
+    assertThat(roll.restartOrder()).isEmpty();
+    assertThat(roll.haltReason()).isInstanceOf(HaltReason.BlockedTimeout.class);
+  }
+
+  @Test
+  @StrimziParity("3.7 no restart: availability failed")
+  void shouldNotRestartBrokerWhenAtMinIsr() {
+    assertThat(
+            RollTestDriver.run(
+                    dedicatedControllerCluster()
+                        .requestRestart("now", 0)
+                        .topic("a", 2, replicas(0, 1, 2), 0, 1))
+                .restartOrder())
+        .isEmpty();
+  }
+
+  @Test
+  @StrimziParity("3.7 no restart: quorum or availability failed, combined")
+  void shouldApplyQuorumAndIsrChecksToCombinedNode() {
+    MockCluster quorum =
+        MockCluster.create().combined(0, 1, 2).activeController(0).requestRestart("now", 1);
+    assertThat(RollTestDriver.run(quorum.voterLag(2, 9_000)).restartOrder()).isEmpty();
+    MockCluster partitions =
+        MockCluster.create().combined(0, 1, 2).activeController(0).requestRestart("now", 1);
+    assertThat(RollTestDriver.run(partitions.topic("a", 2, replicas(0, 1, 2), 0, 1)).restartOrder())
+        .isEmpty();
+  }
+
+  @Test
+  @StrimziParity("3.7 no restart: broker in recovery")
+  void shouldNotRestartBrokerInLogRecovery() {
+    assertThat(
+            RollTestDriver.run(
+                    dedicatedControllerCluster().requestRestart("now", 0).recovering(0, 3, 9))
+                .restartOrder())
+        .isEmpty();
+  }
+
+  @Test
+  @StrimziParity("3.7 no restart: controller in recovery")
+  void shouldNotRestartControllerInLogRecovery() {
+    assertThat(
+            RollTestDriver.run(
+                    dedicatedControllerCluster().requestRestart("now", 4).recovering(4, 3, 9))
+                .restartOrder())
+        .isEmpty();
+  }
+
+  @Test
+  @StrimziParity("3.7 no restart: even quorum with two behind")
+  void shouldNotRestartCaughtUpVoterWhenTwoOfFourLag() {
+    MockCluster cluster =
+        MockCluster.create().controllers(0, 1, 2, 3).activeController(0).requestRestart("now", 1);
+    assertThat(RollTestDriver.run(cluster.voterLag(2, 9_000).voterLag(3, 9_000)).restartOrder())
+        .isEmpty();
+  }
+
+  @Test
+  @StrimziParity("3.7 no restart: invalid timestamps")
+  void shouldNotRestartControllerWhenTimestampsAreUnknown() {
+    MockCluster cluster =
+        dedicatedControllerCluster()
+            .requestRestart("now", 4)
+            .voterLag(3, -1)
+            .voterLag(4, -1)
+            .voterLag(5, -1);
+    assertThat(RollTestDriver.run(cluster).restartOrder()).isEmpty();
+  }
+
+  @Test
+  @StrimziParity("3.7 no restart: invalid leader")
+  void shouldNotRestartWhenQuorumHasNoLeader() {
+    assertThat(
+            RollTestDriver.run(dedicatedControllerCluster().allOutdated().noLeader())
+                .restartOrder())
+        .isEmpty();
+  }
+
+  @Test
+  @StrimziParity("3.7 no restart: the Admin client cannot be made")
+  void shouldNotRestartWhenClusterIsUnreachable() {
+    MockCluster cluster =
+        dedicatedControllerCluster()
+            .allOutdated()
+            .quorumUnavailable(true)
+            .partitionsUnavailable(true);
+    assertThat(RollTestDriver.run(cluster).restartOrder()).isEmpty();
+  }
+
+  @Test
+  @StrimziParity(
+      value = "3.7 no restart: reconfiguration disallowed",
+      difference = "There is no such switch; a server is frozen as a whole, and that is told.")
+  void shouldReportSkippedNodeWithoutChangingIt() {
+    RollTestDriver roll =
+        RollTestDriver.run(
+            dedicatedControllerCluster().allOutdated().pendingUpdates(0, CONFIG_UPDATE),
+            RollPolicy.DEFAULT.withSkippedNodes(Set.of(0)));
+    assertThat(roll.reconfigurations).isEmpty();
+    assertThat(roll.restartOrder()).containsExactly(4, 5, 3, 1, 2);
+    assertThat(roll.lastMessage()).isEqualTo("done: server 0 is frozen by policy");
+  }
+
+  @Test
+  @StrimziParity("3.7 no restart: dynamic configuration only")
+  void shouldNotRestartWhenReconfigurationSucceeds() {
+    RollTestDriver roll =
+        RollTestDriver.run(dedicatedControllerCluster().pendingUpdates(0, CONFIG_UPDATE));
+    assertThat(roll.restartOrder()).isEmpty();
+    assertThat(roll.reconfigurations).containsExactly(List.of(0));
+  }
+
+  @Test
+  @StrimziParity(
+      value = "3.7 batches: three racks of two brokers",
+      difference = "Batches of one size go in order of their lowest id.")
+  void shouldBatchBrokersOfSameRack() {
+    MockCluster cluster =
+        MockCluster.create()
+            .controllers(0, 1, 2)
+            .activeController(1)
+            .brokers(3, 4, 5, 6, 7, 8)
+            .allOutdated();
+    addRackAwareTopics(cluster);
+    assertThat(RollTestDriver.run(cluster, PARALLEL).batches)
+        .containsExactly(
+            List.of(0), List.of(2), List.of(1), List.of(3, 6), List.of(4, 7), List.of(5, 8));
+  }
+
+  @Test
+  @StrimziParity("3.7 batches: combined servers always singly")
+  void shouldNotBatchCombinedNodes() {
+    MockCluster cluster =
+        MockCluster.create().combined(3, 4, 5, 6, 7, 8).activeController(3).allOutdated();
+    addRackAwareTopics(cluster);
+    assertThat(RollTestDriver.run(cluster, PARALLEL).restartOrder())
+        .containsExactly(4, 5, 6, 7, 8, 3);
+  }
+
+  @Test
+  @StrimziParity("3.7 batches: one partition at its minimum")
+  void shouldReportBrokersBlockedByPartitionAtMinIsr() {
+    MockCluster cluster = MockCluster.create().brokers(3, 4, 5, 6, 7, 8).allOutdated();
+    addRackAwareTopics(cluster);
+    RollTestDriver roll =
+        RollTestDriver.run(cluster.topic("thin", 2, replicas(3, 4, 5), 3, 4), PARALLEL);
+    assertThat(roll.restartOrder()).containsExactlyInAnyOrder(5, 6, 7, 8);
+    assertThat(roll.batches.getFirst()).containsExactly(5, 8);
+    assertThat(roll.lastMessage())
+        .contains("server 3 is needed by thin-0")
+        .contains("server 4 is needed");
+  }
+
+  @Test
+  @StrimziParity(
+      value = "3.7 cells: no two servers of one partition",
+      difference = "Sharing a partition is no obstacle as long as its minimum and slack allow it.")
+  void shouldBatchReplicasOfOnePartitionOnlyWithSlack() {
+    MockCluster withoutSlack = MockCluster.create().brokers(0, 1, 2).allOutdated();
+    assertThat(
+            RollTestDriver.run(withoutSlack.topic("a", 1, replicas(0, 1), 0, 1), PARALLEL).batches)
+        .containsExactly(List.of(0, 2), List.of(1));
+    MockCluster withSlack = MockCluster.create().brokers(0, 1, 2).allOutdated();
+    assertThat(
+            RollTestDriver.run(withSlack.topic("a", 1, replicas(0, 1, 2), 0, 1, 2), PARALLEL)
+                .batches)
+        .containsExactly(List.of(0, 1), List.of(2));
+  }
+
+  @Test
+  @StrimziParity("3.7 cells: a broker without replicas fits anywhere")
+  void shouldAddBrokerWithoutReplicasToLargestBatch() {
+    MockCluster cluster = MockCluster.create().brokers(0, 1, 2).allOutdated();
+    assertThat(
+            RollTestDriver.run(cluster.topic("a", 1, replicas(0, 1), 0, 1), PARALLEL)
+                .batches
+                .getFirst())
+        .contains(2);
+  }
+
+  private static void addRackAwareTopics(MockCluster cluster) {
+    cluster.topic("a", 2, replicas(3, 4, 5), 3, 4, 5);
+    cluster.topic("b", 2, replicas(6, 7, 8), 6, 7, 8);
+    cluster.topic("c", 2, replicas(3, 7, 8), 3, 7, 8);
+    cluster.topic("d", 2, replicas(6, 4, 5), 6, 4, 5);
+    cluster.topic("e", 2, replicas(6, 7, 5), 6, 7, 5);
+    cluster.topic("f", 2, replicas(3, 4, 8), 3, 4, 8);
+  }
+
+  @Test
+  void shouldApplyAndReportExemption() {
+    MockCluster cluster =
+        MockCluster.create().brokers(0, 1).allOutdated().topic("a", 1, replicas(0, 1), 0);
+    RollPolicy policy =
+        RollPolicy.DEFAULT.withExemptions(Set.of(new Exemption(0, SafetyRule.PARTITION_MINIMUM)));
+    RollDecision.Execute action =
+        (RollDecision.Execute) Planner.decide(cluster.snapshot(), RollHistory.EMPTY, policy);
+    assertThat(action.targets()).containsOnlyKeys(0);
+    assertThat(action.exempted()).hasSize(1);
+    assertThat(action.message()).contains("against the rule, because told so: server 0 is needed");
+  }
+
+  @Test
+  void shouldStartActionsOnlyInMaintenanceWindow() {
+    MaintenanceWindow window =
+        new MaintenanceWindow(
+            Set.of(DayOfWeek.SUNDAY), LocalTime.of(2, 0), Duration.ofMinutes(1), ZoneOffset.UTC);
+    // The clock starts on a Sunday.
+    MockCluster cluster = MockCluster.create().brokers(0, 1, 2, 3, 4, 5).allOutdated();
+    RollPolicy policy = RollPolicy.DEFAULT.withMaintenanceWindows(List.of(window));
+    RollDecision beforeWindow = Planner.decide(cluster.snapshot(), RollHistory.EMPTY, policy);
+    assertThat(beforeWindow.message()).contains("the next opens at 2026-03-01T02:00:00Z");
+    assertThat(RollState.of(beforeWindow)).isInstanceOf(RollState.OutOfWindow.class);
+    cluster.advanceTime(Duration.ofHours(2));
+    RollTestDriver roll =
+        RollTestDriver.run(
+            cluster,
+            policy,
+            RollHistory.EMPTY,
+            (liveCluster, decision) -> {
+              if (RollState.of(decision) instanceof RollState.OutOfWindow) {
+                liveCluster.advanceTime(
+                    Duration.between(liveCluster.now, window.nextOpening(liveCluster.now)));
+              }
+            });
+    assertThat(roll.actions).isNotEmpty().allMatch(action -> window.contains(action.time()));
+    assertThat(roll.isDone()).isTrue();
+  }
+
+  @Test
+  void shouldAllowLoweringMinIsrWhileRestartsAreBlocked() {
+    ConfigOperation lowerMinIsr =
+        new ConfigOperation.Set("min.insync.replicas", ConfigUpdateMode.CLUSTER_WIDE, "1", false);
+    MockCluster cluster = MockCluster.create().brokers(0, 1, 2).topic("a", 2, replicas(0, 1, 2), 0);
+    assertThat(RollTestDriver.run(cluster.pendingUpdates(0, lowerMinIsr)).reconfigurations)
+        .containsExactly(List.of(0));
+  }
+
+  @Test
+  void shouldWaitForConcurrentRoll() {
+    RollDecision decision =
+        Planner.decide(
+            dedicatedControllerCluster().allOutdated().concurrentRoll("the other shift").snapshot(),
+            RollHistory.EMPTY,
+            RollPolicy.DEFAULT);
+    assertThat(decision.message()).isEqualTo("hold: another roll is under way: the other shift");
+  }
+
+  @Test
+  void shouldIgnoreStaleObservations() {
+    MockCluster cluster = MockCluster.create().brokers(0, 1).allOutdated();
+    dev.sluice.planner.snapshot.ClusterSnapshot snapshot = cluster.snapshot();
+    RollDecision first = Planner.decide(snapshot, RollHistory.EMPTY, RollPolicy.DEFAULT);
+    RollHistory history = RollHistory.EMPTY.after(first);
+    assertThat(first).isInstanceOf(RollDecision.Execute.class);
+    assertThat(Planner.decide(snapshot, history, RollPolicy.DEFAULT))
+        .isInstanceOf(RollDecision.Wait.class);
+    dev.sluice.planner.snapshot.ClusterSnapshot stale =
+        new dev.sluice.planner.snapshot.ClusterSnapshot(
+            snapshot.now().plusSeconds(31),
+            snapshot.nodes(),
+            snapshot.quorum(),
+            snapshot.partitions(),
+            snapshot.reassignments(),
+            snapshot.concurrentRoll());
+    assertThat(Planner.decide(stale, RollHistory.EMPTY, RollPolicy.DEFAULT).message())
+        .contains("is too old to decide on");
+  }
+
+  @Test
+  void shouldRetryJournaledRestartThatNeverStarted() {
+    MockCluster cluster = MockCluster.create().brokers(0, 1).allOutdated();
+    RollDecision decision =
+        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    // The roller crashes before executing the decision.
+    RollHistory journaled = RollHistory.EMPTY.after(decision);
+    cluster.advanceTime(Duration.ofSeconds(30));
+    RollTestDriver roll = RollTestDriver.run(cluster, RollPolicy.DEFAULT, journaled, (_, _) -> {});
+    assertThat(roll.restartOrder()).containsExactly(0, 1);
+    assertThat(roll.isDone()).isTrue();
+  }
+
+  @Test
+  void shouldNotRepeatRestartAfterRollerCrash() {
+    MockCluster cluster = MockCluster.create().brokers(0, 1).allOutdated();
+    RollDecision.Execute decision =
+        (RollDecision.Execute)
+            Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    RollHistory journaled = RollHistory.EMPTY.after(decision);
+    cluster.execute(decision);
+    cluster.advanceTime(Duration.ofSeconds(30));
+    RollTestDriver roll = RollTestDriver.run(cluster, RollPolicy.DEFAULT, journaled, (_, _) -> {});
+    assertThat(roll.restartOrder()).containsExactly(1);
+  }
+
+  @Test
+  void shouldCompleteRestartOnlyAfterNodeRejoinsIsr() {
+    MockCluster cluster = MockCluster.create().brokers(0, 1, 2).outdated(0);
+    cluster.topic("a", 2, replicas(0, 1, 2), 0, 1, 2);
+    RollDecision.Execute action =
+        (RollDecision.Execute)
+            Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    RollHistory history = RollHistory.EMPTY.after(action);
+    cluster.execute(action);
+    cluster.shrinkIsr("a", 0).advanceTime(Duration.ofSeconds(60));
+    RollDecision awaitingIsr = Planner.decide(cluster.snapshot(), history, RollPolicy.DEFAULT);
+    assertThat(awaitingIsr.message()).contains("not yet back in the in-sync sets of 1 partition");
+    history = history.after(awaitingIsr);
+    cluster.expandIsr("a", 0).advanceTime(Duration.ofSeconds(6));
+    RollDecision awaitingMinReadyTime =
+        Planner.decide(cluster.snapshot(), history, RollPolicy.DEFAULT);
+    assertThat(awaitingMinReadyTime.message()).contains("being watched");
+    history = history.after(awaitingMinReadyTime);
+    cluster.advanceTime(Duration.ofSeconds(10));
+    assertThat(Planner.decide(cluster.snapshot(), history, RollPolicy.DEFAULT))
+        .isInstanceOf(RollDecision.Done.class);
+  }
+
+  @Test
+  void shouldReportStalledRecoveryWithoutRestarting() {
+    MockCluster cluster = MockCluster.create().brokers(0, 1).outdated(0).recovering(0, 2, 50);
+    RollTestDriver roll = RollTestDriver.run(cluster);
+    assertThat(roll.restartOrder()).isEmpty();
+    assertThat(roll.lastMessage()).contains("recovering: 2 logs and 50 segments left, stalled");
+  }
+
+  @Test
+  void shouldRestartUnreadyLaggingVoterWithoutMajority() {
+    MockCluster cluster =
+        MockCluster.create().controllers(0, 1, 2, 3).activeController(0).notReady(1, 3);
+    cluster.voterLag(1, 60_000).voterLag(3, 60_000);
+    RollDecision decision =
+        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(((RollDecision.Execute) decision).targets()).containsOnlyKeys(1);
+    RollDecision afterCatchUp =
+        Planner.decide(cluster.voterLag(1, 0).snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(((RollDecision.Execute) afterCatchUp).targets()).containsOnlyKeys(3);
+  }
+
+  @Test
+  void shouldRestartUnreadyLastIsrMemberOnlyWhenFenced() {
+    MockCluster cluster =
+        MockCluster.create().brokers(0, 1).notReady(0).topic("a", 1, replicas(0, 1), 0);
+    assertThat(Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT))
+        .isInstanceOf(RollDecision.Wait.class);
+    assertThat(
+            Planner.decide(
+                cluster.fenced(true, 0).snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT))
+        .isInstanceOf(RollDecision.Execute.class);
+  }
+
+  @Test
+  void shouldRestartWithUnknownQuorumOnlyWhenAllControllersAreDown() {
+    MockCluster cluster =
+        MockCluster.create().controllers(0, 1, 2).notReady(0, 1, 2).quorumUnavailable(true);
+    RollDecision decision =
+        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(((RollDecision.Execute) decision).targets()).containsOnlyKeys(0);
+    assertThat(
+            Planner.decide(
+                cluster.agentUnavailable(2).snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT))
+        .isInstanceOf(RollDecision.Wait.class);
+  }
+
+  @Test
+  void shouldHaltWhenReconfigurationIsRevertedRepeatedly() {
+    MockCluster cluster = MockCluster.create().brokers(0, 1).pendingUpdates(0, CONFIG_UPDATE);
+    RollTestDriver roll =
+        RollTestDriver.run(
+            cluster,
+            RollPolicy.DEFAULT,
+            RollHistory.EMPTY,
+            (liveCluster, decision) -> {
+              if (decision instanceof RollDecision.Execute action) {
+                liveCluster.pendingUpdates(1 - action.targets().firstKey(), CONFIG_UPDATE);
+              }
+            });
+    assertThat(roll.reconfigurations).hasSize(6);
+    assertThat(roll.batches).isEmpty();
+    assertThat(roll.lastMessage()).contains("was reconfigured 3 times", "compression.type");
+  }
+
+  @Test
+  void shouldNotRestartHealthyNodeWhoseConfigCannotBeCompared() {
+    RollTestDriver roll =
+        RollTestDriver.run(MockCluster.create().brokers(0).allOutdated().configUnreadable(true, 0));
+    assertThat(roll.batches).isEmpty();
+    assertThat(roll.lastMessage()).contains("describing it failed");
+  }
+
+  @Test
+  void shouldDropReconfigurationWhoseOperationsAreOutdated() {
+    ConfigOperation other =
+        new ConfigOperation.Set("num.io.threads", ConfigUpdateMode.PER_BROKER, "16", false);
+    MockCluster cluster = MockCluster.create().brokers(0).pendingUpdates(0, CONFIG_UPDATE, other);
+    var action =
+        (RollDecision.Execute)
+            Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(
+            Planner.recheck(
+                action,
+                cluster.pendingUpdates(0, other).snapshot(),
+                RollHistory.EMPTY,
+                RollPolicy.DEFAULT))
+        .isNotEmpty();
+  }
+}

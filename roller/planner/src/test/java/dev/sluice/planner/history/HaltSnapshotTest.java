@@ -1,0 +1,62 @@
+package dev.sluice.planner.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.planner.MockCluster;
+import dev.sluice.planner.Planner;
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.RestartReason;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.policy.RollPolicy;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests when a halted roll may start again without the operator. */
+class HaltSnapshotTest {
+
+  private static final RestartReason REASON = new RestartReason.RevisionChanged("a", "b");
+
+  @Test
+  void shouldResolveRestartLoopOnlyWhenRequiredActionsChange() {
+    MockCluster outdated = MockCluster.create().brokers(0, 1).outdated(0);
+    HaltSnapshot haltSnapshot =
+        HaltSnapshot.of(new HaltReason.RestartLoop(0, REASON), decide(outdated));
+
+    assertThat(haltSnapshot.isResolved(decide(outdated))).isFalse();
+    assertThat(haltSnapshot.isResolved(decide(MockCluster.create().brokers(0, 1)))).isTrue();
+    assertThat(haltSnapshot.isResolved(decide(MockCluster.create().brokers(0, 1).outdated(0, 1))))
+        .isTrue();
+  }
+
+  @Test
+  void shouldResolveRestartTimeoutWhenNodeIsReady() {
+    MockCluster healthy = MockCluster.create().brokers(0, 1).outdated(1);
+    var reason = new HaltReason.RestartTimedOut(0, new NodeState.Ready(), Duration.ofMinutes(1));
+    HaltSnapshot haltSnapshot = HaltSnapshot.of(reason, decide(healthy));
+
+    assertThat(haltSnapshot.isResolved(decide(healthy))).as("it is steady again").isTrue();
+  }
+
+  @Test
+  void shouldResolveBlockedTimeoutWhenUnblocked() {
+    RollDecision unblocked = decide(MockCluster.create().brokers(0, 1).outdated(1));
+    HaltSnapshot haltSnapshot =
+        HaltSnapshot.of(new HaltReason.BlockedTimeout(Duration.ofHours(1), List.of()), unblocked);
+
+    assertThat(haltSnapshot.isResolved(unblocked)).isTrue();
+  }
+
+  private static RollDecision decide(MockCluster cluster) {
+    return Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+  }
+
+  @Test
+  void shouldStayHaltedWhileConfigCannotBeRead() {
+    MockCluster cluster = MockCluster.create().brokers(0, 1).readOnlyKeys(0, "num.partitions");
+    HaltSnapshot haltSnapshot =
+        HaltSnapshot.of(new HaltReason.RestartLoop(0, REASON), decide(cluster));
+    assertThat(haltSnapshot.isResolved(decide(cluster.configUnreadable(true, 0)))).isFalse();
+  }
+}

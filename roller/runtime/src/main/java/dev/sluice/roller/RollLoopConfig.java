@@ -1,0 +1,24 @@
+package dev.sluice.roller;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Timing settings of the roll loop.
+ *
+ * @param pollInterval the minimum delay between observations; a slower observation is followed by
+ *     an equally long delay, to limit the load on large clusters
+ * @param externalRestartCooldown how long to wait after a restart that this roll did not initiate
+ * @param deadline the time after which no batch starts
+ */
+public record RollLoopConfig(
+    Duration pollInterval, Duration externalRestartCooldown, Optional<Instant> deadline) {
+
+  public static final RollLoopConfig DEFAULT =
+      new RollLoopConfig(Duration.ofSeconds(1), Duration.ofMinutes(2), Optional.empty());
+
+  public RollLoopConfig withDeadline(Optional<Instant> instant) {
+    return new RollLoopConfig(pollInterval, externalRestartCooldown, instant);
+  }
+}

@@ -1,0 +1,168 @@
+package dev.sluice.roller.cluster;
+
+import dev.sluice.planner.config.CurrentConfigEntry;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Observed.Known;
+import dev.sluice.planner.snapshot.Observed.Missing;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.cluster.ApiVersionsProbe.Result.Responded;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.EndpointType;
+import org.apache.kafka.common.Node;
+
+/**
+ * Checks whether a node's listener responds and, if so, reads the node's config.
+ *
+ * <p>{@link #probe} may be called concurrently. Use the other methods only on the roll thread.
+ */
+final class NodeListenerProbe {
+
+  /**
+   * Connecting, ApiVersions, DescribeCluster and DescribeConfigs must all fit into one observation.
+   */
+  private static final int TIMEOUT_DIVISOR = 4;
+
+  /**
+   * How long probes must fail before a node counts as unresponsive. A shorter failure may be a
+   * pause or a manual shutdown in progress.
+   */
+  private static final Duration UNRESPONSIVE_THRESHOLD = Duration.ofSeconds(30);
+
+  private final ClusterObserver.Context context;
+  private final MissingAclCollector missingAcls;
+  private final Map<Integer, String> addresses = new ConcurrentHashMap<>();
+  private final Map<Integer, Instant> unresponsiveSince = new HashMap<>();
+
+  NodeListenerProbe(ClusterObserver.Context context, MissingAclCollector missingAcls) {
+    this.context = context;
+    this.missingAcls = missingAcls;
+    context
+        .nodes()
+        .forEach(node -> node.address().ifPresent(address -> addresses.put(node.id(), address)));
+  }
+
+  /**
+   * The result of probing a node.
+   *
+   * @param config missing if it was not requested or could not be read
+   */
+  record Result(
+      ApiVersionsProbe.Result handshake, Observed<Map<String, CurrentConfigEntry>> config) {
+
+    /** Returns whether the node explicitly reported that it knows of no active controller. */
+    boolean reportsNoActiveController() {
+      return handshake instanceof Responded(Optional<ApiVersionsProbe.ClusterInfo> clusterInfo)
+          && clusterInfo.filter(info -> info.activeController().orElse(0) < 0).isPresent();
+    }
+  }
+
+  /** Returns whether the node's address is configured or has been discovered. */
+  boolean hasAddress(NodeConfig node) {
+    return addresses.containsKey(node.id());
+  }
+
+  Result probe(NodeConfig node) throws IOException, InterruptedException {
+    String address = addresses.get(node.id());
+    if (address == null) {
+      throw new IOException(
+          "its address is not known" + (node.isBroker() ? "" : "; set kafka.bootstrapControllers"));
+    }
+    Duration timeout = context.timeout().dividedBy(TIMEOUT_DIVISOR);
+    ApiVersionsProbe.Result handshake =
+        ApiVersionsProbe.probe(
+            address,
+            node.isBroker() ? EndpointType.BROKER : EndpointType.CONTROLLER,
+            context.adminClients().configFor(node),
+            (int) timeout.toMillis());
+    if (!(handshake instanceof Responded(Optional<ApiVersionsProbe.ClusterInfo> clusterInfo))) {
+      return new Result(handshake, Observed.missing("it does not answer"));
+    }
+    if (clusterInfo.isPresent() && !clusterInfo.get().clusterId().equals(context.clusterId())) {
+      throw new IOException(
+          "what answers at %s is of cluster %s, and this roll is about %s"
+              .formatted(address, clusterInfo.get().clusterId(), context.clusterId()));
+    }
+    return new Result(handshake, fetchConfig(node, timeout));
+  }
+
+  private Observed<Map<String, CurrentConfigEntry>> fetchConfig(NodeConfig node, Duration timeout)
+      throws IOException, InterruptedException {
+    if (context.configSource().load(node).isEmpty()) {
+      return Observed.missing("nobody compares it");
+    }
+    Optional<Admin> admin = context.adminClients().forNode(node);
+    if (admin.isEmpty()) {
+      return Observed.missing("no way to controllers is configured");
+    }
+    Instant observedAt = Instant.now();
+    try {
+      return Observed.known(NodeConfigProbe.describe(admin.get(), node.id(), timeout), observedAt);
+    } catch (ExecutionException | TimeoutException e) {
+      missingAcls.onClusterRequestFailed(MissingAclCollector.DESCRIBE_CONFIGS, e);
+      return Observed.missing(ParallelProbeRunner.errorMessage(e));
+    }
+  }
+
+  static Observed<Map<String, CurrentConfigEntry>> configOf(Observed<Result> observed) {
+    return switch (observed) {
+      case Known<Result>(Result(_, Observed<Map<String, CurrentConfigEntry>> config), _) -> config;
+      case Missing<Result>(String reason) -> Observed.missing(reason);
+    };
+  }
+
+  /**
+   * Returns whether a node responds. After startup, a failure is reported as unknown until it has
+   * lasted for {@link #UNRESPONSIVE_THRESHOLD}.
+   */
+  Observed<Boolean> responsiveness(
+      NodeConfig node,
+      Observed<Result> observed,
+      Observed<PlatformStatus> platform,
+      Duration startupTimeout) {
+    if (!(observed instanceof Known<Result>(Result result, Instant observedAt))) {
+      return observed.map(_ -> false);
+    }
+    if (result.handshake() instanceof Responded) {
+      unresponsiveSince.remove(node.id());
+      return Observed.known(true, observedAt);
+    }
+    Instant since = unresponsiveSince.computeIfAbsent(node.id(), _ -> observedAt);
+    boolean starting =
+        platform instanceof Known<PlatformStatus>(PlatformStatus process, _)
+            && process.since().plus(startupTimeout).isAfter(observedAt);
+    Duration unresponsiveFor = Duration.between(since, observedAt);
+    return starting || unresponsiveFor.compareTo(UNRESPONSIVE_THRESHOLD) >= 0
+        ? Observed.known(false, observedAt)
+        : Observed.missing(
+            (result.handshake() instanceof ApiVersionsProbe.Result.Refused
+                    ? "it has refused connections for "
+                    : "it has been silent for ")
+                + unresponsiveFor.toSeconds()
+                + "s");
+  }
+
+  /** Records addresses from cluster metadata for nodes that have none yet. */
+  void addDiscoveredAddresses(
+      Observed<Map<Integer, Node>> brokers, Observed<Map<Integer, Node>> controllers) {
+    for (NodeConfig node : context.nodes()) {
+      // A combined node is probed with the broker settings, so its controller address is unusable.
+      if ((node.isBroker() ? brokers : controllers)
+          instanceof Known<Map<Integer, Node>>(Map<Integer, Node> nodes, _)) {
+        Node registered = nodes.get(node.id());
+        if (registered != null && !registered.isEmpty()) {
+          addresses.putIfAbsent(registered.id(), registered.host() + ":" + registered.port());
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,151 @@
+package dev.sluice.roller;
+
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.PlatformStatus.RestartRequest;
+import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.RecoveryStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Simulates three combined nodes that take time to restart. Each observation advances the clock.
+ */
+final class FakeRollCluster implements RollObserver, RollExecutor {
+
+  private static final Duration OBSERVATION_TIME = Duration.ofSeconds(5);
+  private static final Duration RESTART_TIME = Duration.ofSeconds(12);
+  private static final int NODE_COUNT = 3;
+
+  final List<String> actions = new ArrayList<>();
+  final SortedMap<Integer, Instant> startTimes = new TreeMap<>();
+  final RollRequest request;
+  Instant now = Instant.parse("2026-01-01T00:00:00Z");
+  Optional<Integer> failingNode = Optional.empty();
+
+  /** How far the nodes' clocks are behind the roller's. */
+  Duration clockLag = Duration.ZERO;
+
+  Runnable beforeExecute = () -> {};
+  Runnable afterObserve = () -> {};
+
+  FakeRollCluster() {
+    for (int id = 1; id <= NODE_COUNT; id++) {
+      startTimes.put(id, now.minus(Duration.ofHours(1)));
+    }
+    request = new RollRequest(now, Optional.of("a test"), java.util.Set.of());
+  }
+
+  @Override
+  public Observation observe(RollHistory history, RollPolicy policy) {
+    now = now.plus(OBSERVATION_TIME);
+    SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
+    startTimes.keySet().forEach(id -> nodes.put(id, nodeStatus(id)));
+    Observation observation =
+        new Observation(
+            new ClusterSnapshot(
+                now,
+                nodes,
+                Observed.known(quorum(), now),
+                Observed.known(partitions(), now),
+                Observed.known(Reassignments.NONE, now),
+                Optional.empty()),
+            List.of(new Observation.NonPreferredLeader("t", 0, 1)),
+            List.of());
+    afterObserve.run();
+    return observation;
+  }
+
+  private Instant startTime(int id) {
+    return startTimes.getOrDefault(id, Instant.EPOCH);
+  }
+
+  private boolean isUp(int id) {
+    return now.isAfter(startTime(id).plus(RESTART_TIME)) && !failingNode.equals(Optional.of(id));
+  }
+
+  private NodeStatus nodeStatus(int id) {
+    boolean up = isUp(id);
+    return new NodeStatus(
+        id,
+        EnumSet.allOf(NodeRole.class),
+        Observed.known(
+            new PlatformStatus(
+                ProcessState.RUNNING,
+                startTime(id).minus(clockLag),
+                up,
+                "",
+                "",
+                "",
+                List.of(
+                    new RestartRequest(RestartTrigger.BY_HAND, "a test", request.requestedAt()))),
+            now),
+        Observed.known(RecoveryStatus.NOT_RECOVERING, now),
+        Observed.known(up, now),
+        Observed.known(!up, now),
+        Observed.known(ConfigDiff.NONE, now));
+  }
+
+  private QuorumStatus quorum() {
+    return new QuorumStatus(
+        OptionalInt.of(1),
+        startTimes.keySet().stream()
+            .map(
+                id ->
+                    new Replica(
+                        id, QuorumStatus.NO_DIRECTORY_ID, isUp(id) ? now.toEpochMilli() : 0))
+            .toList(),
+        List.of(),
+        Duration.ofSeconds(2));
+  }
+
+  private PartitionTable partitions() {
+    int[] isr = startTimes.keySet().stream().filter(this::isUp).mapToInt(id -> id).toArray();
+    return PartitionTable.builder().topic("t", 2).partition(0, new int[] {1, 2, 3}, isr).build();
+  }
+
+  @Override
+  public List<ActionResult> execute(RollDecision.Execute batch) {
+    beforeExecute.run();
+    List<ActionResult> results = new ArrayList<>();
+    batch
+        .targets()
+        .keySet()
+        .forEach(
+            id -> {
+              actions.add("restart " + id);
+              startTimes.put(id, now);
+              results.add(new ActionResult(id, Optional.empty()));
+            });
+    return results;
+  }
+
+  @Override
+  public void electPreferredLeaders(List<Observation.NonPreferredLeader> nonPreferredLeaders) {
+    nonPreferredLeaders.forEach(partition -> actions.add("elect " + partition.preferredReplica()));
+  }
+
+  @Override
+  public List<String> logTail(int nodeId) {
+    return List.of("the last words of " + nodeId);
+  }
+}

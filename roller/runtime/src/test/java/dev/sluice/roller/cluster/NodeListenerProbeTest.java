@@ -1,0 +1,173 @@
+package dev.sluice.roller.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.Platform;
+import dev.sluice.roller.RecoveryProbe;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator;
+import org.junit.jupiter.api.Test;
+
+@DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
+class NodeListenerProbeTest {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(5);
+  private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
+
+  private static NodeConfig node(String address) {
+    return new NodeConfig(3, Set.of(NodeRole.BROKER), Optional.of(address));
+  }
+
+  private static NodeListenerProbe newProbe(
+      AdminClients adminClients, String clusterId, NodeConfig node) {
+    return new NodeListenerProbe(
+        new ClusterObserver.Context(
+            clusterId,
+            adminClients,
+            new Platform() {
+              @Override
+              public String name() {
+                return "none";
+              }
+
+              @Override
+              public PlatformStatus status(NodeConfig target) throws IOException {
+                throw new IOException("it is not asked here");
+              }
+
+              @Override
+              public void restart(NodeConfig target, Optional<Instant> expectedSince) {}
+
+              @Override
+              public List<String> logTail(NodeConfig target, int maxLines) {
+                return List.of();
+              }
+            },
+            RecoveryProbe.NONE,
+            DesiredConfigSource.NONE,
+            List.of(node),
+            Optional.empty(),
+            TIMEOUT),
+        new MissingAclCollector());
+  }
+
+  private static Observed<PlatformStatus> running(Instant since) {
+    return Observed.known(
+        new PlatformStatus(ProcessState.RUNNING, since, true, "", "", "", List.of()), NOW);
+  }
+
+  private static NodeListenerProbe.Result refused() {
+    return new NodeListenerProbe.Result(
+        new ApiVersionsProbe.Result.Refused(), Observed.missing("it does not answer"));
+  }
+
+  @Test
+  void shouldReportClusterIdButNoActiveControllerForBroker() throws Exception {
+    try (var broker = new SyntheticClusterServer(1, 1);
+        var adminClients = AdminClients.open(broker.address(), Optional.empty(), Map.of())) {
+      var node = node(broker.address());
+
+      var result = newProbe(adminClients, "generated", node).probe(node);
+
+      assertThat(result.handshake())
+          .isEqualTo(
+              new ApiVersionsProbe.Result.Responded(
+                  Optional.of(new ApiVersionsProbe.ClusterInfo("generated", OptionalInt.empty()))));
+      assertThat(result.reportsNoActiveController()).isFalse();
+    }
+  }
+
+  @Test
+  void shouldRejectNodeOfAnotherCluster() throws Exception {
+    try (var broker = new SyntheticClusterServer(1, 1);
+        var adminClients = AdminClients.open(broker.address(), Optional.empty(), Map.of())) {
+      var node = node(broker.address());
+
+      assertThatThrownBy(() -> newProbe(adminClients, "ours", node).probe(node))
+          .isInstanceOf(IOException.class)
+          .hasMessageContaining("is of cluster generated, and this roll is about ours");
+    }
+  }
+
+  @Test
+  void shouldRejectMembershipOfAnotherCluster() throws Exception {
+    try (var broker = new SyntheticClusterServer(1, 1);
+        var adminClients = AdminClients.open(broker.address(), Optional.empty(), Map.of())) {
+      var options = new org.apache.kafka.clients.admin.DescribeClusterOptions();
+
+      assertThat(
+              ClusterMembershipProbe.describe(
+                  adminClients.brokers(), options, "generated", TIMEOUT))
+          .hasSize(50);
+      assertThatThrownBy(
+              () ->
+                  ClusterMembershipProbe.describe(adminClients.brokers(), options, "ours", TIMEOUT))
+          .isInstanceOf(IOException.class)
+          .hasMessage("cluster generated answers, and this roll is about ours");
+    }
+  }
+
+  @Test
+  void shouldReportRefusedWhenPortIsClosed() throws Exception {
+    // Outside the ephemeral range, so that no other test can be assigned this port.
+    var address = "127.0.0.1:1";
+    try (var adminClients = AdminClients.open(address, Optional.empty(), Map.of())) {
+      var node = node(address);
+
+      assertThat(newProbe(adminClients, "ours", node).probe(node).handshake())
+          .isEqualTo(new ApiVersionsProbe.Result.Refused());
+    }
+  }
+
+  @Test
+  void shouldReportUnresponsiveOnlyAfterThreshold() {
+    try (var adminClients = AdminClients.open("127.0.0.1:1", Optional.empty(), Map.of())) {
+      var node = node("127.0.0.1:1");
+      var probe = newProbe(adminClients, "ours", node);
+      var longRunning = running(NOW.minus(Duration.ofHours(1)));
+
+      assertThat(
+              probe.responsiveness(
+                  node, Observed.known(refused(), NOW), longRunning, STARTUP_TIMEOUT))
+          .isEqualTo(Observed.missing("it has refused connections for 0s"));
+      var beforeThreshold = NOW.plusSeconds(29);
+      assertThat(
+              probe.responsiveness(
+                  node, Observed.known(refused(), beforeThreshold), longRunning, STARTUP_TIMEOUT))
+          .isEqualTo(Observed.missing("it has refused connections for 29s"));
+      var atThreshold = NOW.plusSeconds(30);
+      assertThat(
+              probe.responsiveness(
+                  node, Observed.known(refused(), atThreshold), longRunning, STARTUP_TIMEOUT))
+          .isEqualTo(Observed.known(false, atThreshold));
+    }
+  }
+
+  @Test
+  void shouldReportUnresponsiveImmediatelyDuringStartup() {
+    try (var adminClients = AdminClients.open("127.0.0.1:1", Optional.empty(), Map.of())) {
+      var node = node("127.0.0.1:1");
+      var starting = running(NOW.minus(Duration.ofSeconds(10)));
+
+      assertThat(
+              newProbe(adminClients, "ours", node)
+                  .responsiveness(node, Observed.known(refused(), NOW), starting, STARTUP_TIMEOUT))
+          .isEqualTo(Observed.known(false, NOW));
+    }
+  }
+}

@@ -1,0 +1,29 @@
+package dev.sluice.roller.cluster;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Runs the partition probe in a separate JVM so that a test can limit its heap. */
+final class PartitionProbeMain {
+
+  private PartitionProbeMain() {}
+
+  public static void main(String[] arguments) throws Exception {
+    try (AdminClients adminClients = AdminClients.open(arguments[0], Optional.empty(), Map.of())) {
+      for (int iteration = 1; iteration <= 2; iteration++) {
+        long startNanos = System.nanoTime();
+        var result =
+            PartitionProbe.describe(adminClients.brokers(), List.of(), Duration.ofSeconds(60));
+        System.out.printf(
+            "look %d: %d partitions, %d bytes of them, in %d ms, in a heap of %d MB%n",
+            iteration,
+            result.partitions().count(),
+            result.partitions().sizeInBytes(),
+            Duration.ofNanos(System.nanoTime() - startNanos).toMillis(),
+            Runtime.getRuntime().maxMemory() >> 20);
+      }
+    }
+  }
+}

@@ -1,0 +1,56 @@
+package dev.sluice.architecture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.lang.ArchRule;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Verifies that the architecture rules detect violations and cover every module. */
+class ArchitectureRulesTest {
+
+  private static final JavaClasses VIOLATING_CLASSES =
+      new ClassFileImporter()
+          .importPackages("dev.sluice.lifecycle.offender", "dev.sluice.proxy.offender");
+
+  @ParameterizedTest
+  @MethodSource("rules")
+  void shouldDetectViolation(ArchRule rule) {
+    assertThat(rule.evaluate(VIOLATING_CLASSES).hasViolation()).isTrue();
+  }
+
+  @Test
+  void shouldImportEveryModule() {
+    assertThat(ProductionClasses.importAll().stream().map(JavaClass::getPackageName))
+        .contains(
+            "dev.sluice.lifecycle",
+            "dev.sluice.planner",
+            "dev.sluice.protocol",
+            "dev.sluice.filter",
+            "dev.sluice.filters.prefix",
+            "dev.sluice.proxy",
+            "dev.sluice.roller",
+            "dev.sluice.kubernetes",
+            "dev.sluice.localcluster",
+            "dev.sluice.app");
+  }
+
+  static Stream<ArchRule> rules() {
+    return Stream.of(
+        PureModulesTest.DEPEND_ONLY_ON_CORE_JDK,
+        PureModulesTest.NO_THREADS_PROCESSES_OR_TIMERS,
+        PureModulesTest.NO_CLOCKS_OR_RANDOMNESS,
+        PureModulesTest.NO_CONSOLE_OUTPUT,
+        ModuleDependenciesTest.PROXY_DEPENDS_ONLY_ON_PROXY_MODULES,
+        RuntimeModulesTest.PROXY_DOES_NOT_BLOCK,
+        RuntimeModulesTest.STATIC_FIELDS_ARE_FINAL,
+        RuntimeModulesTest.STATIC_FIELDS_ARE_IMMUTABLE,
+        NamingConventionsTest.NO_VAGUE_CLASS_NAMES,
+        NamingConventionsTest.HANDLERS_ARE_NETTY_HANDLERS);
+  }
+}

@@ -1,0 +1,152 @@
+package dev.sluice.architecture;
+
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.lang.ArchRule;
+
+/** Enforces the allowed dependencies between modules. */
+@AnalyzeClasses(packages = ProductionClasses.ROOT_PACKAGE, importOptions = ProductionClasses.class)
+class ModuleDependenciesTest {
+
+  private static final String LIFECYCLE = "dev.sluice.lifecycle..";
+  private static final String PLANNER = "dev.sluice.planner..";
+  private static final String PROTOCOL = "dev.sluice.protocol..";
+  private static final String PROXY = "dev.sluice.proxy..";
+  private static final String ROLLER = "dev.sluice.roller..";
+  private static final String KUBERNETES = "dev.sluice.kubernetes..";
+  private static final String FILTER_API = "dev.sluice.filter..";
+  private static final String FILTERS = "dev.sluice.filters..";
+  private static final String LOCAL_CLUSTER = "dev.sluice.localcluster..";
+  private static final String AUDIT = "dev.sluice.audit..";
+  private static final String APP = "dev.sluice.app..";
+  private static final String SIMULATION = "dev.sluice.simulation..";
+  private static final String KAFKA_CLIENTS = "org.apache.kafka.clients..";
+  private static final String NETTY = "io.netty..";
+
+  @ArchTest
+  static final ArchRule PROTOCOL_DEPENDS_ONLY_ON_FILTER_API =
+      dependsOnlyOn(PROTOCOL, PROTOCOL, FILTER_API);
+
+  @ArchTest
+  static final ArchRule PROTOCOL_DOES_NOT_USE_SOCKETS =
+      noClasses()
+          .that()
+          .resideInAPackage(PROTOCOL)
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("io.netty.channel..", "java.net..", "java.nio.channels..")
+          .because("bytes come in and go out; where from and where to is the proxy's")
+          .allowEmptyShould(true);
+
+  @ArchTest
+  static final ArchRule PROXY_DEPENDS_ONLY_ON_PROXY_MODULES =
+      dependsOnlyOn(PROXY, PROXY, LIFECYCLE, PROTOCOL, FILTER_API);
+
+  @ArchTest
+  static final ArchRule ROLLER_DEPENDS_ONLY_ON_PLANNER = dependsOnlyOn(ROLLER, ROLLER, PLANNER);
+
+  @ArchTest
+  static final ArchRule KUBERNETES_DEPENDS_ONLY_ON_ROLLER_MODULES =
+      dependsOnlyOn(KUBERNETES, KUBERNETES, ROLLER, PLANNER);
+
+  @ArchTest static final ArchRule FILTER_API_IS_INDEPENDENT = dependsOnlyOn(FILTER_API, FILTER_API);
+
+  @ArchTest
+  static final ArchRule FILTERS_DEPEND_ONLY_ON_FILTER_API =
+      dependsOnlyOn(FILTERS, FILTERS, FILTER_API);
+
+  @ArchTest
+  static final ArchRule LOCAL_CLUSTER_IS_INDEPENDENT = dependsOnlyOn(LOCAL_CLUSTER, LOCAL_CLUSTER);
+
+  @ArchTest static final ArchRule AUDIT_IS_INDEPENDENT = dependsOnlyOn(AUDIT, AUDIT);
+
+  @ArchTest
+  static final ArchRule SIMULATION_DEPENDS_ONLY_ON_PURE_MODULES =
+      dependsOnlyOn(SIMULATION, SIMULATION, LIFECYCLE, PLANNER);
+
+  @ArchTest
+  static final ArchRule NOTHING_DEPENDS_ON_APP =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(APP)
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage(APP)
+          .because("app wires the others")
+          .allowEmptyShould(true);
+
+  @ArchTest
+  static final ArchRule NOTHING_DEPENDS_ON_SIMULATION =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(SIMULATION)
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage(SIMULATION)
+          .allowEmptyShould(true);
+
+  @ArchTest
+  static final ArchRule DATA_PATH_DOES_NOT_USE_KAFKA_CLIENTS =
+      noClasses()
+          .that()
+          .resideInAnyPackage(PROTOCOL, PROXY, FILTER_API, FILTERS)
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage(KAFKA_CLIENTS)
+          .because("the proxy speaks the protocol itself")
+          .allowEmptyShould(true);
+
+  @ArchTest
+  static final ArchRule ROLLER_DOES_NOT_USE_NETTY =
+      noClasses()
+          .that()
+          .resideInAnyPackage(ROLLER, KUBERNETES)
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage(NETTY)
+          .allowEmptyShould(true);
+
+  @ArchTest
+  static final ArchRule ONLY_KUBERNETES_USES_FABRIC8 =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(KUBERNETES)
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("io.fabric8..")
+          .allowEmptyShould(true);
+
+  /** The audit tool is exempt because it captures client logs through Logback. */
+  @ArchTest
+  static final ArchRule ONLY_APP_AND_AUDIT_USE_LOGGING_BACKEND =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(APP)
+          .and()
+          .haveNameNotMatching("dev\\.sluice\\.audit\\.LogbackSource(\\$.*)?")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("ch.qos.logback..", "org.apache.logging..", "java.util.logging..")
+          .because("SLF4J is what modules log to")
+          .allowEmptyShould(true);
+
+  @ArchTest
+  static final ArchRule NO_MODULE_CYCLES =
+      slices().matching("dev.sluice.(*)..").should().beFreeOfCycles().allowEmptyShould(true);
+
+  /** Restricts a module's dependencies on other Sluice packages. */
+  private static ArchRule dependsOnlyOn(String module, String... allowed) {
+    return noClasses()
+        .that()
+        .resideInAPackage(module)
+        .should()
+        .dependOnClassesThat(
+            resideInAnyPackage("dev.sluice..").and(not(resideInAnyPackage(allowed))))
+        .allowEmptyShould(true);
+  }
+}

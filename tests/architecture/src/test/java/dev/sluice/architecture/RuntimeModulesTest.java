@@ -1,0 +1,141 @@
+package dev.sluice.architecture;
+
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noFields;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.AccessTarget;
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaField;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.lang.ArchRule;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Forbids blocking calls on event loops, mutable static state and lifecycle decisions in the app
+ * module.
+ */
+@AnalyzeClasses(packages = ProductionClasses.ROOT_PACKAGE, importOptions = ProductionClasses.class)
+class RuntimeModulesTest {
+
+  /** Blocking method names by declaring class. */
+  private static final Map<String, Set<String>> BLOCKING_METHODS =
+      Map.of(
+          "java.lang.Thread", Set.of("sleep", "join"),
+          "java.lang.Object", Set.of("wait"),
+          "java.lang.Process", Set.of("waitFor"),
+          "java.util.concurrent.Future", Set.of("get"),
+          "java.util.concurrent.CompletableFuture", Set.of("get", "join"),
+          "java.util.concurrent.CountDownLatch", Set.of("await"),
+          "java.util.concurrent.BlockingQueue", Set.of("take", "put"),
+          "java.util.concurrent.Semaphore", Set.of("acquire"),
+          "java.util.concurrent.ExecutorService", Set.of("awaitTermination", "invokeAll"),
+          "io.netty.util.concurrent.Future",
+              Set.of("await", "awaitUninterruptibly", "sync", "syncUninterruptibly", "get"));
+
+  private static final List<Class<?>> MUTABLE_TYPES =
+      List.of(
+          AtomicBoolean.class,
+          AtomicInteger.class,
+          AtomicLong.class,
+          AtomicReference.class,
+          LongAdder.class,
+          ThreadLocal.class,
+          ConcurrentMap.class,
+          Queue.class,
+          ArrayList.class,
+          HashMap.class,
+          HashSet.class);
+
+  @ArchTest
+  static final ArchRule PROXY_DOES_NOT_BLOCK =
+      noClasses()
+          .that()
+          .resideInAPackage("dev.sluice.proxy..")
+          .should()
+          .accessTargetWhere(
+              describe("waits for somebody else", RuntimeModulesTest::isBlockingCall))
+          .because("its code runs on event loops, where everybody waits for the one who waits")
+          .allowEmptyShould(true);
+
+  @ArchTest
+  static final ArchRule STATIC_FIELDS_ARE_FINAL =
+      fields()
+          .that()
+          .areStatic()
+          .and(describe("are written by people", RuntimeModulesTest::isDeclaredInSource))
+          .should()
+          .beFinal();
+
+  @ArchTest
+  static final ArchRule STATIC_FIELDS_ARE_IMMUTABLE =
+      noFields()
+          .that()
+          .areStatic()
+          .and(describe("are written by people", RuntimeModulesTest::isDeclaredInSource))
+          .should()
+          .haveRawType(describe("that changes", RuntimeModulesTest::isMutable));
+
+  @Test
+  void shouldSwitchOnStateInAppOnlyForPresentation() {
+    var violations =
+        ProductionClasses.importAll().stream()
+            .filter(javaClass -> javaClass.getPackageName().startsWith("dev.sluice.app"))
+            .filter(javaClass -> !isPresentationClass(javaClass))
+            .filter(StateSwitchDetector::hasStateSwitch)
+            .map(JavaClass::getName)
+            .toList();
+    assertThat(violations)
+        .as("app wires; what depends on a state is decided in lifecycle or planner")
+        .isEmpty();
+  }
+
+  @Test
+  void shouldDetectStateSwitchesInLifecycleModule() {
+    var detected =
+        ProductionClasses.importAll().stream()
+            .filter(javaClass -> javaClass.getPackageName().startsWith("dev.sluice.lifecycle"))
+            .filter(StateSwitchDetector::hasStateSwitch)
+            .map(JavaClass::getSimpleName);
+    assertThat(detected).contains("Lifecycle", "StartUp", "Readiness");
+  }
+
+  private static boolean isPresentationClass(JavaClass javaClass) {
+    return javaClass.getSimpleName().matches(".*(Printer|Table|View|Json|Page)");
+  }
+
+  private static boolean isBlockingCall(JavaAccess<? extends AccessTarget> access) {
+    return BLOCKING_METHODS.entrySet().stream()
+        .anyMatch(
+            entry ->
+                access.getTargetOwner().isAssignableTo(entry.getKey())
+                    && entry.getValue().contains(access.getTarget().getName()));
+  }
+
+  private static boolean isDeclaredInSource(JavaField field) {
+    return !field.getModifiers().contains(JavaModifier.SYNTHETIC)
+        && !field.getName().startsWith("$");
+  }
+
+  private static boolean isMutable(JavaClass type) {
+    return MUTABLE_TYPES.stream().anyMatch(type::isAssignableTo);
+  }
+}

@@ -1,0 +1,247 @@
+package dev.sluice.integration.abuse;
+
+import dev.sluice.integration.abuse.FaultyBroker.Behavior;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.FrameMutator;
+import dev.sluice.protocol.RandomFrames;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Locale;
+import java.util.SplittableRandom;
+import java.util.function.Function;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/** Ways in which a malicious or broken client or broker can misbehave toward the proxy. */
+enum AbuseScenario {
+  NONSENSE(
+      targets -> (client, random) -> writeAndClose(client, targets.plaintext(), garbage(random))),
+  TLS_AT_A_PLAIN_PORT(
+      targets -> (client, _) -> writeAndClose(client, targets.plaintext(), partialClientHello())),
+  FRAMES_THAT_CLAIM_TO_BE_HUGE(
+      targets ->
+          (client, random) -> writeAndClose(client, targets.plaintext(), oversizedRequest(random))),
+  BROKEN_REQUESTS_TO_KAFKA(
+      targets ->
+          (client, random) ->
+              writeAndClose(client, targets.plaintext(), malformedRequest(random, true))),
+  BROKEN_REQUESTS_OF_EVERY_API(
+      targets ->
+          (client, random) ->
+              writeAndClose(client, targets.faulty(), malformedRequest(random, false)),
+      Behavior.VALID_RESPONSE),
+  BROKEN_RESPONSES_OF_EVERY_API(AbuseScenario::requestToFaultyBroker, Behavior.MALFORMED_RESPONSE),
+  RESPONSES_THAT_STOP_WITHIN(AbuseScenario::requestToFaultyBroker, Behavior.PARTIAL_RESPONSE),
+  RESPONSES_THAT_NOBODY_ASKED_FOR(
+      AbuseScenario::requestToFaultyBroker, Behavior.UNSOLICITED_RESPONSES),
+  A_BROKER_THAT_RESETS(AbuseScenario::requestToFaultyBroker, Behavior.RESET),
+  A_BROKER_THAT_HANGS(AbuseScenario::requestToFaultyBroker, Behavior.HANG),
+  A_BROKER_THAT_ENDS_ITS_SIDE(AbuseScenario::requestToFaultyBroker, Behavior.CLOSE),
+  A_BROKER_THAT_REFUSES(
+      targets -> (client, random) -> sendRequest(client, targets.unreachable(), random)),
+  HALF_FRAMES(targets -> (client, random) -> sendPartialFrame(client, targets.plaintext(), random)),
+  A_BYTE_AT_A_TIME(
+      targets -> (client, random) -> sendByteByByte(client, targets.plaintext(), random)),
+  MORE_CONNECTIONS_THAN_MAY_BE(targets -> (client, _) -> client.connect(targets.plaintext())),
+  CONNECTIONS_THAT_ARE_RESET_AT_ONCE(
+      targets -> (client, _) -> reset(client.connect(targets.plaintext()))),
+  HANDSHAKES_THAT_DO_NOT_END(
+      targets -> (client, random) -> sendPartialHandshake(client, targets.tls(), random)),
+  NO_TLS_AT_A_TLS_PORT(
+      targets -> (client, random) -> writeAndClose(client, targets.tls(), randomRequest(random))),
+  REQUESTS_WHOSE_ANSWERS_ARE_NOT_READ(
+      targets -> (client, random) -> sendWithoutReading(client, targets.faulty(), random),
+      Behavior.VALID_RESPONSE),
+  SLOW_READERS_OF_LARGE_FETCHES(
+      targets -> (client, _) -> LargeTopic.readSlowly(client, targets), 16);
+
+  /** Exceeds the virtual cluster's connection limit. */
+  private static final int MAX_OPEN_SOCKETS = 2 * AbuseTestHarness.MAX_CONNECTIONS;
+
+  /** APIs that cannot damage a real broker, whatever the request contains. */
+  private static final List<ApiKeys> SAFE_APIS =
+      List.of(
+          ApiKeys.PRODUCE,
+          ApiKeys.FETCH,
+          ApiKeys.LIST_OFFSETS,
+          ApiKeys.OFFSET_FETCH,
+          ApiKeys.HEARTBEAT,
+          ApiKeys.DESCRIBE_GROUPS,
+          ApiKeys.SASL_HANDSHAKE,
+          ApiKeys.API_VERSIONS,
+          ApiKeys.DESCRIBE_CONFIGS,
+          ApiKeys.DESCRIBE_CLUSTER);
+
+  private static final int API_KEY_OFFSET = 4;
+  private static final int API_VERSION_END = 8;
+  private static final int PIPELINED_REQUESTS = 50;
+
+  @SuppressWarnings("ImmutableEnumChecker") // The lambdas are stateless.
+  private final Function<AbuseTargets, AbusiveClient.Attempt> attemptFactory;
+
+  private final Behavior brokerBehavior;
+  private final int maxOpenSockets;
+
+  AbuseScenario(Function<AbuseTargets, AbusiveClient.Attempt> attemptFactory) {
+    this(attemptFactory, Behavior.CLOSE);
+  }
+
+  AbuseScenario(
+      Function<AbuseTargets, AbusiveClient.Attempt> attemptFactory, Behavior brokerBehavior) {
+    this(attemptFactory, brokerBehavior, MAX_OPEN_SOCKETS);
+  }
+
+  AbuseScenario(Function<AbuseTargets, AbusiveClient.Attempt> attemptFactory, int maxOpenSockets) {
+    this(attemptFactory, Behavior.CLOSE, maxOpenSockets);
+  }
+
+  AbuseScenario(
+      Function<AbuseTargets, AbusiveClient.Attempt> attemptFactory,
+      Behavior brokerBehavior,
+      int maxOpenSockets) {
+    this.attemptFactory = attemptFactory;
+    this.brokerBehavior = brokerBehavior;
+    this.maxOpenSockets = maxOpenSockets;
+  }
+
+  /**
+   * Runs the scenario until the returned client is closed.
+   *
+   * @param broker the broker to switch to this scenario's behavior
+   */
+  AbusiveClient start(AbuseTargets targets, FaultyBroker broker) {
+    broker.setBehavior(brokerBehavior);
+    return AbusiveClient.start(attemptFactory.apply(targets), maxOpenSockets);
+  }
+
+  String displayName() {
+    return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+  }
+
+  private static byte[] garbage(SplittableRandom random) {
+    return switch (random.nextInt(4)) {
+      case 0 -> "GET / HTTP/1.1\r\nHost: kafka\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+      case 1 -> ByteBuffer.allocate(12).putInt(-1).array();
+      case 2 -> ByteBuffer.allocate(4).putInt(0).array();
+      default -> {
+        var bytes = new byte[1 + random.nextInt(1_000)];
+        random.nextBytes(bytes);
+        yield bytes;
+      }
+    };
+  }
+
+  private static byte[] partialClientHello() {
+    return ByteBuffer.allocate(100)
+        .put(new byte[] {22, 3, 1, 2, 0, 1, 0, 1, (byte) 0xFC, 3, 3})
+        .array();
+  }
+
+  private static byte[] oversizedRequest(SplittableRandom random) {
+    var request = randomRequest(random);
+    ByteBuffer.wrap(request).putInt(0, Integer.MAX_VALUE - random.nextInt(1 << 30));
+    return request;
+  }
+
+  private static byte[] randomRequest(SplittableRandom random) {
+    return randomRequest(RandomFrames.APIS, random);
+  }
+
+  private static byte[] randomRequest(List<ApiKeys> apis, SplittableRandom random) {
+    var api = apis.get(random.nextInt(apis.size()));
+    var versions = api.allVersions();
+    short version = versions.get(random.nextInt(versions.size()));
+    return new RandomFrames(random).request(api, version, random.nextInt());
+  }
+
+  /**
+   * Returns a randomly mutated request.
+   *
+   * @param safeApisOnly whether to choose from {@link #SAFE_APIS} and preserve the API key and
+   *     version
+   */
+  private static byte[] malformedRequest(SplittableRandom random, boolean safeApisOnly) {
+    var request = randomRequest(safeApisOnly ? SAFE_APIS : RandomFrames.APIS, random);
+    var mutated = new FrameMutator(random).mutate(request, randomRequest(random));
+    if (safeApisOnly) {
+      int end = Math.min(mutated.length, API_VERSION_END);
+      for (int i = API_KEY_OFFSET; i < end; i++) {
+        mutated[i] = request[i];
+      }
+    }
+    return mutated;
+  }
+
+  private static void writeAndClose(AbusiveClient client, Endpoint endpoint, byte[] bytes)
+      throws IOException {
+    try (var socket = client.connect(endpoint)) {
+      socket.getOutputStream().write(bytes);
+      socket.shutdownOutput();
+      discardInput(socket);
+    }
+  }
+
+  private static AbusiveClient.Attempt requestToFaultyBroker(AbuseTargets targets) {
+    return (client, random) -> sendRequest(client, targets.faulty(), random);
+  }
+
+  private static void sendRequest(AbusiveClient client, Endpoint endpoint, SplittableRandom random)
+      throws IOException {
+    var socket = client.connect(endpoint);
+    socket.getOutputStream().write(randomRequest(random));
+    discardInput(socket);
+  }
+
+  /** Reads until EOF or a timeout, without closing the socket. */
+  private static void discardInput(Socket socket) throws IOException {
+    var in = socket.getInputStream();
+    var bytes = new byte[16 * 1024];
+    try {
+      int read = in.read(bytes);
+      while (read >= 0) {
+        read = in.read(bytes);
+      }
+    } catch (SocketTimeoutException _) {
+      // Many scenarios never reach EOF.
+    }
+  }
+
+  private static void sendPartialFrame(
+      AbusiveClient client, Endpoint endpoint, SplittableRandom random) throws IOException {
+    var request = randomRequest(random);
+    client
+        .connect(endpoint)
+        .getOutputStream()
+        .write(request, 0, 1 + random.nextInt(request.length - 1));
+  }
+
+  private static void sendByteByByte(
+      AbusiveClient client, Endpoint endpoint, SplittableRandom random) throws IOException {
+    var out = client.connect(endpoint).getOutputStream();
+    for (byte b : randomRequest(SAFE_APIS, random)) {
+      out.write(b);
+    }
+  }
+
+  private static void reset(Socket socket) throws IOException {
+    socket.setSoLinger(true, 0);
+    socket.close();
+  }
+
+  private static void sendPartialHandshake(
+      AbusiveClient client, Endpoint endpoint, SplittableRandom random) throws IOException {
+    var hello = partialClientHello();
+    client.connect(endpoint).getOutputStream().write(hello, 0, random.nextInt(hello.length));
+  }
+
+  private static void sendWithoutReading(
+      AbusiveClient client, Endpoint endpoint, SplittableRandom random) throws IOException {
+    var out = client.connect(endpoint).getOutputStream();
+    for (int i = 0; i < PIPELINED_REQUESTS; i++) {
+      out.write(randomRequest(random));
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.integration.abuse;
+
+import org.jspecify.annotations.NullMarked;

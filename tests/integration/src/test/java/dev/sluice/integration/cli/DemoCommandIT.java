@@ -1,0 +1,27 @@
+package dev.sluice.integration.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.FreePorts;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs {@code sluice demo} from the distribution. */
+@Tag("acceptance")
+class DemoCommandIT {
+
+  private static final int PORTS = 104;
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+  @Test
+  void shouldCompleteDemoAndPassAudit() throws Exception {
+    var port = "" + FreePorts.allocateRange(PORTS);
+    try (var demo =
+        SluiceProcess.start("demo", "-o", "json", "--base-port", port, "--management-port", "0")) {
+      assertThat(demo.awaitExit(TIMEOUT)).as(demo.output()).isZero();
+      assertThat(demo.stdout()).contains("\"stepsAsExpected\" : true", "\"passed\" : true");
+    }
+  }
+}

@@ -1,0 +1,186 @@
+package dev.sluice.integration.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.FreePorts;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the signal handling and exit status of {@code sluice proxy}, with a broker that never
+ * responds.
+ */
+class ProxyProcessIT {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  @TempDir private Path dir;
+  private ServerSocket silentBroker;
+  private int port;
+
+  @BeforeEach
+  void setUp() throws IOException {
+    // Connections complete in the backlog and are never read.
+    silentBroker = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    port = FreePorts.allocateRange(3);
+  }
+
+  @AfterEach
+  void tearDown() throws IOException {
+    silentBroker.close();
+  }
+
+  @Test
+  void shouldExitWithZeroOnSigterm() throws Exception {
+    try (var proxy = startProxy()) {
+      proxy.signal("TERM");
+
+      assertThat(proxy.awaitExit()).as(proxy.output()).isZero();
+    }
+  }
+
+  @Test
+  void shouldExitImmediatelyOnSecondSigterm() throws Exception {
+    try (var proxy = startProxy();
+        var client = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      client.getOutputStream().write(apiVersionsRequest());
+      await("its request is in flight")
+          .atMost(TIMEOUT)
+          .until(
+              () -> get("/metrics").contains("requests_in_flight{virtual_cluster=\"orders\"} 1.0"));
+
+      proxy.signal("TERM");
+      await("it drains").atMost(TIMEOUT).until(() -> get("/readyz").contains("shuts down"));
+      proxy.signal("TERM");
+
+      assertThat(proxy.awaitExit()).as(proxy.output()).isEqualTo(128 + 15);
+    }
+  }
+
+  @Test
+  void shouldClosePortsBeforeDrainWhenConfigured() throws Exception {
+    try (var proxy = startProxy("shutdown: { closePortsFirst: true }\n");
+        var client = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      client.getOutputStream().write(apiVersionsRequest());
+      await("its request is in flight")
+          .atMost(TIMEOUT)
+          .until(
+              () -> get("/metrics").contains("requests_in_flight{virtual_cluster=\"orders\"} 1.0"));
+
+      proxy.signal("TERM");
+      await("its port refuses").atMost(TIMEOUT).until(this::isConnectionRefused);
+
+      assertThat(get("/api/v1/virtual-clusters/orders")).contains("\"state\":\"draining\"");
+      proxy.signal("TERM");
+      assertThat(proxy.awaitExit()).as(proxy.output()).isEqualTo(128 + 15);
+    }
+  }
+
+  private boolean isConnectionRefused() throws IOException {
+    try (var _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      return false;
+    } catch (ConnectException _) {
+      return true;
+    }
+  }
+
+  @Test
+  void shouldExitWithOneWhenPortIsInUse() throws Exception {
+    try (var _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
+        var proxy = SluiceProcess.start("proxy", "-c", writeConfig())) {
+      assertThat(proxy.awaitExit()).as(proxy.output()).isEqualTo(1);
+      assertThat(proxy.output()).contains("port " + port).doesNotContain("\tat ");
+    }
+  }
+
+  @Test
+  void shouldExitWithOneWhenConfigIsInvalid() throws Exception {
+    var file = Files.writeString(dir.resolve("with space.yaml"), "virtualClusters: []\n");
+    try (var proxy = SluiceProcess.start("proxy", "-c", file.toString())) {
+      assertThat(proxy.awaitExit()).isEqualTo(1);
+      assertThat(proxy.output()).contains(file + ":1:18: virtualClusters: expected");
+    }
+  }
+
+  @Test
+  void shouldExitWithTwoOnUsageErrorThroughSymlink() throws Exception {
+    var link = dir.resolve("s");
+    Files.createSymbolicLink(link, SluiceProcess.home().resolve("bin").resolve("sluice"));
+    try (var proxy = SluiceProcess.start(link, "proxy")) {
+      assertThat(proxy.awaitExit()).isEqualTo(2);
+    }
+  }
+
+  private SluiceProcess startProxy() throws IOException {
+    return startProxy("");
+  }
+
+  private SluiceProcess startProxy(String extraYaml) throws IOException {
+    var file = Path.of(writeConfig());
+    Files.writeString(file, extraYaml + Files.readString(file));
+    var proxy = SluiceProcess.start("proxy", "-c", file.toString());
+    try {
+      await("it is ready").atMost(TIMEOUT).until(() -> get("/readyz").contains("\"ready\":true"));
+      return proxy;
+    } catch (RuntimeException e) {
+      var output = proxy.output();
+      proxy.close();
+      throw new AssertionError("It said: " + output, e);
+    }
+  }
+
+  private String writeConfig() throws IOException {
+    var yaml =
+        """
+        management: { port: %d }
+        network: { proxy: { shutdownTimeout: 2m } }
+        virtualClusters:
+          - name: orders
+            drainTimeout: 2m
+            targetCluster: { bootstrapServers: "127.0.0.1:%d" }
+            gateways:
+              - name: local
+                portIdentifiesNode:
+                  bootstrapAddress: "127.0.0.1:%d"
+                  bindAddress: 127.0.0.1
+                  nodeIdRanges: [ { name: all, start: 0, end: 0 } ]
+        """
+            .formatted(port + 2, silentBroker.getLocalPort(), port);
+    return Files.writeString(dir.resolve("proxy.yaml"), yaml).toString();
+  }
+
+  private String get(String path) throws InterruptedException {
+    try (var http = HttpClient.newHttpClient()) {
+      var uri = URI.create("http://127.0.0.1:" + (port + 2) + path);
+      return http.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString()).body();
+    } catch (IOException e) {
+      return "nobody: " + e;
+    }
+  }
+
+  /** Version 0: header (key, version, correlation id, client id) and no body. */
+  private static byte[] apiVersionsRequest() {
+    var clientId = "it".getBytes(StandardCharsets.UTF_8);
+    var request = ByteBuffer.allocate(4 + 2 + 2 + 4 + 2 + clientId.length);
+    request.putInt(request.capacity() - 4).putShort((short) 18).putShort((short) 0).putInt(1);
+    return request.putShort((short) clientId.length).put(clientId).array();
+  }
+}

@@ -1,0 +1,82 @@
+package dev.sluice.integration.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.integration.fixture.Subprocess;
+import dev.sluice.localcluster.FreePorts;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** Runs {@code sluice up} from the distribution. */
+public class UpCommandIT {
+
+  private static final Pattern MANAGEMENT_URL = Pattern.compile("management +(http://\\S+)");
+  private static final int PORTS = 104;
+
+  @Test
+  void shouldServeClientsAndStopAllProcessesOnSigint() throws Exception {
+    var port = FreePorts.allocateRange(PORTS);
+    try (var up = SluiceProcess.start("up", "--base-port", "" + port, "--management-port", "0")) {
+      up.awaitOutput("Ctrl-C ends all of it.");
+      var managementUrl = managementUrl(up);
+
+      assertThat(runSluice("status", "--management", managementUrl))
+          .contains("orders    serving", "payments  serving");
+      assertThat(runSluice("reload", "--management", managementUrl)).contains("Reload unchanged");
+      produceAndConsume(port);
+
+      var children = up.descendants();
+      assertThat(children).isNotEmpty();
+      up.signal("INT");
+      assertThat(up.awaitExit()).as(up.output()).isZero();
+      await("no process is left")
+          .atMost(JavaClients.TIMEOUT)
+          .until(() -> children.stream().noneMatch(ProcessHandle::isAlive));
+    }
+  }
+
+  @Test
+  void shouldReportPortInUseBeforeStarting() throws Exception {
+    var port = FreePorts.allocateRange(PORTS);
+    try (var _ = new ServerSocket(port + 2);
+        var up = SluiceProcess.start("up", "--base-port", "" + port, "--management-port", "0")) {
+      assertThat(up.awaitExit()).isEqualTo(1);
+      assertThat(up.output())
+          .contains((port + 2) + " (virtual cluster orders, node 2)")
+          .doesNotContain("Starting", "\tat ");
+    }
+  }
+
+  private static void produceAndConsume(int port) throws Exception {
+    var kcat = Subprocess.findOnPath("kcat");
+    assumeTrue(kcat.isPresent(), "kcat is not installed");
+    var program = kcat.orElseThrow().toString();
+    var produced =
+        Subprocess.run(List.of(program, "-b", "localhost:" + port, "-P", "-t", "t"), "hello\n");
+    assertThat(produced.exitStatus()).as(produced.output()).isZero();
+    var consumed =
+        Subprocess.run(
+            List.of(program, "-b", "localhost:" + (port + 100), "-C", "-t", "t", "-e"), "");
+    assertThat(consumed.output()).contains("hello");
+  }
+
+  public static String managementUrl(SluiceProcess up) {
+    var matcher = MANAGEMENT_URL.matcher(up.output());
+    assertThat(matcher.find()).as(up.output()).isTrue();
+    return matcher.group(1);
+  }
+
+  private static String runSluice(String... arguments) throws IOException, InterruptedException {
+    try (var process = SluiceProcess.start(arguments)) {
+      assertThat(process.awaitExit()).as(process.output()).isZero();
+      return process.stdout();
+    }
+  }
+}

@@ -1,0 +1,208 @@
+package dev.sluice.integration.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.sluice.integration.cli.UpCommandIT;
+import dev.sluice.integration.docs.GuidePage.CommandExample;
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.integration.fixture.Subprocess;
+import dev.sluice.localcluster.FreePorts;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs the commands of the introductory and reload guides in order and compares their output with
+ * the documentation.
+ *
+ * <p>Only the ports are replaced.
+ */
+class GuideCommandsIT {
+
+  private static final int UP_PORTS = 104;
+  private static final int PAYMENTS_PORT_OFFSET = 100;
+
+  /** The management and gateway ports of the proxy that the reader configures. */
+  private static final int TUTORIAL_PROXY_PORTS = 8;
+
+  private static final int RELOAD_PORTS = 5;
+
+  private static final String PROXY_COMMAND = "./sluice proxy -c sluice.yaml";
+
+  /** Maps commands that cannot run here to the place where they are tested. */
+  private static final Map<String, String> SKIPPED_COMMANDS =
+      Map.of(
+          PROXY_COMMAND,
+          "first-steps.md, in the background; elsewhere it would take the port 9190",
+          "./sluice up",
+          "this test's stage",
+          "./sluice demo",
+          "DemoCommandIT",
+          "mvn verify",
+          "the build itself",
+          "./sluice reload",
+          "first-steps.md, where it asks a proxy with a file");
+
+  @TempDir private Path dir;
+  private int port;
+  private String bootstrapServers = "";
+
+  @Test
+  void shouldMatchDocumentedOutputInIntroductoryGuides() throws Exception {
+    boolean available =
+        Subprocess.findOnPath("kcat").isPresent() && Subprocess.findOnPath("curl").isPresent();
+    if (!available) {
+      System.err.println("SKIPPED: GuideCommandsIT, kcat or curl is not installed");
+    }
+    assumeTrue(available, "kcat or curl is not installed");
+    port = FreePorts.allocateRange(UP_PORTS + TUTORIAL_PROXY_PORTS);
+    var shell = GuideShell.create(dir);
+    try (var up = SluiceProcess.start("up", "--base-port", "" + port, "--management-port", "0")) {
+      up.awaitOutput("Ctrl-C ends all of it.");
+      bootstrapServers = up.output().replaceFirst("(?s).*\\nKafka +(\\S+)\n.*", "$1");
+      var localShell =
+          shell
+              .withManagementUrl(UpCommandIT.managementUrl(up))
+              .withReplacement("9192", port)
+              .withReplacement("9292", port + PAYMENTS_PORT_OFFSET)
+              .withReplacement("9290", port + UP_PORTS)
+              .withReplacement("9392", port + UP_PORTS + 1);
+      writeTutorialConfig();
+      verifyPage(localShell, "README.md");
+      try (var _ = new KcatConsumers()) {
+        verifyPage(localShell, "docs/guide/first-steps.md");
+        verifyPage(localShell, "docs/guide/operate.md");
+        verifyPage(localShell, "docs/guide/troubleshooting.md");
+      }
+    }
+  }
+
+  /** The guide previews a file with a higher connection limit and then applies it. */
+  @Test
+  @Tag("acceptance")
+  void shouldMatchDocumentedOutputInReloadGuide() throws Exception {
+    port = FreePorts.allocateRange(RELOAD_PORTS);
+    Files.writeString(dir.resolve("token"), "test-token");
+    var file = Files.writeString(dir.resolve("proxy.yaml"), yaml(10_000));
+    var next = Files.writeString(dir.resolve("next.yaml"), yaml(20_000));
+    var management = "http://127.0.0.1:" + (port + RELOAD_PORTS - 1);
+    var shell = GuideShell.create(dir).withManagementUrl(management);
+    try (var proxy = SluiceProcess.start("proxy", "-c", file.toString())) {
+      proxy.awaitAnyOutput("Management API listens");
+      proxy.awaitAnyOutput("virtualCluster=orders from=initializing to=serving");
+      for (var example : GuidePage.read("docs/guide/reload.md").examples()) {
+        if (!example.command().contains("next.yaml")) {
+          Files.copy(next, file, StandardCopyOption.REPLACE_EXISTING);
+        }
+        shell.runAndVerify("docs/guide/reload.md", example);
+      }
+    }
+  }
+
+  private String yaml(int maxConnections) {
+    var cluster =
+        """
+          - name: %s
+            targetCluster: { bootstrapServers: "127.0.0.1:1" }
+            gateways: [ { name: local, portIdentifiesNode: { bootstrapAddress: "127.0.0.1:%d", nodeIdRanges: [ { name: all, start: 0, end: 0 } ] } } ]
+            limits: { maxConnections: %d }
+        """;
+    return """
+        management: { port: %d, tokenFile: token }
+        reload: { watch: false }
+        virtualClusters:
+        %s%s"""
+        .formatted(
+            port + RELOAD_PORTS - 1,
+            cluster.formatted("orders", port, maxConnections),
+            cluster.formatted("payments", port + 2, 10_000));
+  }
+
+  /** Writes the tutorial's configuration file with free ports. */
+  private void writeTutorialConfig() throws IOException {
+    var page = Files.readString(Path.of("../..", "docs", "guide", "first-steps.md"));
+    var yaml = Pattern.compile("```yaml\\n(.*?)```", Pattern.DOTALL).matcher(page);
+    assertThat(yaml.find()).isTrue();
+    var localYaml =
+        yaml.group(1)
+            .replace("port: 9290", "port: " + (port + UP_PORTS))
+            .replace("localhost:9392", "localhost:" + (port + UP_PORTS + 1))
+            .replace("localhost:9092", bootstrapServers);
+    Files.writeString(dir.resolve("sluice.yaml"), localYaml);
+  }
+
+  private void verifyPage(GuideShell shell, String name) throws Exception {
+    var proxies = new ArrayList<SluiceProcess>();
+    try {
+      for (var example : GuidePage.read(name).examples()) {
+        if (example.command().equals(PROXY_COMMAND) && name.endsWith("first-steps.md")) {
+          var file = dir.resolve("sluice.yaml").toString();
+          proxies.add(SluiceProcess.start("proxy", "-c", file));
+          proxies.getLast().awaitAnyOutput("to=serving");
+          proxies.getLast().awaitAnyOutput("Management API listens");
+        } else {
+          verifyExample(shell, name, example);
+        }
+      }
+    } finally {
+      for (var proxy : proxies) {
+        proxy.close();
+      }
+    }
+  }
+
+  private void verifyExample(GuideShell shell, String page, CommandExample example)
+      throws Exception {
+    if (SKIPPED_COMMANDS.containsKey(example.command())
+        || example.command().contains("sluice roll ")) {
+      return;
+    }
+    if (example.expectedOutput().stream().anyMatch(line -> line.contains("taken by process"))) {
+      shell.runAndVerify(page, new CommandExample("./sluice drain payments", List.of()));
+      try (var _ = new ServerSocket(port + PAYMENTS_PORT_OFFSET)) {
+        shell.runAndVerify(page, example);
+      }
+    } else {
+      shell.runAndVerify(page, example);
+    }
+  }
+
+  /** Consumes through each virtual cluster so that the commands have connections to report. */
+  private final class KcatConsumers implements AutoCloseable {
+
+    private final List<Process> processes = new ArrayList<>();
+
+    KcatConsumers() throws IOException {
+      for (int gatewayPort : List.of(port, port + PAYMENTS_PORT_OFFSET)) {
+        processes.add(
+            new ProcessBuilder(
+                    "kcat", "-b", "localhost:" + gatewayPort, "-C", "-t", "greetings", "-u")
+                .redirectErrorStream(true)
+                .redirectOutput(dir.resolve("read-" + gatewayPort).toFile())
+                .start());
+      }
+      for (int gatewayPort : List.of(port, port + PAYMENTS_PORT_OFFSET)) {
+        await("kcat at " + gatewayPort + " has read")
+            .atMost(JavaClients.TIMEOUT)
+            .until(() -> Files.readString(dir.resolve("read-" + gatewayPort)).contains("hello"));
+      }
+    }
+
+    @Override
+    public void close() {
+      processes.forEach(Process::destroyForcibly);
+    }
+  }
+}

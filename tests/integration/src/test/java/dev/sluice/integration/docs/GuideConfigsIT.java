@@ -1,0 +1,104 @@
+package dev.sluice.integration.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.sluice.app.guide.MarkdownCodeBlock;
+import dev.sluice.integration.fixture.PrivateHostsFile;
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.integration.fixture.Subprocess;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.LocalCluster;
+import dev.sluice.localcluster.LocalClusterConfig;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Starts a proxy with each documented configuration that no documented command uses, and sends a
+ * record through it.
+ *
+ * <p>The example host names resolve to loopback; only the ports are replaced.
+ */
+@Tag("acceptance")
+class GuideConfigsIT {
+
+  private static final List<String> PAGES =
+      List.of(
+          "README.md", "docs/guide/filters.md", "docs/guide/operate.md", "docs/guide/reload.md");
+  private static final int PORTS = 5;
+  private static final int MANAGEMENT_PORT_OFFSET = 4;
+
+  /** Appended to examples that define no virtual cluster. */
+  private static final String DEFAULT_VIRTUAL_CLUSTER =
+      """
+      virtualClusters:
+        - name: any
+          targetCluster: { bootstrapServers: "kafka-0:9092" }
+          gateways: [ { name: local, portIdentifiesNode: { bootstrapAddress: "localhost:9192" } } ]
+      """;
+
+  @TempDir private Path dir;
+  private final int port = FreePorts.allocateRange(PORTS);
+
+  @Test
+  void shouldServeClientsWithEveryDocumentedConfig() throws Exception {
+    var hosts = PrivateHostsFile.create(dir, "kafka-0", "kafka-0.example", "kafka-1.example");
+    boolean available = Subprocess.findOnPath("kcat").isPresent() && hosts.isSupported();
+    if (!available) {
+      System.err.println("SKIPPED: GuideConfigsIT, needs kcat and names of its own");
+    }
+    assumeTrue(available, "kcat, and names of one's own");
+    try (var kafka = LocalCluster.start(LocalClusterConfig.combined(1))) {
+      var bootstrapServers = kafka.bootstrapServers();
+      var brokerPortSuffix = bootstrapServers.substring(bootstrapServers.lastIndexOf(':'));
+      var shell =
+          GuideShell.create(dir)
+              .with(hosts)
+              .withReplacement(":9092", brokerPortSuffix)
+              .withReplacement(":19092", brokerPortSuffix)
+              .withReplacement("localhost:9192", "localhost:" + port);
+      int configCount = 0;
+      for (var page : PAGES) {
+        for (var block : GuidePage.blocks(page)) {
+          if (block.language().equals("yaml")) {
+            verifyConfig(shell, block, "t" + configCount++, bootstrapServers);
+          }
+        }
+      }
+      assertThat(configCount).as("configurations").isGreaterThanOrEqualTo(4);
+    }
+  }
+
+  private void verifyConfig(
+      GuideShell shell, MarkdownCodeBlock block, String topic, String bootstrapServers)
+      throws Exception {
+    var text = block.text().replace("port: 9190", "port: " + (port + MANAGEMENT_PORT_OFFSET));
+    var withCluster = text.contains("virtualClusters:") ? text : text + DEFAULT_VIRTUAL_CLUSTER;
+    var withManagement =
+        withCluster.contains("management:")
+            ? withCluster
+            : "management: { port: 0 }\n" + withCluster;
+    var file =
+        Files.writeString(dir.resolve("sluice.yaml"), shell.applyReplacements(withManagement));
+    var sluice = SluiceProcess.home().resolve("bin").resolve("sluice").toString();
+    var command = shell.wrapCommand(List.of(sluice, "proxy", "-c", file.toString()));
+    try (var proxy =
+        SluiceProcess.start(
+            Path.of(command.getFirst()),
+            command.subList(1, command.size()).toArray(String[]::new))) {
+      proxy.awaitAnyOutput("to=serving");
+      var kcatOptions = "-b localhost:" + port + " -t " + topic;
+      var produced = shell.run("echo hello | kcat -P " + kcatOptions);
+      assertThat(shell.run("kcat -C -e -q " + kcatOptions))
+          .as(block + ": " + produced)
+          .contains("hello\n");
+      assertThat(shell.run("kcat -L -b " + bootstrapServers))
+          .as("on the broker, by " + block)
+          .contains((text.contains("TopicPrefix") ? "\"team-a." : "\"") + topic + "\"");
+    }
+  }
+}

@@ -1,0 +1,147 @@
+package dev.sluice.integration.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.SharedClusterExtension;
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.integration.fixture.Subprocess;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.LocalCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs Kroxylicious and Sluice side by side with the configuration from the migration guide.
+ *
+ * <p>{@code tools/bench/peers/fetch} downloads Kroxylicious from Maven Central.
+ */
+@Tag("acceptance")
+@ExtendWith(SharedClusterExtension.class)
+class KroxyliciousGuideIT {
+
+  private static final String PAGE = "docs/guide/coming-from-kroxylicious.md";
+  private static final Path PEERS_DIR = Path.of("../..", "tools", "bench", "peers");
+  private static final Path KROXYLICIOUS_DIR = PEERS_DIR.resolve("kroxylicious");
+  private static final Path CLASS_PATH = KROXYLICIOUS_DIR.resolve("target").resolve("class-path");
+
+  /** Each proxy has a bootstrap port, three broker ports and a management port. */
+  private static final int PORTS = 5;
+
+  private static final int MANAGEMENT_PORT_OFFSET = 4;
+
+  private static final String DOCUMENTED_BROKER = "localhost:9092";
+
+  @TempDir private Path dir;
+  private final int kroxyliciousPort = FreePorts.allocateRange(2 * PORTS);
+  private final int sluicePort = kroxyliciousPort + PORTS;
+
+  @BeforeEach
+  void fetchKroxylicious() throws Exception {
+    if (!Files.exists(CLASS_PATH)) {
+      Subprocess.run(List.of(PEERS_DIR.resolve("fetch").toString()), "");
+    }
+    boolean available = Files.exists(CLASS_PATH) && Subprocess.findOnPath("kcat").isPresent();
+    if (!available) {
+      System.err.println("SKIPPED: KroxyliciousGuideIT, it cannot be fetched, or kcat is missing");
+    }
+    assumeTrue(available, "Kroxylicious and kcat");
+  }
+
+  @Test
+  void shouldRunBothProxiesWithSameConfig(LocalCluster kafka) throws Exception {
+    var bootstrapServers = kafka.bootstrapServers();
+    var shell =
+        GuideShell.create(dir)
+            .withReplacement("localhost:9192", "localhost:" + sluicePort)
+            .withReplacement(DOCUMENTED_BROKER, bootstrapServers);
+    var yaml =
+        GuidePage.blocks(PAGE).stream()
+            .filter(block -> block.language().equals("yaml"))
+            .findFirst()
+            .orElseThrow()
+            .text();
+    writeConfig("theirs.yaml", yaml, kroxyliciousPort, bootstrapServers);
+    writeConfig("proxy.yaml", yaml, sluicePort, bootstrapServers);
+    try (var kroxylicious = new KroxyliciousProcess();
+        var sluice = SluiceProcess.start("proxy", "-c", dir.resolve("proxy.yaml").toString())) {
+      sluice.awaitAnyOutput("to=serving");
+      kroxylicious.awaitServing(shell);
+      assertDelivered(shell, kroxyliciousPort, sluicePort, "from them to us");
+      assertDelivered(shell, sluicePort, kroxyliciousPort, "and back");
+      for (int port : List.of(kroxyliciousPort, sluicePort)) {
+        assertThat(shell.run("curl -s localhost:" + (port + MANAGEMENT_PORT_OFFSET) + "/metrics"))
+            .as("the metrics of " + port)
+            .contains("# TYPE ");
+      }
+      for (var example : GuidePage.read(PAGE).examples()) {
+        shell.with(JavaClients.TIMEOUT.multipliedBy(3)).runAndVerify(PAGE, example);
+      }
+    }
+  }
+
+  /** Writes the documented configuration with the given ports. */
+  private void writeConfig(String name, String yaml, int port, String bootstrapServers)
+      throws IOException {
+    assertThat(yaml).contains("port: 9190", "localhost:9192", DOCUMENTED_BROKER);
+    Files.writeString(
+        dir.resolve(name),
+        yaml.replace("port: 9190", "port: " + (port + MANAGEMENT_PORT_OFFSET))
+            .replace("localhost:9192", "localhost:" + port)
+            .replace(DOCUMENTED_BROKER, bootstrapServers));
+  }
+
+  private static void assertDelivered(
+      GuideShell shell, int producerPort, int consumerPort, String value) throws Exception {
+    var topic = "moved-" + producerPort + "-" + consumerPort;
+    var produced =
+        shell.run(
+            "echo '%s' | kcat -P -b localhost:%d -t %s".formatted(value, producerPort, topic));
+    assertThat(shell.run("kcat -C -e -q -b localhost:%d -t %s".formatted(consumerPort, topic)))
+        .as("after: " + produced)
+        .contains(value + "\n");
+  }
+
+  private final class KroxyliciousProcess implements AutoCloseable {
+
+    private final Path logFile = dir.resolve("theirs.log");
+    private final Process process;
+
+    KroxyliciousProcess() throws IOException {
+      process =
+          new ProcessBuilder(
+                  Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                  "-cp",
+                  Files.readString(CLASS_PATH).strip(),
+                  KROXYLICIOUS_DIR.resolve("RunKroxylicious.java").toString(),
+                  dir.resolve("theirs.yaml").toString())
+              .redirectErrorStream(true)
+              .redirectOutput(logFile.toFile())
+              .start();
+    }
+
+    void awaitServing(GuideShell shell) {
+      await("Kroxylicious serves")
+          .atMost(JavaClients.TIMEOUT)
+          .untilAsserted(
+              () ->
+                  assertThat(shell.run("kcat -L -m 2 -b localhost:" + kroxyliciousPort))
+                      .as("it is %s and said: %s", process, Files.readString(logFile))
+                      .contains("broker 1 at localhost:"));
+    }
+
+    @Override
+    public void close() {
+      process.destroyForcibly();
+    }
+  }
+}

@@ -1,0 +1,222 @@
+package dev.sluice.integration.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.sluice.integration.fixture.PodRollTestHarness;
+import dev.sluice.kubernetes.RealApiServer;
+import dev.sluice.kubernetes.SimKubelet;
+import dev.sluice.localcluster.LocalClusterConfig;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs the commands of the Kubernetes guide against a real API server and Kafka cluster.
+ *
+ * <p>Pod logs are unavailable because the kubelet is simulated.
+ */
+@Tag("acceptance")
+class KubernetesGuideIT {
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(8);
+  private static final String PLAN = "sluice roll plan";
+  private static final String SERVE = "sluice roll serve";
+  private static final String PATCH = "kubectl patch statefulset";
+
+  private static final String DOCUMENTED_STATEFUL_SET = "kafka-broker";
+
+  private static final String ACTUAL_STATEFUL_SET = "combined";
+
+  /** Expected output by command prefix. */
+  private static final Map<String, String> EXPECTED_OUTPUT =
+      Map.ofEntries(
+          Map.entry(PLAN, "runs revision 'combined-one'"),
+          Map.entry("sluice roll run", "done"),
+          Map.entry(SERVE, "/readyz tells how it is"),
+          Map.entry("kubectl annotate pod", "pod/combined-0 annotated"),
+          Map.entry("kubectl annotate statefulset", "statefulset.apps/combined annotated"),
+          Map.entry("kubectl annotate kafka", "kafka.kafka.strimzi.io/my-cluster annotated"),
+          Map.entry(PATCH, "statefulset.apps/combined patched"),
+          Map.entry("kubectl wait kafka", "condition met"),
+          Map.entry("cp -r", ""),
+          Map.entry("kubectl apply -k", "deployment.apps/sluice-roll created"),
+          Map.entry("kubectl get deployment", "0/2"),
+          Map.entry("kubectl get lease", "lease.coordination.k8s.io/sluice-roll-"),
+          Map.entry("kubectl get event", "RollRestart"),
+          Map.entry("kubectl auth can-i", "yes"));
+
+  /** A minimal stand-in for Strimzi's CRD. */
+  private static final String KAFKA_CRD =
+      """
+      apiVersion: apiextensions.k8s.io/v1
+      kind: CustomResourceDefinition
+      metadata: { name: kafkas.kafka.strimzi.io }
+      spec:
+        group: kafka.strimzi.io
+        scope: Namespaced
+        names: { kind: Kafka, listKind: KafkaList, plural: kafkas, singular: kafka }
+        versions:
+          - name: v1beta2
+            served: true
+            storage: true
+            schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
+      """;
+
+  private static final String KAFKA_RESOURCE =
+      """
+      apiVersion: kafka.strimzi.io/v1beta2
+      kind: Kafka
+      metadata: { name: my-cluster, namespace: kafka }
+      status: { conditions: [ { type: ReconciliationPaused, status: "True" } ] }
+      """;
+
+  @TempDir private Path dir;
+
+  @BeforeEach
+  void assumeApiServerInstalled() {
+    if (!RealApiServer.isAvailable()) {
+      System.out.println(
+          "SKIPPED: KubernetesGuideIT, no kube-apiserver in " + RealApiServer.binariesDir());
+    }
+    assumeTrue(RealApiServer.isAvailable());
+  }
+
+  @Test
+  void shouldRunEveryCommandInKubernetesGuide() throws Exception {
+    try (var harness =
+        PodRollTestHarness.startWithRealApiServer(LocalClusterConfig.combined(3), dir)) {
+      var shell = createShell(harness);
+      installStrimziResources(shell);
+      harness.updateRevision("two");
+      Set<String> verifiedPrefixes = new HashSet<>();
+      for (var example : GuidePage.read("docs/guide/roll-kubernetes.md").examples()) {
+        var prefix =
+            EXPECTED_OUTPUT.keySet().stream()
+                .filter(example.command()::startsWith)
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("nobody expects " + example.command()));
+        if (prefix.equals(PATCH)) {
+          assertRollerSuggestsCommand(example.command(), harness, shell);
+        }
+        if (prefix.equals(SERVE)) {
+          verifyServe(harness, shell, example.command());
+        } else {
+          assertThat(runSuccessfully(shell, example.command()))
+              .contains(EXPECTED_OUTPUT.get(prefix))
+              .doesNotContain("unknown");
+        }
+        verifiedPrefixes.add(prefix);
+      }
+      assertThat(verifiedPrefixes).isEqualTo(EXPECTED_OUTPUT.keySet());
+      assertCommandEffects(harness, shell);
+    }
+  }
+
+  /**
+   * Asserts that the roller rejects the RollingUpdate strategy and suggests the documented command.
+   */
+  private static void assertRollerSuggestsCommand(
+      String command, PodRollTestHarness harness, GuideShell shell) throws Exception {
+    runSuccessfully(
+        shell,
+        PATCH + " combined -p '{\"spec\":{\"updateStrategy\":{\"type\":\"RollingUpdate\"}}}'");
+    harness.updateRevision("two");
+    assertThat(shell.run(PLAN + " -c roll.yaml"))
+        .contains(
+            "rolls its pods itself; let it not: "
+                + command.replace(DOCUMENTED_STATEFUL_SET, ACTUAL_STATEFUL_SET));
+  }
+
+  private static void assertCommandEffects(PodRollTestHarness harness, GuideShell shell)
+      throws Exception {
+    assertThat(harness.pods())
+        .allSatisfy(pod -> assertThat(harness.kubelet().creationCount(pod)).isEqualTo(2));
+    assertThat(runSuccessfully(shell, "kubectl get statefulset combined -o yaml"))
+        .contains("type: OnDelete");
+    assertThat(runSuccessfully(shell, "kubectl get kafka my-cluster -o yaml"))
+        .contains("strimzi.io/pause-reconciliation: \"true\"");
+    harness.updateRevision("two");
+    assertThat(shell.run(PLAN + " -c roll.yaml"))
+        .contains("annotation strimzi.io/manual-rolling-update of pod combined-0")
+        .contains("annotation sluice.dev/restart of StatefulSet combined: new disks");
+  }
+
+  private static String runSuccessfully(GuideShell shell, String command) throws Exception {
+    var output = shell.run(command + "\necho \"exit status $?\"");
+    assertThat(output).as(command).endsWith("exit status 0\n");
+    return output;
+  }
+
+  /** Asserts that the process acquires the lease and releases it on SIGTERM. */
+  private void verifyServe(PodRollTestHarness harness, GuideShell shell, String command)
+      throws Exception {
+    var output = Files.createTempFile(dir, "serve", ".txt");
+    var process = shell.start("exec " + command, output);
+    try {
+      await("it has the lease")
+          .atMost(TIMEOUT)
+          .untilAsserted(
+              () -> {
+                assertThat(Files.readString(output)).contains(EXPECTED_OUTPUT.get(SERVE));
+                assertThat(leaseHolder(harness)).as(Files.readString(output)).isNotEmpty();
+              });
+      process.destroy();
+      assertThat(process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+          .as(Files.readString(output))
+          .isTrue();
+      assertThat(leaseHolder(harness)).as(Files.readString(output)).isEmpty();
+    } finally {
+      process.descendants().forEach(ProcessHandle::destroyForcibly);
+      process.destroyForcibly();
+    }
+  }
+
+  private static String leaseHolder(PodRollTestHarness harness) {
+    return harness.client().leases().inNamespace(SimKubelet.NAMESPACE).list().getItems().stream()
+        .map(lease -> lease.getSpec().getHolderIdentity())
+        .filter(holder -> holder != null && !holder.isEmpty())
+        .findFirst()
+        .orElse("");
+  }
+
+  /**
+   * Creates a shell that has the manifests and maps the documented names to those of the test
+   * cluster.
+   */
+  private GuideShell createShell(PodRollTestHarness harness) throws Exception {
+    Files.createSymbolicLink(
+        dir.resolve("kubectl"), RealApiServer.binariesDir().resolve("kubectl").toRealPath());
+    var shell =
+        GuideShell.create(dir)
+            .with(TIMEOUT)
+            .withEnv("KUBECONFIG", harness.kubeconfig().toRealPath().toString())
+            .withEnv("HOME", dir.toString())
+            .withReplacement(DOCUMENTED_STATEFUL_SET, ACTUAL_STATEFUL_SET)
+            .withReplacement("--host 0.0.0.0", "--host 127.0.0.1 --port 0");
+    var manifests = Path.of("../..", "deploy", "kubernetes").toRealPath();
+    runSuccessfully(shell, "mkdir kubernetes && cp -r " + manifests + " kubernetes/");
+    return shell;
+  }
+
+  private void installStrimziResources(GuideShell shell) throws Exception {
+    Files.writeString(dir.resolve("kafkas.yaml"), KAFKA_CRD);
+    Files.writeString(dir.resolve("kafka.yaml"), KAFKA_RESOURCE);
+    runSuccessfully(shell, "kubectl apply -f kafkas.yaml");
+    runSuccessfully(
+        shell,
+        "kubectl wait --for=condition=Established crd/kafkas.kafka.strimzi.io --timeout=90s");
+    await("kafkas are served")
+        .atMost(TIMEOUT)
+        .untilAsserted(() -> runSuccessfully(shell, "kubectl apply -f kafka.yaml"));
+  }
+}

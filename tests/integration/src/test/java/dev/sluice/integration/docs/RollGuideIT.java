@@ -1,0 +1,86 @@
+package dev.sluice.integration.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.integration.docs.GuidePage.CommandExample;
+import dev.sluice.integration.fixture.RollTestHarness;
+import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.LocalNodeConfig;
+import dev.sluice.localcluster.ProcessRole;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs the {@code sluice roll} commands from the guides against a cluster with the documented node
+ * IDs.
+ */
+@Tag("acceptance")
+class RollGuideIT {
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(8);
+  private static final Set<ProcessRole> COMBINED_ROLES =
+      Set.of(ProcessRole.BROKER, ProcessRole.CONTROLLER);
+  private static final Map<Integer, Integer> NO_RESTARTS = Map.of(1, 0, 2, 0, 3, 0, 4, 0);
+  private static final Map<Integer, Integer> ALL_RESTARTED = Map.of(1, 1, 2, 1, 3, 1, 4, 1);
+  private static final Map<Integer, Integer> SELECTED_RESTARTED = Map.of(1, 0, 2, 0, 3, 1, 4, 1);
+
+  @TempDir private Path dir;
+
+  @Test
+  void shouldRunEveryDocumentedRollCommand() throws Exception {
+    var nodes = new ArrayList<LocalNodeConfig>();
+    IntStream.of(1, 2, 3).forEach(id -> nodes.add(new LocalNodeConfig(id, COMBINED_ROLES)));
+    nodes.add(new LocalNodeConfig(4, Set.of(ProcessRole.BROKER)));
+    try (var harness = RollTestHarness.start(LocalClusterConfig.of(nodes), dir)) {
+      var shell = GuideShell.create(dir).with(TIMEOUT);
+      int commandCount = 0;
+      for (var page : List.of("roll.md", "coming-from-strimzi.md", "troubleshooting.md")) {
+        for (var example : GuidePage.read("docs/guide/" + page).examples()) {
+          if (example.command().contains("sluice roll ")) {
+            verifyExample(harness, shell, page, example);
+            commandCount++;
+          }
+        }
+      }
+      assertThat(commandCount).as("commands typed").isGreaterThanOrEqualTo(9);
+    }
+  }
+
+  private static void verifyExample(
+      RollTestHarness harness, GuideShell shell, String page, CommandExample example)
+      throws Exception {
+    var before = harness.startCounts();
+    var output = shell.run(example.command() + "\necho \"exit status $?\"");
+    assertThat(output)
+        .as("%s: %s", page, example.command())
+        .contains("exit status 0")
+        .contains(expectedOutput(example.command()))
+        .doesNotContain("\tat ");
+    var restartCounts = harness.startCounts();
+    restartCounts.replaceAll((id, starts) -> starts - before.getOrDefault(id, 0));
+    assertThat(restartCounts)
+        .as("restarts by " + example.command())
+        .isEqualTo(expectedRestarts(example.command()));
+  }
+
+  private static String expectedOutput(String command) {
+    return command.contains("status")
+        ? " asked for: "
+        : command.contains("plan") ? "now: " : "done";
+  }
+
+  private static Map<Integer, Integer> expectedRestarts(String command) {
+    if (command.contains("--server 3,4")) {
+      return SELECTED_RESTARTED;
+    }
+    return command.contains("--reason") ? ALL_RESTARTED : NO_RESTARTS;
+  }
+}

@@ -1,0 +1,187 @@
+package dev.sluice.integration.filter;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.integration.fixture.RawKafkaClient;
+import dev.sluice.integration.fixture.RollTestHarness;
+import dev.sluice.integration.fixture.SecuredCluster;
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.protocol.Endpoint;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Runs a tenant's clients through a proxy process that has no Kafka credentials. */
+@Tag("acceptance")
+class SecuredTenantIT {
+  private static final int RECORDS = 30;
+  private static final short FETCH_VERSION = 13;
+
+  private final int managementPort = FreePorts.allocateRange(5);
+  private final int port = managementPort + 1;
+  @TempDir Path directory;
+  private int revision;
+
+  @ParameterizedTest
+  @EnumSource(KafkaVersion.class)
+  void shouldServeCachedTopicIdsAfterReloadAndRestart(KafkaVersion version) throws Exception {
+    try (var cluster = SecuredCluster.start(directory, version)) {
+      for (var prefix : List.of("a.", "b.")) {
+        cluster.createTopic(prefix + "orders");
+        cluster.allow(
+            "tenant",
+            SecuredCluster.topic(prefix + "orders"),
+            AclOperation.READ,
+            AclOperation.WRITE);
+      }
+      cluster.allow("tenant", SecuredCluster.group("a.readers"), AclOperation.READ);
+      var own = topicId(cluster, "a.orders");
+      var foreign = topicId(cluster, "b.orders");
+      var config = new HashMap<String, Object>(cluster.clientConfig("tenant"));
+      config.put("security.protocol", "SASL_PLAINTEXT");
+      config.put("group.protocol", version == KafkaVersion.V3_9 ? "classic" : "consumer");
+      config.put("enable.auto.commit", "false");
+      var clients = new JavaClients("127.0.0.1:" + port);
+      var proxy = startProxy(cluster);
+      try {
+        checkIdsWithEmptyCache(cluster, own, foreign);
+        try (var producer = clients.producer(config);
+            var consumer = clients.consumer("readers", config)) {
+          consumer.subscribe(List.of("orders"));
+          for (int round = 0; round < 4; round++) {
+            if (round == 1 || round == 2) {
+              reload(cluster);
+            } else if (round > 2) {
+              proxy.signal("KILL");
+              proxy.awaitExit();
+              proxy.close();
+              proxy = startProxy(cluster);
+            }
+            JavaClients.produce(producer, "orders", RECORDS);
+            assertThat(JavaClients.consume(consumer, RECORDS))
+                .hasSize(RECORDS)
+                .doesNotHaveDuplicates();
+            consumer.commitSync();
+            assertThat(proxy.output()).doesNotContain("filter 'prefix'");
+          }
+        }
+      } finally {
+        proxy.close();
+      }
+    }
+  }
+
+  /** Acts as a client that got its metadata from another proxy instance, and never retries. */
+  private void checkIdsWithEmptyCache(SecuredCluster cluster, Uuid own, Uuid foreign)
+      throws Exception {
+    try (var bootstrap = login(port)) {
+      bootstrap.sendAndReceive(new MetadataRequestData(), (short) 12); // Brokers only, no topics.
+    }
+    try (var client = login(port + 1)) {
+      assertThat(
+              partitionError(
+                  client.sendAndReceive(TenantIsolationIT.fetchRequest(foreign), FETCH_VERSION)))
+          .isEqualTo(Errors.UNKNOWN_TOPIC_ID);
+      assertThat(
+              partitionError(
+                  client.sendAndReceive(TenantIsolationIT.fetchRequest(own), FETCH_VERSION)))
+          .isEqualTo(Errors.NONE);
+
+      // A partition with an error is in every response of a session, although no request names it.
+      var full = TenantIsolationIT.fetchRequest(own).setSessionEpoch(0);
+      full.topics().getFirst().partitions().getFirst().setFetchOffset(1000);
+      int session = ((FetchResponseData) client.sendAndReceive(full, FETCH_VERSION)).sessionId();
+      reload(cluster);
+      var incremental = new FetchRequestData().setSessionId(session).setSessionEpoch(1);
+      assertThat(partitionError(client.sendAndReceive(incremental, FETCH_VERSION)))
+          .isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
+    }
+  }
+
+  private static Errors partitionError(ApiMessage response) {
+    return Errors.forCode(
+        ((FetchResponseData) response).responses().getFirst().partitions().getFirst().errorCode());
+  }
+
+  private static Uuid topicId(SecuredCluster cluster, String name) throws Exception {
+    return requireNonNull(
+            JavaClients.getResult(cluster.admin().describeTopics(List.of(name)).allTopicNames())
+                .get(name))
+        .topicId();
+  }
+
+  private static RawKafkaClient login(int port) throws IOException {
+    var client = new RawKafkaClient(new Endpoint("127.0.0.1", port));
+    client.sendAndReceive(new SaslHandshakeRequestData().setMechanism("PLAIN"), (short) 1);
+    client.sendAndReceive(
+        new SaslAuthenticateRequestData()
+            .setAuthBytes(
+                ("\0tenant\0" + SecuredCluster.PASSWORD).getBytes(StandardCharsets.UTF_8)),
+        (short) 2);
+    return client;
+  }
+
+  private void reload(SecuredCluster cluster) throws Exception {
+    writeConfig(cluster);
+    assertThat(
+            RollTestHarness.runSluice(
+                List.of("reload", "--management", "http://127.0.0.1:" + managementPort)))
+        .contains("Reload applied");
+  }
+
+  private SluiceProcess startProxy(SecuredCluster cluster) throws IOException {
+    var process = SluiceProcess.start("proxy", "-c", writeConfig(cluster).toString());
+    process.awaitOutput("serving");
+    return process;
+  }
+
+  /** Changes the audit filter every time, so that a reload recreates the filters in place. */
+  private Path writeConfig(SecuredCluster cluster) throws IOException {
+    return Files.writeString(
+        directory.resolve("proxy.yaml"),
+        """
+        management: { port: %d }
+        reload: { watch: false }
+        filterDefinitions:
+          - { name: prefix, type: TopicPrefix, config: { prefix: "a." } }
+          - { name: audit, type: AuditLog, timeLimit: %ds }
+        virtualClusters:
+          - name: a
+            targetCluster:
+              bootstrapServers: "%s"
+              tls: { trust: { storeFile: '%s' } }
+            filters: [prefix, audit]
+            gateways:
+              - name: plain
+                portIdentifiesNode:
+                  bootstrapAddress: "127.0.0.1:%d"
+                  nodeIdRanges: [{ name: brokers, start: 1, end: 3 }]
+        """
+            .formatted(
+                managementPort,
+                5 + revision++,
+                cluster.bootstrapServers(),
+                cluster.caCertificate(),
+                port));
+  }
+}

@@ -1,0 +1,98 @@
+package dev.sluice.integration.filter;
+
+import static dev.sluice.integration.fixture.JavaClients.getResult;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.integration.fixture.EmbeddedProxy;
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.localcluster.LocalCluster;
+import dev.sluice.localcluster.LocalClusterConfig;
+import java.util.Collection;
+import java.util.List;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AccessControlEntryFilter;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourcePatternFilter;
+import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Test;
+
+/** Tests ACL operations through the topic prefix filter on a cluster with an authorizer. */
+class TenantAclsIT {
+
+  private static final AclBinding ORDERS =
+      readAcl(ResourceType.TOPIC, "orders", PatternType.LITERAL);
+  private static final AclBinding ALL_GROUPS =
+      readAcl(ResourceType.GROUP, "*", PatternType.LITERAL);
+
+  @Test
+  void shouldConfineAclOperationsToTenantPrefix() throws Exception {
+    try (var kafka = LocalCluster.start(clusterWithAuthorizer());
+        var proxy =
+            EmbeddedProxy.start(
+                List.of(
+                    TopicPrefixIT.withPrefix("a.", EmbeddedProxy.virtualClusterConfig("a", kafka)),
+                    TopicPrefixIT.withPrefix("b.", EmbeddedProxy.virtualClusterConfig("b", kafka)),
+                    EmbeddedProxy.virtualClusterConfig("all", kafka)),
+                FailurePolicy.DEFAULT)) {
+      proxy.awaitServing();
+      try (var adminA = new JavaClients(proxy.bootstrapServers("a")).admin();
+          var adminB = new JavaClients(proxy.bootstrapServers("b")).admin();
+          var clusterAdmin = new JavaClients(proxy.bootstrapServers("all")).admin()) {
+        getResult(adminA.createAcls(List.of(ORDERS, ALL_GROUPS)).all());
+        getResult(adminB.createAcls(List.of(ORDERS)).all());
+        awaitAcls(adminA, ORDERS, ALL_GROUPS);
+        awaitAcls(adminB, ORDERS);
+        awaitAcls(
+            clusterAdmin,
+            readAcl(ResourceType.TOPIC, "a.orders", PatternType.LITERAL),
+            readAcl(ResourceType.TOPIC, "b.orders", PatternType.LITERAL),
+            readAcl(ResourceType.GROUP, "a.", PatternType.PREFIXED));
+        assertThat(
+                adminB
+                    .deleteAcls(List.of(AclBindingFilter.ANY))
+                    .all()
+                    .toCompletionStage()
+                    .toCompletableFuture())
+            .as("a filter that could reach others")
+            .failsWithin(JavaClients.TIMEOUT);
+        assertThat(getResult(adminB.deleteAcls(List.of(ORDERS.toFilter())).all()))
+            .containsExactly(ORDERS);
+        awaitAcls(adminB);
+        awaitAcls(adminA, ORDERS, ALL_GROUPS);
+      }
+    }
+  }
+
+  private static LocalClusterConfig clusterWithAuthorizer() {
+    return LocalClusterConfig.combined(1)
+        .withProperty(
+            "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+        .withProperty("super.users", "User:ANONYMOUS");
+  }
+
+  /** ACL changes reach the broker asynchronously. */
+  private static void awaitAcls(Admin admin, AclBinding... expected) {
+    await()
+        .atMost(JavaClients.TIMEOUT)
+        .untilAsserted(() -> assertThat(describeAcls(admin)).containsExactlyInAnyOrder(expected));
+  }
+
+  private static Collection<AclBinding> describeAcls(Admin admin) throws Exception {
+    var matchAll = new AclBindingFilter(ResourcePatternFilter.ANY, AccessControlEntryFilter.ANY);
+    return getResult(admin.describeAcls(matchAll).values());
+  }
+
+  private static AclBinding readAcl(ResourceType type, String name, PatternType pattern) {
+    return new AclBinding(
+        new ResourcePattern(type, name, pattern),
+        new AccessControlEntry("User:ada", "*", AclOperation.READ, AclPermissionType.ALLOW));
+  }
+}

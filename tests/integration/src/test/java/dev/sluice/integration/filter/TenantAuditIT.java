@@ -1,0 +1,176 @@
+package dev.sluice.integration.filter;
+
+import static dev.sluice.integration.fixture.JavaClients.getResult;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.audit.Audit;
+import dev.sluice.audit.client.LogbackSource;
+import dev.sluice.audit.config.AuditConfig;
+import dev.sluice.audit.config.ClientSelection;
+import dev.sluice.audit.ledger.AuditPhase;
+import dev.sluice.integration.fixture.AuditPair;
+import dev.sluice.integration.fixture.EmbeddedProxy;
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.SharedClusterExtension;
+import dev.sluice.integration.proxy.DeliveryAuditIT;
+import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.localcluster.LocalCluster;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.clients.admin.TransactionListing;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Runs the delivery audit through the topic prefix filter. */
+@ExtendWith(SharedClusterExtension.class)
+class TenantAuditIT {
+
+  private static final int SECONDS = 60;
+
+  private static final int RECORDS_PER_PRODUCER = 50;
+
+  @Test
+  @Tag("acceptance")
+  void shouldPassAuditWithJavaClients(LocalCluster kafka) throws Exception {
+    auditOneTenant(kafka, ClientSelection.JAVA, SECONDS, DeliveryAuditIT.JAVA_PRODUCERS);
+  }
+
+  @Test
+  @Tag("acceptance")
+  void shouldPassAuditWithAllClients(LocalCluster kafka) throws Exception {
+    auditOneTenant(kafka, ClientSelection.ALL, SECONDS, DeliveryAuditIT.ALL_PRODUCERS);
+  }
+
+  @Test
+  void shouldIsolateConcurrentAuditsThatUseSameNames(LocalCluster kafka) throws Exception {
+    auditBothTenants(kafka, ClientSelection.parse("java-consumer"), RECORDS_PER_PRODUCER);
+  }
+
+  /**
+   * Audits two tenants concurrently with identical topic names, group IDs and transactional IDs.
+   */
+  private static void auditBothTenants(LocalCluster kafka, ClientSelection clients, int records)
+      throws Exception {
+    var runId = UUID.randomUUID().toString();
+    var prefixes = List.of("a-" + runId + ".", "b-" + runId + ".");
+    try (var proxy =
+        EmbeddedProxy.start(
+            List.of(
+                TopicPrefixIT.withPrefix(
+                    prefixes.getFirst(), EmbeddedProxy.virtualClusterConfig("a", kafka)),
+                TopicPrefixIT.withPrefix(
+                    prefixes.getLast(), EmbeddedProxy.virtualClusterConfig("b", kafka))),
+            FailurePolicy.DEFAULT)) {
+      proxy.awaitServing();
+      try (var auditA = startAudit(proxy, "a", clients, runId);
+          var auditB = startAudit(proxy, "b", clients, runId)) {
+        awaitWarmup(auditA, auditB);
+        auditA.enterPhase(AuditPhase.EVENT);
+        auditB.enterPhase(AuditPhase.EVENT);
+        AuditPair.awaitLoad(auditA, records);
+        AuditPair.awaitLoad(auditB, records);
+        var namesA = ListedResources.list(proxy.bootstrapServers("a"));
+        var namesB = ListedResources.list(proxy.bootstrapServers("b"));
+        var upstreamNames = ListedResources.list(kafka.bootstrapServers());
+        for (var report : List.of(auditA.finish(), auditB.finish())) {
+          DeliveryAuditIT.assertNoViolations(report);
+        }
+
+        assertThat(namesA).as("what both have").isEqualTo(namesB);
+        assertThat(namesA.topics())
+            .isNotEmpty()
+            .noneMatch(name -> name.contains(prefixes.getFirst()));
+        assertThat(namesA.groups()).isNotEmpty();
+        assertThat(namesA.transactionalIds()).isNotEmpty();
+        for (var prefix : prefixes) {
+          assertThat(upstreamNames.stripPrefix(prefix))
+              .as("what the brokers have under %s", prefix)
+              .isEqualTo(namesA);
+        }
+      }
+    }
+  }
+
+  /** Waits for the audits concurrently to save time. */
+  private static void awaitWarmup(Audit... audits) throws Exception {
+    try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      var futures =
+          Stream.of(audits)
+              .map(audit -> executor.submit(() -> audit.warmUp(System.out::println)))
+              .toList();
+      for (var stalledClients : futures) {
+        assertThat(stalledClients.get()).as("clients without progress").isEmpty();
+      }
+    }
+  }
+
+  private static Audit startAudit(
+      EmbeddedProxy proxy, String tenant, ClientSelection clients, String runId)
+      throws InterruptedException {
+    var plan =
+        AuditConfig.of(proxy.bootstrapServers(tenant))
+            .withClients(clients)
+            .withClientsDir(DeliveryAuditIT.CLIENTS_DIR)
+            .withNamespace(runId);
+    return Audit.start(plan, new LogbackSource());
+  }
+
+  private record ListedResources(
+      SortedSet<String> topics, SortedSet<String> groups, SortedSet<String> transactionalIds) {
+
+    static ListedResources list(String bootstrapServers) throws Exception {
+      try (var admin = new JavaClients(bootstrapServers).admin()) {
+        return new ListedResources(
+            new TreeSet<>(getResult(admin.listTopics().names())),
+            getResult(admin.listGroups().all()).stream()
+                .map(GroupListing::groupId)
+                .collect(Collectors.toCollection(TreeSet::new)),
+            getResult(admin.listTransactions().all()).stream()
+                .map(TransactionListing::transactionalId)
+                .collect(Collectors.toCollection(TreeSet::new)));
+      }
+    }
+
+    /** Returns only the names that start with the prefix, with the prefix removed. */
+    ListedResources stripPrefix(String prefix) {
+      return new ListedResources(
+          stripPrefix(topics, prefix),
+          stripPrefix(groups, prefix),
+          stripPrefix(transactionalIds, prefix));
+    }
+
+    private static SortedSet<String> stripPrefix(SortedSet<String> names, String prefix) {
+      return names.stream()
+          .filter(name -> name.startsWith(prefix))
+          .map(name -> name.substring(prefix.length()))
+          .collect(Collectors.toCollection(TreeSet::new));
+    }
+  }
+
+  private static void auditOneTenant(
+      LocalCluster kafka, ClientSelection clients, int seconds, int producers) throws Exception {
+    var runId = UUID.randomUUID().toString();
+    try (var proxy =
+        EmbeddedProxy.start(
+            List.of(
+                TopicPrefixIT.withPrefix(
+                    "a-" + runId + ".", EmbeddedProxy.virtualClusterConfig("a", kafka)),
+                TopicPrefixIT.withPrefix(
+                    "b-" + runId + ".", EmbeddedProxy.virtualClusterConfig("b", kafka))),
+            FailurePolicy.DEFAULT)) {
+      proxy.awaitServing();
+      var plan = AuditConfig.of(proxy.bootstrapServers("a")).withClients(clients);
+      var report =
+          DeliveryAuditIT.runAudit(
+              plan.withClientsDir(DeliveryAuditIT.CLIENTS_DIR), seconds, producers);
+      DeliveryAuditIT.assertNoViolations(report);
+    }
+  }
+}

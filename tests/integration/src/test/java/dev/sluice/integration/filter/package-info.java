@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.integration.filter;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,288 @@
+package dev.sluice.integration.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.sluice.audit.Audit;
+import dev.sluice.audit.client.LogbackSource;
+import dev.sluice.audit.config.AuditConfig;
+import dev.sluice.audit.config.ClientSelection;
+import dev.sluice.audit.config.LoadProfile;
+import dev.sluice.audit.ledger.AuditPhase;
+import dev.sluice.audit.ledger.AuditThresholds;
+import dev.sluice.audit.report.ReportTable;
+import dev.sluice.integration.fixture.MinIsrMonitor;
+import dev.sluice.integration.fixture.PodRollTestHarness;
+import dev.sluice.integration.fixture.RollTestHarness;
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.kubernetes.RealApiServer;
+import dev.sluice.kubernetes.SimKubelet;
+import dev.sluice.kubernetes.SimKubelet.PodBehavior;
+import dev.sluice.localcluster.LocalClusterConfig;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudgetBuilder;
+import io.fabric8.kubernetes.client.dsl.NonDeletingOperation;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Random;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Rolls real Kafka nodes through the Kubernetes platform, with a simulated kubelet. */
+@Tag("acceptance")
+class PodRollIT {
+
+  private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(8);
+  private static final String COMMIT_RETRY_VIOLATION = "java-consumer: exceptions";
+
+  private static final String LIST_STATEFUL_SETS =
+      "GET /apis/apps/v1/namespaces/kafka/statefulsets";
+
+  /** The leader is killed at a random time early in the roll. */
+  private static final int MAX_KILL_DELAY_MS = 15_000;
+
+  @TempDir private Path dir;
+
+  @Test
+  void shouldRecreateOutdatedPodsOneByOneWhenBudgetAllows() throws Exception {
+    try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
+      setDisruptionBudget(harness, 0);
+      harness.updateRevision("two");
+      try (var roll = harness.startRoller("run", "-o", "json")) {
+        roll.awaitAnyOutput("the disruption budget kafka allows no eviction now");
+        assertThat(harness.pods())
+            .allSatisfy(pod -> assertThat(creationCount(harness, pod)).isEqualTo(1));
+        setDisruptionBudget(harness, 1);
+
+        assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
+        assertThat(RollTestHarness.batches(RollTestHarness.result(roll)))
+            .hasSize(3)
+            .allMatch(batch -> batch.size() == 1);
+      }
+      assertThat(harness.pods())
+          .allSatisfy(pod -> assertThat(creationCount(harness, pod)).isEqualTo(2));
+      assertThat(harness.client().v1().events().inNamespace(SimKubelet.NAMESPACE).list().getItems())
+          .as("events")
+          .hasSize(6)
+          .allSatisfy(event -> assertThat(event.getMessage()).contains("runs revision"));
+    }
+  }
+
+  @Test
+  void shouldRollControllerAndBrokerPodsWithoutLoss() throws Exception {
+    try (var harness = PodRollTestHarness.start(LocalClusterConfig.isolated(3, 3), dir)) {
+      rollUnderLoad(harness);
+    }
+  }
+
+  @Test
+  void shouldRollWithRealApiServerAndServiceAccount() throws Exception {
+    if (!RealApiServer.isAvailable()) {
+      System.out.println("SKIPPED: no kube-apiserver in " + RealApiServer.binariesDir());
+    }
+    assumeTrue(RealApiServer.isAvailable());
+    try (var harness =
+        PodRollTestHarness.startWithRealApiServer(LocalClusterConfig.isolated(3, 3), dir)) {
+      rollUnderLoad(harness);
+    }
+  }
+
+  @Test
+  void shouldFailOverWithoutRestartingPodTwiceWhenLeaderIsKilled() throws Exception {
+    long seed = System.nanoTime();
+    System.out.println("moment by seed " + seed);
+    try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(3), dir);
+        var first = harness.startRoller("serve", "--port", "0");
+        var second = harness.startRoller("serve", "--port", "0")) {
+      await("somebody holds the lease")
+          .atMost(ROLL_TIMEOUT)
+          .until(() -> !leaseHolder(harness).isEmpty());
+      harness.updateRevision("two");
+      var killDelay = Duration.ofMillis(new Random(seed).nextInt(MAX_KILL_DELAY_MS));
+      var leader = leaseHolder(harness).contains("/" + first.pid() + "/") ? first : second;
+      assertThat(leader.exitsWithin(killDelay)).as(leader.output()).isFalse();
+      leader.signal("KILL");
+
+      await("all pods are of the new revision, and well")
+          .atMost(ROLL_TIMEOUT)
+          .untilAsserted(
+              () ->
+                  assertThat(harness.pods())
+                      .as((leader == first ? second : first).output())
+                      .allSatisfy(
+                          pod -> assertThat(harness.isReadyAtRevision(pod, "two")).isTrue()));
+      assertThat(harness.pods())
+          .allSatisfy(pod -> assertThat(creationCount(harness, pod)).isEqualTo(2));
+    }
+  }
+
+  @Test
+  void shouldBeLiveButNotReadyWhileKafkaIsDown() throws Exception {
+    try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(1), dir)) {
+      var kafka = harness.nodeOf("combined-0");
+      kafka.stop();
+      try (var roller = harness.startRoller("serve", "--port", "0")) {
+        roller.awaitAnyOutput("Waits for the cluster: Expected a Kafka cluster at ");
+        assertThat(ProbeResponse.get(roller, "/livez").status()).as(roller.output()).isEqualTo(200);
+        var ready = ProbeResponse.get(roller, "/readyz");
+        assertThat(ready.status()).isEqualTo(503);
+        assertThat(ready.body()).contains("waits for the cluster: Expected a Kafka cluster at ");
+        kafka.start();
+
+        awaitLeaderReady(harness, roller);
+      }
+    }
+  }
+
+  @Test
+  void shouldBeLiveButNotReadyWhileApiServerDeniesAccess() throws Exception {
+    try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(1), dir)) {
+      harness.simulatedApiServer().reject(LIST_STATEFUL_SETS, 403, "not yet");
+      try (var roller = harness.startRoller("serve", "--port", "0")) {
+        roller.awaitAnyOutput(
+            "Waits for the cluster: expected the permission to list statefulsets in namespace kafka");
+        assertThat(ProbeResponse.get(roller, "/livez").status()).as(roller.output()).isEqualTo(200);
+        assertThat(ProbeResponse.get(roller, "/readyz").status()).isEqualTo(503);
+        harness.simulatedApiServer().allow(LIST_STATEFUL_SETS);
+
+        awaitLeaderReady(harness, roller);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource
+  void shouldHaltWithOneNodeDownWhenPodFailsToStart(PodBehavior failure, String expectedMessage)
+      throws Exception {
+    try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
+      harness.pods().forEach(pod -> harness.kubelet().setNextBehavior(pod, failure));
+      harness.updateRevision("two");
+      try (var roll = harness.startRoller("run", "-o", "json")) {
+        assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(3);
+        assertThat(RollTestHarness.result(roll).path("outcome").path("sentence").asText())
+            .contains(expectedMessage);
+      }
+      assertThat(harness.kafka().statuses().stream().filter(status -> !status.alive())).hasSize(1);
+    }
+  }
+
+  static Stream<Arguments> shouldHaltWithOneNodeDownWhenPodFailsToStart() {
+    return Stream.of(
+        Arguments.of(
+            new PodBehavior.Unschedulable("0/3 nodes are available: 3 Insufficient memory."),
+            "0/3 nodes are available: 3 Insufficient memory."),
+        Arguments.of(
+            new PodBehavior.Waiting("ImagePullBackOff", "Back-off pulling image"),
+            "(ImagePullBackOff): Back-off pulling image"),
+        Arguments.of(
+            new PodBehavior.CrashLooping(1, "log.dirs is not writable"),
+            "log.dirs is not writable"));
+  }
+
+  private static void rollUnderLoad(PodRollTestHarness harness) throws Exception {
+    var plan = AuditConfig.of(harness.kafka().bootstrapServers());
+    var clients = ClientSelection.parse("java-idempotent,java-consumer");
+    try (var audit =
+        Audit.start(
+            plan.withClients(clients).withLoad(new LoadProfile(50, 200)), new LogbackSource())) {
+      assertThat(audit.warmUp(System.out::println)).as("clients without progress").isEmpty();
+      audit.enterPhase(AuditPhase.EVENT);
+      try (var isrMonitor = new MinIsrMonitor(harness.kafka())) {
+        harness.updateRevision("two");
+        try (var roll = harness.startRoller("run", "-o", "json")) {
+          assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
+        }
+        assertThat(isrMonitor.underMinIsrPartitions())
+            .as("partitions below their minimum")
+            .isEmpty();
+      }
+      var report = audit.finish();
+      var verdict = AuditThresholds.DEFAULT.evaluate(report);
+      assertThat(verdict.violations())
+          .as(String.join("\n", ReportTable.format(report, verdict)))
+          .filteredOn(violation -> !violation.startsWith(COMMIT_RETRY_VIOLATION))
+          .isEmpty();
+    }
+    assertThat(harness.pods())
+        .allSatisfy(pod -> assertThat(creationCount(harness, pod)).isEqualTo(2));
+  }
+
+  private static void awaitLeaderReady(PodRollTestHarness harness, SluiceProcess roller) {
+    await("it acts, and is ready")
+        .atMost(ROLL_TIMEOUT)
+        .untilAsserted(
+            () -> {
+              assertThat(leaseHolder(harness)).as(roller.output()).isNotEmpty();
+              assertThat(ProbeResponse.get(roller, "/readyz").status())
+                  .as(roller.output())
+                  .isEqualTo(200);
+            });
+  }
+
+  /** A response from a health endpoint of {@code sluice roll serve}. */
+  private record ProbeResponse(int status, String body) {
+
+    private static final Pattern ADDRESS = Pattern.compile("(http://\\S+)/readyz tells how it is");
+
+    static ProbeResponse get(SluiceProcess roller, String path) throws Exception {
+      var address = ADDRESS.matcher(roller.output());
+      assertThat(address.find()).as(roller.output()).isTrue();
+      try (var http = HttpClient.newHttpClient()) {
+        var response =
+            http.send(
+                HttpRequest.newBuilder(URI.create(address.group(1) + path)).build(),
+                BodyHandlers.ofString());
+        return new ProbeResponse(response.statusCode(), response.body());
+      }
+    }
+  }
+
+  private static int creationCount(PodRollTestHarness harness, String pod) {
+    return harness.kubelet().creationCount(pod);
+  }
+
+  private static String leaseHolder(PodRollTestHarness harness) {
+    return harness.client().leases().inNamespace(SimKubelet.NAMESPACE).list().getItems().stream()
+        .map(lease -> lease.getSpec().getHolderIdentity())
+        .findFirst()
+        .orElse("");
+  }
+
+  private static void setDisruptionBudget(PodRollTestHarness harness, int allowed) {
+    harness
+        .client()
+        .policy()
+        .v1()
+        .podDisruptionBudget()
+        .inNamespace(SimKubelet.NAMESPACE)
+        .resource(
+            new PodDisruptionBudgetBuilder()
+                .withNewMetadata()
+                .withName("kafka")
+                .withNamespace(SimKubelet.NAMESPACE)
+                .endMetadata()
+                .withNewSpec()
+                .withNewSelector()
+                .addToMatchLabels("app", "kafka")
+                .endSelector()
+                .endSpec()
+                .withNewStatus()
+                .withDisruptionsAllowed(allowed)
+                .withCurrentHealthy(3)
+                .withDesiredHealthy(3 - allowed)
+                .withExpectedPods(3)
+                .endStatus()
+                .build())
+        .createOr(NonDeletingOperation::update);
+  }
+}

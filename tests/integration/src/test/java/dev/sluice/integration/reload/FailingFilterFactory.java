@@ -1,0 +1,39 @@
+package dev.sluice.integration.reload;
+
+import dev.sluice.filter.Filter;
+import dev.sluice.filter.FilterFactory;
+import dev.sluice.filter.FilterFactoryContext;
+import dev.sluice.filter.Setting;
+import dev.sluice.filter.Settings;
+import dev.sluice.proxy.config.FilterConfig;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** A filter factory that always fails to create its filter. */
+final class FailingFilterFactory implements FilterFactory {
+
+  static final String FAILURE_MESSAGE = "a licence that nobody has";
+
+  private final AtomicInteger attempts = new AtomicInteger();
+
+  FilterConfig config() {
+    var emptySettings = Settings.of(List.of(), Map.of());
+    return new FilterConfig("broken", this, emptySettings, FilterConfig.DEFAULT_TIMEOUT);
+  }
+
+  @Override
+  public String type() {
+    return "Throwing";
+  }
+
+  @Override
+  public List<Setting<?>> settings() {
+    return List.of();
+  }
+
+  @Override
+  public Filter create(Settings settings, FilterFactoryContext context) {
+    throw new IllegalStateException(FAILURE_MESSAGE + ", attempt " + attempts.incrementAndGet());
+  }
+}

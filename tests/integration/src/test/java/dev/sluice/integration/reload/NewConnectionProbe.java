@@ -1,0 +1,77 @@
+package dev.sluice.integration.reload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.integration.fixture.RawKafkaClient;
+import dev.sluice.protocol.Endpoint;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+
+/** Repeatedly connects to an endpoint, completes an ApiVersions request and disconnects. */
+final class NewConnectionProbe implements AutoCloseable {
+
+  private static final long PERIOD_NANOS = Duration.ofMillis(50).toNanos();
+
+  private final Endpoint endpoint;
+  private final Thread thread;
+  private final AtomicBoolean stopped = new AtomicBoolean();
+  private final AtomicInteger successes = new AtomicInteger();
+  private final AtomicLong maxLatencyNanos = new AtomicLong();
+  private final List<String> failures = new CopyOnWriteArrayList<>();
+
+  NewConnectionProbe(Endpoint endpoint) {
+    this.endpoint = endpoint;
+    this.thread = Thread.ofPlatform().name("arrivals").start(this::run);
+  }
+
+  private void run() {
+    while (!stopped.get()) {
+      probe();
+      LockSupport.parkNanos(PERIOD_NANOS);
+    }
+  }
+
+  private void probe() {
+    long startNanos = System.nanoTime();
+    try (var client = new RawKafkaClient(endpoint)) {
+      var _ = client.sendAndReceive(new ApiVersionsRequestData(), (short) 0);
+      successes.incrementAndGet();
+    } catch (IOException e) {
+      failures.add("after " + toMillis(System.nanoTime() - startNanos) + " ms: " + e);
+    }
+    maxLatencyNanos.accumulateAndGet(System.nanoTime() - startNanos, Math::max);
+  }
+
+  private static long toMillis(long nanos) {
+    return Duration.ofNanos(nanos).toMillis();
+  }
+
+  /** Stops probing and asserts that every attempt received a response. */
+  void stopAndVerify() throws InterruptedException {
+    stopped.set(true);
+    thread.join();
+    System.out.println(
+        "ARRIVALS at "
+            + endpoint
+            + ": "
+            + successes
+            + ", longest "
+            + toMillis(maxLatencyNanos.get())
+            + " ms");
+    assertThat(failures).isEmpty();
+    assertThat(successes.get()).isPositive();
+  }
+
+  /** Stops probing without waiting for the current attempt. */
+  @Override
+  public void close() {
+    stopped.set(true);
+  }
+}

@@ -1,0 +1,143 @@
+package dev.sluice.integration.reload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.integration.fixture.EmbeddedProxy;
+import dev.sluice.integration.fixture.ReloadFixtures;
+import dev.sluice.integration.fixture.SharedClusterExtension;
+import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.LocalCluster;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.cluster.LifecycleListener;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Tests reloads with many virtual clusters, and resource usage after many reloads. */
+@ExtendWith(SharedClusterExtension.class)
+class ReloadScalabilityIT {
+
+  private static final int RELOADS = 20;
+
+  @Test
+  void shouldTransitionOnlyChangedClusterAmongFifty(LocalCluster kafka) throws Exception {
+    verifySingleClusterReload(50, kafka);
+  }
+
+  @Test
+  @Tag("acceptance")
+  void shouldTransitionOnlyChangedClusterAmongFiveHundred(LocalCluster kafka) throws Exception {
+    verifySingleClusterReload(500, kafka);
+  }
+
+  private static void verifySingleClusterReload(int clusterCount, LocalCluster kafka)
+      throws Exception {
+    var configs = createConfigs(clusterCount, kafka);
+    try (var embeddedProxy = EmbeddedProxy.start(configs, EmbeddedProxy.SERVE_REMAINING)) {
+      embeddedProxy.awaitServing();
+      var transitionedClusters = new ConcurrentLinkedQueue<String>();
+      LifecycleListener listener =
+          (_, after, result) -> recordTransition(transitionedClusters, after, result);
+      try (var _ = embeddedProxy.proxy().addListener(listener)) {
+        var changed = configs.get(clusterCount / 2);
+        var next = new ArrayList<>(configs);
+        next.set(clusterCount / 2, ReloadFixtures.withMaxConnections(changed, 7));
+        var report =
+            ReloadFixtures.reload(embeddedProxy.proxy(), next.toArray(VirtualClusterConfig[]::new));
+
+        ReloadFixtures.assertSwitched(report, changed.name(), SwitchMode.IN_PLACE);
+        assertThat(transitionedClusters).isNotEmpty().containsOnly(changed.name());
+        System.out.println(
+            "ONE OF "
+                + clusterCount
+                + " CHANGED: "
+                + report.duration().toMillis()
+                + " ms to the result");
+      }
+    }
+  }
+
+  /** Skips ignored events, such as the completion of startup. */
+  private static void recordTransition(
+      Queue<String> transitionedClusters, LifecycleSnapshot after, TransitionResult result) {
+    if (!(result instanceof TransitionResult.Ignored)) {
+      transitionedClusters.add(after.name());
+    }
+  }
+
+  @Test
+  void shouldNotLeakSocketsThreadsOrMetricsAcrossReloads(LocalCluster kafka) throws Exception {
+    var orders = EmbeddedProxy.virtualClusterConfig("orders", kafka);
+    var temporary = EmbeddedProxy.virtualClusterConfig("guest", kafka);
+    int alternateStartPort = FreePorts.allocateRange(3);
+    try (var buffers = LiveBufferCounter.start();
+        var embeddedProxy = EmbeddedProxy.start(List.of(orders), EmbeddedProxy.SERVE_REMAINING)) {
+      embeddedProxy.awaitServing();
+      var proxy = embeddedProxy.proxy();
+      runRound(proxy, orders, temporary, alternateStartPort);
+      var baseline = ResourceUsage.measure(embeddedProxy, buffers);
+      for (int i = 1; i < RELOADS; i++) {
+        runRound(proxy, orders, temporary, alternateStartPort);
+      }
+      System.out.println("AFTER THE FIRST ROUND: " + baseline);
+      baseline.awaitReturnToBaseline(embeddedProxy, buffers);
+    }
+  }
+
+  /**
+   * Covers an in-place switch, two handovers, an added and removed cluster, and a failed
+   * initialization.
+   */
+  private static void runRound(
+      Proxy proxy,
+      VirtualClusterConfig orders,
+      VirtualClusterConfig temporary,
+      int alternateStartPort)
+      throws Exception {
+    ReloadFixtures.reload(proxy, ReloadFixtures.withMaxConnections(orders, 9_000), temporary);
+    ReloadFixtures.reload(proxy, ReloadFixtures.withNodeStartPort(orders, alternateStartPort));
+    var unresolvable = List.of(new Endpoint("nowhere.invalid", 9092));
+    ReloadFixtures.reload(proxy, ReloadFixtures.withBootstrapServers(orders, unresolvable));
+    ReloadFixtures.reload(proxy, orders);
+  }
+
+  private static List<VirtualClusterConfig> createConfigs(int clusterCount, LocalCluster kafka) {
+    var template = EmbeddedProxy.virtualClusterConfig("like", kafka);
+    int basePort = FreePorts.allocateRange(2 * clusterCount);
+    return IntStream.range(0, clusterCount)
+        .mapToObj(i -> createConfig(template, "tenant-" + i, basePort + 2 * i))
+        .toList();
+  }
+
+  private static VirtualClusterConfig createConfig(
+      VirtualClusterConfig template, String name, int port) {
+    var gateway =
+        new GatewayConfig(
+            "local",
+            Optional.of("127.0.0.1"),
+            new Endpoint("127.0.0.1", port),
+            port + 1,
+            List.of(new NodeIdRange("one", 1, 1)),
+            "127.0.0.1");
+    return new VirtualClusterConfig(
+        name,
+        Duration.ofSeconds(5),
+        template.bootstrapServers(),
+        List.of(gateway),
+        template.limits());
+  }
+}

@@ -1,0 +1,240 @@
+package dev.sluice.integration.roller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.integration.fixture.CommandPlatformConfig;
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.integration.fixture.MinIsrMonitor;
+import dev.sluice.integration.fixture.RollTestHarness;
+import dev.sluice.integration.fixture.SecuredCluster;
+import dev.sluice.integration.fixture.SluiceProcess;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Rolls a secured cluster that has dynamic configs, through the {@code command} platform. */
+class RollDynamicConfigIT {
+  private static final String RETENTION = "log.retention.ms";
+  private static final String THREADS = "num.io.threads";
+  private static final String MIN_ISR = "min.insync.replicas";
+  private static final String OVERWRITE = "--overwrite-dynamic-config";
+  private static final String DESTRUCTIVE = "--allow-destructive-config";
+  private static final TopicPartition PARTITION = new TopicPartition("orders", 2);
+  private static final int RECORDS = 100;
+  private static final int HALTED = 3;
+
+  @TempDir private Path directory;
+
+  @Test
+  void shouldSetValueOnOneNodeAndKeepOperatorConfigs() throws Exception {
+    try (var cluster = startCluster()) {
+      var expected = cluster.dynamicConfigs();
+      produceOldRecords(cluster);
+
+      assertThat(roll(0, "run", "--server", "3"))
+          .containsPattern(
+              "3 +log.retention.ms .* dynamic_cluster +2592000000 +604800000 +2592000000 +drift");
+      assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
+
+      // The second roll replaces a value that the first one set, which needs no approval.
+      for (var threads : List.of("16", "12")) {
+        cluster.kafka().node(3).updateProperties(Map.of(THREADS, threads));
+        assertThat(roll(0, "run")).contains("1 batches");
+        expected.put("3", Map.of(THREADS, threads));
+        assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
+      }
+      assertThat(logStartOffset(cluster)).isZero();
+    }
+  }
+
+  @Test
+  @Tag("acceptance")
+  void shouldDeleteRecordsOnlyWithBothApprovals() throws Exception {
+    try (var cluster = startCluster()) {
+      var before = cluster.dynamicConfigs();
+      produceOldRecords(cluster);
+      try (var isrMonitor = new MinIsrMonitor(cluster.kafka())) {
+        roll(0, "run", "--server", "3", "--reason", "OS patch");
+        assertThat(isrMonitor.underMinIsrPartitions()).isEmpty();
+      }
+      assertThat(cluster.kafka().node(3).status().startCount()).isEqualTo(2);
+
+      var mapper = new ObjectMapper();
+      assertThat(
+              mapper
+                  .readTree(roll(HALTED, "plan", OVERWRITE, RETENTION, "-o", "json"))
+                  .at("/servers/2/configs"))
+          .contains(
+              mapper.readTree(
+                  """
+     {"key": "log.retention.ms", "desiredKey": "log.retention.hours", "action": "set",
+      "scope": "dynamic_broker", "source": "dynamic_cluster", "current": "2592000000",
+      "desired": "604800000", "resulting": "604800000", "destructive": true}
+     """));
+      assertThat(roll(HALTED, "run", OVERWRITE, RETENTION)).contains(DESTRUCTIVE + " " + RETENTION);
+      assertThat(cluster.dynamicConfigs()).isEqualTo(before);
+      assertThat(logStartOffset(cluster)).isZero();
+
+      roll(0, "run", OVERWRITE, RETENTION, DESTRUCTIVE, RETENTION);
+      await().atMost(JavaClients.TIMEOUT).until(() -> logStartOffset(cluster) == RECORDS);
+      assertThat(cluster.dynamicConfigs().get("")).isEqualTo(before.get(""));
+    }
+  }
+
+  @Test
+  @Tag("acceptance")
+  void shouldChangeClusterMinIsrOnlyInApprovedRollOfAllNodes() throws Exception {
+    try (var cluster = startCluster()) {
+      var expected = cluster.dynamicConfigs();
+      cluster.kafka().nodes().forEach(node -> node.updateProperties(Map.of(MIN_ISR, "3")));
+      cluster
+          .kafka()
+          .node(SecuredCluster.CONTROLLER_ID)
+          .updateProperties(Map.of("max.connections", "5000"));
+
+      assertThat(roll(HALTED, "run"))
+          .contains(OVERWRITE + " " + MIN_ISR, "set max.connections", "1 batches");
+      assertThat(roll(HALTED, "run", "--server", "3", OVERWRITE, MIN_ISR))
+          .contains("excludes nodes");
+      assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
+
+      roll(0, "run", OVERWRITE, MIN_ISR);
+      expected.put("", Map.of(RETENTION, "2592000000", MIN_ISR, "3"));
+      assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
+    }
+  }
+
+  @Test
+  @Tag("acceptance")
+  void shouldNotStartNodeWithConfigThatWouldDeleteRecords() throws Exception {
+    try (var cluster = startCluster()) {
+      var broker = cluster.kafka().node(3);
+      broker.updateProperties(Map.of(THREADS, "16"));
+      roll(0, "run");
+
+      // A roll without a desired file must not forget that Sluice set the override.
+      var file = directory.resolve("roll.yaml");
+      var yaml = Files.readString(file);
+      Files.writeString(file, yaml.replaceAll("(?m)^configuration:.*", ""));
+      roll(0, "run");
+      Files.writeString(file, yaml);
+
+      broker.updateProperties(Map.of(THREADS, "64"));
+      assertThat(roll(HALTED, "plan", "--server", "3", "--reason", "OS patch"))
+          .contains("Cannot restart node 3");
+      roll(0, "run");
+      assertThat(cluster.dynamicConfigs().get("3")).containsEntry(THREADS, "64");
+
+      broker.stop();
+      broker.updateProperties(Map.of("log.retention.bytes", "1"));
+      assertThat(roll(HALTED, "run", "--server", "3", "--reason", "disk replaced"))
+          .contains(DESTRUCTIVE + " log.retention.bytes");
+      assertThat(broker.status().startCount()).isOne();
+    }
+  }
+
+  private SecuredCluster startCluster() throws Exception {
+
+    var cluster =
+        SecuredCluster.start(
+            directory,
+            _ -> KafkaVersion.V4_4,
+            config ->
+                config
+                    .withProperty(THREADS, "8")
+                    .withProperty("log.initial.task.delay.ms", "1000")
+                    .withProperty("log.retention.check.interval.ms", "500"));
+    try {
+      cluster.allow(
+          "roller",
+          SecuredCluster.CLUSTER,
+          AclOperation.DESCRIBE,
+          AclOperation.DESCRIBE_CONFIGS,
+          AclOperation.ALTER,
+          AclOperation.ALTER_CONFIGS);
+      cluster.allow(
+          "roller",
+          SecuredCluster.topic("*"),
+          AclOperation.DESCRIBE,
+          AclOperation.DESCRIBE_CONFIGS);
+      // With a revision command, every edit of a file would also restart its node.
+      var platform =
+          CommandPlatformConfig.yaml(cluster.kafka(), directory).replaceAll(" +revision:.*\n", "");
+      Files.writeString(
+          directory.resolve("roll.yaml"),
+          platform
+              + RollTestHarness.POLICY
+              + """
+     kafka:
+       bootstrapServers: '%s'
+       bootstrapControllers: '%s'
+       propertiesFile: '%s'
+       controllerPropertiesFile: '%s'
+     configuration: { file: '%s/server-{id}/server.properties' }
+     stateFolder: state
+     """
+                  .formatted(
+                      cluster.bootstrapServers(),
+                      cluster.kafka().controllerBootstrapServers(),
+                      cluster.writeProperties(cluster.clientConfig("roller")),
+                      cluster.writeProperties(cluster.controllerClientConfig("roller")),
+                      cluster.kafka().dir()));
+      return cluster;
+    } catch (Throwable t) {
+      cluster.close();
+      throw t;
+    }
+  }
+
+  private String roll(int expectedStatus, String command, String... options) throws Exception {
+    var arguments =
+        new ArrayList<>(List.of("roll", command, "-c", directory.resolve("roll.yaml").toString()));
+    arguments.addAll(List.of(options));
+    try (var process = SluiceProcess.start(arguments.toArray(String[]::new))) {
+      assertThat(process.awaitExit(Duration.ofMinutes(2)))
+          .as(process.output())
+          .isEqualTo(expectedStatus);
+
+      return process.stdout();
+    }
+  }
+
+  /** Produces records that the operator's 30 days retain and the files' 7 days do not. */
+  private static void produceOldRecords(SecuredCluster cluster) throws Exception {
+    cluster.createTopic(PARTITION.topic());
+    long timestamp = Instant.now().minus(Duration.ofDays(10)).toEpochMilli();
+    try (var producer = new JavaClients(cluster.kafka().bootstrapServers()).producer(Map.of())) {
+      for (int i = 0; i < RECORDS; i++) {
+        producer
+            .send(
+                new ProducerRecord<>(
+                    PARTITION.topic(), PARTITION.partition(), timestamp, "key", "value"))
+            .get(JavaClients.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      }
+    }
+  }
+
+  private static long logStartOffset(SecuredCluster cluster) throws Exception {
+    return JavaClients.getResult(
+            cluster
+                .admin()
+                .listOffsets(Map.of(PARTITION, OffsetSpec.earliest()))
+                .partitionResult(PARTITION))
+        .offset();
+  }
+}

@@ -1,0 +1,150 @@
+package dev.sluice.integration.roller;
+
+import static dev.sluice.integration.fixture.SecuredCluster.CLUSTER;
+import static dev.sluice.integration.fixture.SecuredCluster.topic;
+import static org.apache.kafka.common.acl.AclOperation.ALTER;
+import static org.apache.kafka.common.acl.AclOperation.DESCRIBE;
+import static org.apache.kafka.common.acl.AclOperation.DESCRIBE_CONFIGS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.integration.fixture.MinIsrMonitor;
+import dev.sluice.integration.fixture.RollTestHarness;
+import dev.sluice.integration.fixture.SecuredCluster;
+import dev.sluice.integration.fixture.SecuredRoller;
+import dev.sluice.localcluster.ProcessStatus;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Rolls the secured cluster with least-privilege principals. */
+class SecuredRollIT {
+
+  private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(4);
+  private static final String USER = "roller";
+  private static final String OFFSETS = "__consumer_offsets";
+
+  @TempDir private Path directory;
+
+  @Test
+  void shouldNotRestartBrokerThatHiddenTopicNeeds() throws Exception {
+    try (var cluster = SecuredCluster.start(directory, KafkaVersion.V3_9)) {
+      assertHiddenTopicBlocksRestart(cluster);
+    }
+  }
+
+  @Tag("acceptance")
+  @ParameterizedTest
+  @EnumSource(KafkaVersion.class)
+  void shouldNameMissingAclsUntilBrokerIsExempt(KafkaVersion version) throws Exception {
+    try (var cluster = SecuredCluster.start(directory, version)) {
+      var roller = new SecuredRoller(cluster, directory, USER);
+      cluster.createTopic(OFFSETS);
+      assertHalts(roller, "plan", "Describe on Cluster");
+      assertHiddenTopicBlocksRestart(cluster);
+
+      // DescribeConfigs on the cluster switches Kafka 4.4 to ListConfigResources.
+      roller.grantMinimumAcls();
+      cluster.allow(USER, CLUSTER, DESCRIBE_CONFIGS);
+      deny(cluster, OFFSETS, AclOperation.ALL);
+      deny(cluster, "payments", DESCRIBE_CONFIGS);
+      assertHalts(
+          roller.useControllerListener(),
+          "run",
+          "ACLs: Alter on Cluster; Describe on Topic %1$s; DescribeConfigs on Topic %1$s, payments."
+              .formatted(OFFSETS));
+      assertThat(cluster.kafka().statuses()).extracting(ProcessStatus::startCount).containsOnly(1);
+
+      cluster.allow(USER, CLUSTER, ALTER);
+      cluster.kafka().node(3).start();
+      roller.policy(RollTestHarness.POLICY + "  exemptions: [ { server: 1, rule: visibility } ]");
+      try (var roll = roller.start("run", "--server", "1", "--reason", "exempt")) {
+        assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
+        assertThat(roll.output()).contains("may host partitions that cannot be checked");
+      }
+      assertThat(cluster.kafka().node(1).status().startCount()).isEqualTo(2);
+    }
+  }
+
+  @Tag("acceptance")
+  @ParameterizedTest
+  @EnumSource(KafkaVersion.class)
+  void shouldRollThroughBrokersWithMinimumAcls(KafkaVersion version) throws Exception {
+    try (var cluster = SecuredCluster.start(directory, version)) {
+      assertFullRoll(cluster, new SecuredRoller(cluster, directory, USER).grantMinimumAcls());
+    }
+  }
+
+  @Tag("acceptance")
+  @Test
+  void shouldRollWithSeparateControllerProperties() throws Exception {
+    try (var cluster = SecuredCluster.start(directory, KafkaVersion.V4_4)) {
+      cluster.allow(USER, CLUSTER, ALTER, DESCRIBE_CONFIGS);
+      assertFullRoll(
+          cluster,
+          new SecuredRoller(cluster, directory, USER).grantMinimumAcls().useControllerListener());
+    }
+  }
+
+  /** Leaves broker 3 stopped, so that the hidden topic has no replica to spare. */
+  private void assertHiddenTopicBlocksRestart(SecuredCluster cluster) throws Exception {
+    var app =
+        new NewTopic("app", Map.of(0, List.of(1, 2))).configs(Map.of("min.insync.replicas", "1"));
+    JavaClients.getResult(cluster.admin().createTopics(List.of(app)).all());
+    cluster.createTopic("payments");
+    cluster.allow("restricted", CLUSTER, DESCRIBE);
+    cluster.allow("restricted", topic("app"), DESCRIBE, DESCRIBE_CONFIGS);
+    cluster.kafka().node(3).stop();
+    try (var isrMonitor = new MinIsrMonitor(cluster.kafka())) {
+      assertHalts(
+          new SecuredRoller(cluster, directory, "restricted"),
+          "run",
+          "Describe on Topic",
+          "payments");
+      assertThat(isrMonitor.pollCount()).isPositive();
+      assertThat(isrMonitor.underMinIsrPartitions()).isEmpty();
+    }
+    assertThat(cluster.kafka().statuses()).extracting(ProcessStatus::startCount).containsOnly(1);
+  }
+
+  private static void assertHalts(SecuredRoller roller, String subcommand, String... expected)
+      throws Exception {
+    try (var roll = roller.start(subcommand, "--server", "1", "--reason", "test")) {
+      assertThat(roll.awaitExit()).as(roll.output()).isEqualTo(3);
+      assertThat(roll.stdout()).contains(expected);
+      assertThat(roll.output()).doesNotContain(SecuredCluster.PASSWORD);
+    }
+  }
+
+  private static void assertFullRoll(SecuredCluster cluster, SecuredRoller roller)
+      throws Exception {
+    cluster.createTopic("payments");
+    try (var isrMonitor = new MinIsrMonitor(cluster.kafka());
+        var roll = roller.start("run", "--reason", "test")) {
+      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
+      assertThat(isrMonitor.pollCount()).isPositive();
+      assertThat(isrMonitor.underMinIsrPartitions()).isEmpty();
+    }
+    assertThat(cluster.kafka().statuses()).extracting(ProcessStatus::startCount).containsOnly(2);
+  }
+
+  private static void deny(SecuredCluster cluster, String topic, AclOperation operation)
+      throws Exception {
+    var entry = new AccessControlEntry("User:" + USER, "*", operation, AclPermissionType.DENY);
+    JavaClients.getResult(
+        cluster.admin().createAcls(List.of(new AclBinding(topic(topic), entry))).all());
+    cluster.awaitMetadataPropagation();
+  }
+}

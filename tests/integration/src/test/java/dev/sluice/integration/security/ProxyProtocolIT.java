@@ -1,0 +1,241 @@
+package dev.sluice.integration.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.sluice.filter.ApiSelector;
+import dev.sluice.filter.Filter;
+import dev.sluice.filter.FilterContext;
+import dev.sluice.filter.FilterFactory;
+import dev.sluice.filter.FilterFactoryContext;
+import dev.sluice.filter.RequestFilterResult;
+import dev.sluice.filter.Setting;
+import dev.sluice.filter.Settings;
+import dev.sluice.integration.fixture.EmbeddedProxy;
+import dev.sluice.integration.fixture.SharedClusterExtension;
+import dev.sluice.integration.fixture.Subprocess;
+import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.LocalCluster;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
+import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests the PROXY protocol with real clients behind HAProxy.
+ *
+ * <p>HAProxy listens on a second loopback address and connects from a third, so filters can learn
+ * the client's address only from the header.
+ */
+@ExtendWith(SharedClusterExtension.class)
+class ProxyProtocolIT {
+
+  private static final int NODES = 3;
+  private static final int RECORDS = 200;
+  private static final String GATEWAY_HOST = "127.0.0.1";
+  private static final String HAPROXY_HOST = "127.0.0.2";
+  private static final String HAPROXY_SOURCE_HOST = "127.0.0.3";
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+  @TempDir private Path dir;
+  private final int port = FreePorts.allocateRange(NODES + 1);
+
+  @BeforeEach
+  void assumeHaproxyInstalled() {
+    if (findHaproxy().isEmpty()) {
+      System.err.println("SKIPPED: haproxy is not installed (Debian package haproxy)");
+    }
+    assumeTrue(findHaproxy().isPresent(), "haproxy is not installed");
+  }
+
+  /** Debian installs HAProxy outside a regular user's path. */
+  private static Optional<Path> findHaproxy() {
+    return Subprocess.findOnPath("haproxy")
+        .or(() -> Optional.of(Path.of("/usr/sbin/haproxy")).filter(Files::isExecutable));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"send-proxy", "send-proxy-v2"})
+  void shouldExposeClientAddressFromProxyHeader(String header, LocalCluster kafka)
+      throws Exception {
+    var recorder = new ClientAddressRecorder();
+    var config = recorder.addTo(virtualClusterConfig(kafka, ProxyProtocol.REQUIRED));
+    try (var _ = startProxy(config);
+        var _ = startHaproxy(header)) {
+      assertProduceAndConsume();
+
+      assertThat(recorder.addresses).as("from where requests came").containsExactly(GATEWAY_HOST);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "send-proxy-v2"})
+  @Tag("acceptance")
+  void shouldServeWithOrWithoutHeaderWhenHeaderIsOptional(String header, LocalCluster kafka)
+      throws Exception {
+    var recorder = new ClientAddressRecorder();
+    var config = recorder.addTo(virtualClusterConfig(kafka, ProxyProtocol.ALLOWED));
+    try (var _ = startProxy(config);
+        var _ = startHaproxy(header)) {
+      assertProduceAndConsume();
+
+      assertThat(recorder.addresses)
+          .containsExactly(header.isEmpty() ? HAPROXY_SOURCE_HOST : GATEWAY_HOST);
+    }
+  }
+
+  /**
+   * Produces and consumes through HAProxy with the Java client and, if it is installed, with kcat.
+   */
+  private void assertProduceAndConsume() throws Exception {
+    var bootstrapServers = HAPROXY_HOST + ":" + port;
+    TlsIT.assertProduceAndConsume(bootstrapServers, Map.of());
+    if (Subprocess.findOnPath("kcat").isPresent()) {
+      var topic = TlsIT.createTopic(bootstrapServers, Map.of());
+      var lines = IntStream.range(0, RECORDS).mapToObj(i -> "v" + i).toList();
+      var produced =
+          Subprocess.run(
+              List.of("kcat", "-b", bootstrapServers, "-P", "-t", topic),
+              String.join("\n", lines) + "\n");
+      assertThat(produced.exitStatus()).as(produced.output()).isZero();
+      var consumed =
+          Subprocess.run(
+              List.of("kcat", "-b", bootstrapServers, "-C", "-e", "-q", "-t", topic), "");
+      assertThat(consumed.output().lines()).containsExactlyInAnyOrderElementsOf(lines);
+    }
+  }
+
+  private static EmbeddedProxy startProxy(VirtualClusterConfig config) {
+    var proxy = EmbeddedProxy.start(List.of(config), FailurePolicy.DEFAULT);
+    proxy.awaitServing();
+    return proxy;
+  }
+
+  private VirtualClusterConfig virtualClusterConfig(LocalCluster kafka, ProxyProtocol mode) {
+    return EmbeddedProxy.virtualClusterConfig("orders", kafka)
+        .withGateways(
+            List.of(
+                new GatewayConfig(
+                    "balanced",
+                    Optional.of(GATEWAY_HOST),
+                    new Endpoint(HAPROXY_HOST, port),
+                    new NodeRouting.ByPort(port + 1, List.of(new NodeIdRange("all", 1, NODES))),
+                    HAPROXY_HOST,
+                    Optional.empty(),
+                    mode)));
+  }
+
+  private record HaproxyProcess(Process process) implements AutoCloseable {
+    @Override
+    public void close() {
+      process.destroyForcibly();
+    }
+  }
+
+  private HaproxyProcess startHaproxy(String header) throws IOException {
+    var lines = new ArrayList<String>();
+    lines.add("defaults");
+    lines.addAll(
+        List.of(
+            "  mode tcp", "  timeout connect 5s", "  timeout client 1m", "  timeout server 1m"));
+    for (int listenPort = port; listenPort <= port + NODES; listenPort++) {
+      lines.add("listen at-" + listenPort);
+      lines.add("  bind " + HAPROXY_HOST + ":" + listenPort);
+      lines.add(
+          "  server gateway %s:%d source %s %s"
+              .formatted(GATEWAY_HOST, listenPort, HAPROXY_SOURCE_HOST, header));
+    }
+    var file = Files.write(dir.resolve("haproxy.cfg"), lines);
+    var output = dir.resolve("haproxy.out");
+    var process =
+        new ProcessBuilder(findHaproxy().orElseThrow().toString(), "-db", "-f", file.toString())
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
+    var haproxy = new HaproxyProcess(process);
+    try {
+      await("haproxy listens, and has said: " + output)
+          .atMost(TIMEOUT)
+          .until(() -> isListening(port + NODES));
+    } catch (RuntimeException e) {
+      haproxy.close();
+      throw new AssertionError("haproxy said: " + Files.readString(output), e);
+    }
+    return haproxy;
+  }
+
+  private static boolean isListening(int listenPort) {
+    try (var socket = new Socket()) {
+      socket.connect(new InetSocketAddress(InetAddress.ofLiteral(HAPROXY_HOST), listenPort));
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** Records the client addresses of Produce and Fetch requests. */
+  private static final class ClientAddressRecorder implements FilterFactory {
+    private final Set<String> addresses = new ConcurrentSkipListSet<>();
+
+    VirtualClusterConfig addTo(VirtualClusterConfig config) {
+      var settings = Settings.of(settings(), Map.of());
+      return config.withFilters(
+          List.of(new FilterConfig("sources", this, settings, FilterConfig.DEFAULT_TIMEOUT)));
+    }
+
+    @Override
+    public String type() {
+      return "Sources";
+    }
+
+    @Override
+    public List<Setting<?>> settings() {
+      return List.of();
+    }
+
+    @Override
+    public Filter create(Settings settings, FilterFactoryContext factoryContext) {
+      return new Filter() {
+        @Override
+        public ApiSelector selector() {
+          return ApiSelector.NONE.withRequests(ApiKeys.PRODUCE).withRequests(ApiKeys.FETCH);
+        }
+
+        @Override
+        public CompletionStage<RequestFilterResult> onRequest(
+            FilterContext context, ApiMessage request) {
+          addresses.add(context.clientAddress().getAddress().getHostAddress());
+          return RequestFilterResult.forward(request);
+        }
+      };
+    }
+  }
+}

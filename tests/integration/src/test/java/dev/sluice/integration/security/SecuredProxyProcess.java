@@ -1,0 +1,142 @@
+package dev.sluice.integration.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.integration.fixture.RollTestHarness;
+import dev.sluice.integration.fixture.SecuredCluster;
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.FreePorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * A proxy process without Kafka credentials in front of the secured cluster, with TLS on both
+ * sides.
+ */
+final class SecuredProxyProcess implements AutoCloseable {
+
+  /** Configuration changes that together exercise every reload strategy. */
+  enum Change {
+    BOOTSTRAP_SERVER_ADDED,
+    CERTIFICATE,
+    LIMITS,
+    FILTERS,
+    NODE_PORTS,
+    BOOTSTRAP_SERVERS_REPLACED,
+    LIMITS_BY_DRAIN
+  }
+
+  private final SecuredCluster cluster;
+  private final Path directory;
+  private final int managementPort = FreePorts.allocateRange(8);
+  private final int bootstrapPort = managementPort + 1;
+  private final List<String> brokers;
+
+  private String upstream;
+  private int maxConnections = 1000;
+  private boolean filtered;
+  private boolean nodePortsMoved;
+  private SluiceProcess process;
+
+  SecuredProxyProcess(SecuredCluster cluster, Path directory) throws IOException {
+    this.cluster = cluster;
+    this.directory = directory;
+    this.brokers = List.of(cluster.bootstrapServers().split(",", -1));
+    this.upstream = brokers.getFirst();
+    issueCertificate();
+    writeConfig(false);
+    this.process = start();
+  }
+
+  String bootstrapServers() {
+    return "127.0.0.1:" + bootstrapPort;
+  }
+
+  void reload(Change change) throws Exception {
+    switch (change) {
+      case BOOTSTRAP_SERVER_ADDED -> upstream += "," + brokers.get(1);
+      case CERTIFICATE -> issueCertificate();
+      case LIMITS, LIMITS_BY_DRAIN -> maxConnections++;
+      case FILTERS -> filtered = !filtered;
+      case NODE_PORTS -> nodePortsMoved = !nodePortsMoved;
+      // Aliases, so that the proxy cannot recognize them as brokers of the same cluster.
+      case BOOTSTRAP_SERVERS_REPLACED ->
+          upstream = String.join(",", brokers.reversed()).replace("127.0.0.1", "localhost");
+    }
+    writeConfig(change == Change.LIMITS_BY_DRAIN);
+    assertThat(command("reload")).contains("Reload applied");
+  }
+
+  /** Runs a management command and returns its output. */
+  String command(String... args) throws Exception {
+    return RollTestHarness.runSluice(
+        Stream.concat(
+                Stream.of(args), Stream.of("--management", "http://127.0.0.1:" + managementPort))
+            .toList());
+  }
+
+  /** Stops the process with a signal and starts a new one. */
+  void restartProcess(String signal) throws Exception {
+    process.signal(signal);
+    process.awaitExit();
+    process.close();
+    process = start();
+  }
+
+  void awaitServing() {
+    process.awaitOutput("serving");
+  }
+
+  private SluiceProcess start() throws IOException {
+    return SluiceProcess.start("proxy", "-c", directory.resolve("proxy.yaml").toString());
+  }
+
+  private void issueCertificate() {
+    var certificate = cluster.authority().issue("gateway-" + UUID.randomUUID(), "ip:127.0.0.1");
+    certificate.writeCertificateChain(directory.resolve("gateway.crt"));
+    certificate.writePrivateKey(directory.resolve("gateway.key"));
+  }
+
+  private void writeConfig(boolean drain) throws IOException {
+    Files.writeString(
+        directory.resolve("proxy.yaml"),
+        """
+        management: { port: %d }
+        reload: { watch: false, strategy: %s }
+        filterDefinitions:
+          - { name: audit, type: AuditLog }
+        virtualClusters:
+          - name: orders
+            targetCluster:
+              bootstrapServers: "%s"
+              tls: { trust: { storeFile: '%s' } }
+            limits: { maxConnections: %d }
+            filters: [%s]
+            gateways:
+              - name: tls
+                portIdentifiesNode:
+                  bootstrapAddress: "%s"
+                  nodeStartPort: %d
+                  nodeIdRanges: [{ name: brokers, start: 1, end: 3 }]
+                tls: { key: { certificateFile: gateway.crt, privateKeyFile: gateway.key } }
+        """
+            .formatted(
+                managementPort,
+                drain ? "drain" : "least-disruptive",
+                upstream,
+                cluster.caCertificate(),
+                maxConnections,
+                filtered ? "audit" : "",
+                bootstrapServers(),
+                bootstrapPort + (nodePortsMoved ? 4 : 1)));
+  }
+
+  @Override
+  public void close() throws IOException {
+    process.close();
+  }
+}

@@ -1,0 +1,138 @@
+package dev.sluice.integration.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.audit.Audit;
+import dev.sluice.audit.client.LogbackSource;
+import dev.sluice.audit.config.AuditConfig;
+import dev.sluice.audit.config.ClientSelection;
+import dev.sluice.audit.config.LoadProfile;
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditPhase;
+import dev.sluice.audit.ledger.AuditThresholds;
+import dev.sluice.audit.report.ReportTable;
+import dev.sluice.integration.fixture.EmbeddedProxy;
+import dev.sluice.integration.fixture.ReloadFixtures;
+import dev.sluice.integration.fixture.TlsProxyConfigs;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
+import dev.sluice.lifecycle.reload.ReloadPolicy;
+import dev.sluice.lifecycle.reload.ReloadStrategy;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Reloads one of two virtual clusters that share an SNI port while both are under load. */
+@ExtendWith(TlsTestBroker.Extension.class)
+class SniReloadIT {
+
+  private static final ClientSelection CLIENTS =
+      ClientSelection.parse("java-idempotent,java-consumer");
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private static final AuditThresholds NO_DISRUPTION =
+      AuditThresholds.DEFAULT
+          .withMaxCount(AuditMetric.REBOOTSTRAPS, 0)
+          .withMaxCount(AuditMetric.CANCELLED, 0)
+          .withMaxCount(AuditMetric.DISCONNECTS, 0)
+          .withMaxCount(AuditMetric.WARNINGS, 0);
+
+  /** Allows the side effects of reconnecting, but no lost, duplicated or reordered records. */
+  private static final AuditThresholds RECONNECTS_ALLOWED =
+      AuditThresholds.DEFAULT
+          .withMaxCount(AuditMetric.EXCEPTIONS, Long.MAX_VALUE)
+          .withMaxCount(AuditMetric.REBOOTSTRAPS, Long.MAX_VALUE);
+
+  private final int port = FreePorts.allocateRange(1);
+
+  @Test
+  void shouldNotAffectNeighborOnSharedPortInAnySwitchMode(TlsTestBroker kafka) throws Exception {
+    var orders = virtualClusterConfig("orders", kafka);
+    var payments = virtualClusterConfig("payments", kafka);
+    try (var proxy = TlsIT.startProxy(orders, payments)) {
+      try (var ordersAudit = startAudit("orders", kafka);
+          var paymentsAudit = startAudit("payments", kafka)) {
+        awaitLoad(ordersAudit);
+        ordersAudit.enterPhase(AuditPhase.EVENT);
+        paymentsAudit.enterPhase(AuditPhase.EVENT);
+
+        var limits = new LimitsConfig(1_000_000, 5_000, 1_000);
+        var current = orders.withLimits(limits);
+        assertSwitched(proxy, current, payments, SwitchMode.IN_PLACE, ReloadPolicy.DEFAULT);
+        awaitLoad(ordersAudit);
+        var gateway = current.gateways().getFirst();
+        current =
+            current.withGateways(
+                List.of(gateway.withTls(Optional.of(kafka.gatewayTlsWithProtocol("TLSv1.3")))));
+        assertSwitched(proxy, current, payments, SwitchMode.HANDOVER, ReloadPolicy.DEFAULT);
+        awaitLoad(ordersAudit);
+        current = current.withLimits(LimitsConfig.DEFAULT);
+        var drainPolicy =
+            new ReloadPolicy(
+                ReloadPolicy.DEFAULT.mode(),
+                ReloadStrategy.DRAIN,
+                ReloadPolicy.DEFAULT.onFailure());
+        assertSwitched(proxy, current, payments, SwitchMode.DRAIN, drainPolicy);
+        awaitLoad(ordersAudit);
+
+        assertNoViolations(ordersAudit, RECONNECTS_ALLOWED);
+        assertNoViolations(paymentsAudit, NO_DISRUPTION);
+      }
+    }
+  }
+
+  private static void assertSwitched(
+      EmbeddedProxy proxy,
+      VirtualClusterConfig next,
+      VirtualClusterConfig payments,
+      SwitchMode mode,
+      ReloadPolicy policy)
+      throws Exception {
+    var report = ReloadFixtures.reload(proxy.proxy(), policy, next, payments);
+    var cluster = ReloadFixtures.assertSwitched(report, "orders", mode);
+    assertThat(cluster.drain())
+        .hasValueSatisfying(
+            drain -> {
+              assertThat(drain.connections()).as("under load").isPositive();
+              assertThat(drain.totals().count(QuiesceOutcome.FORCED)).as("cut").isZero();
+            });
+  }
+
+  private VirtualClusterConfig virtualClusterConfig(String name, TlsTestBroker kafka) {
+    return TlsProxyConfigs.withUpstreamTls(
+        TlsProxyConfigs.sniRouted(
+            name, kafka.endpoints(TlsTestBroker.TLS_LISTENER), port, kafka.gatewayTls()),
+        kafka.upstreamTls());
+  }
+
+  private Audit startAudit(String name, TlsTestBroker kafka) throws InterruptedException {
+    var plan =
+        AuditConfig.of(name + ".sluice.test:" + port)
+            .withDirectBootstrapServers(kafka.cluster().bootstrapServers())
+            .withClients(CLIENTS)
+            .withClientConfigs(kafka.tlsClientConfig());
+    var audit = Audit.start(plan, new LogbackSource());
+    assertThat(audit.warmUp(System.out::println)).as("clients of %s", name).isEmpty();
+    return audit;
+  }
+
+  private static void awaitLoad(Audit audit) {
+    long target = audit.sentCount() + LoadProfile.DEFAULT.recordsPerSecond();
+    await().atMost(TIMEOUT).until(audit::sentCount, sent -> sent >= target);
+  }
+
+  private static void assertNoViolations(Audit audit, AuditThresholds thresholds)
+      throws InterruptedException {
+    var report = audit.finish();
+    var verdict = thresholds.evaluate(report);
+    var table = String.join("\n", ReportTable.format(report, verdict));
+    System.out.println(table);
+    assertThat(verdict.violations()).as(table).isEmpty();
+  }
+}

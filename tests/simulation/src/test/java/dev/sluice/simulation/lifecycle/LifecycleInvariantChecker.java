@@ -1,0 +1,132 @@
+package dev.sluice.simulation.lifecycle;
+
+import dev.sluice.lifecycle.LifecycleEvent;
+import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
+import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
+import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
+import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
+import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
+import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
+import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
+import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.lifecycle.VirtualClusterState.Draining;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.GenerationChange.Retiring;
+import dev.sluice.lifecycle.VirtualClusterState.Initializing;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Checks a cluster's transitions against an independent record of requests, failures and deadlines.
+ */
+final class LifecycleInvariantChecker {
+
+  private final int maxRetries;
+  private boolean stopRequested;
+  private int failureCount;
+  private Instant drainDeadline = Instant.MAX;
+
+  /**
+   * Creates a checker.
+   *
+   * @param maxRetries 0 for no retries, or {@code Integer.MAX_VALUE} for unlimited retries
+   */
+  LifecycleInvariantChecker(int maxRetries) {
+    this.maxRetries = maxRetries;
+  }
+
+  boolean isExhausted() {
+    return failureCount > maxRetries;
+  }
+
+  void onTransition(VirtualClusterState before, LifecycleEvent event, TransitionResult result) {
+    var after = result.stateAfter(before);
+    recordEvent(before, event, result, after);
+    if (before instanceof Stopped) {
+      LifecycleInvariant.STOPPED_IS_FINAL.require(after.equals(before), () -> "it became " + after);
+    } else if (after instanceof Stopped) {
+      LifecycleInvariant.STOPS_ONLY_ON_REQUEST.require(
+          stopRequested, () -> before + " stopped on " + event);
+    }
+    if (result instanceof TransitionResult.Transitioned) {
+      checkTransition(before, event, after);
+    }
+  }
+
+  void checkDeadline(VirtualClusterState state, Instant now) {
+    boolean hasDeadline =
+        state instanceof Draining
+            || (state instanceof Serving serving && serving.change() instanceof Retiring);
+    if (hasDeadline && now.isAfter(drainDeadline)) {
+      throw LifecycleInvariant.DRAIN_ENDS_BY_DEADLINE.violation(
+          state + " at " + now + ", promised for " + drainDeadline);
+    }
+  }
+
+  private void checkTransition(
+      VirtualClusterState before, LifecycleEvent event, VirtualClusterState after) {
+    if (after instanceof Failed && !(before instanceof Failed)) {
+      LifecycleInvariant.FAILURES_ARE_ISOLATED.require(
+          before instanceof Initializing && event instanceof PrepareFailed,
+          () -> before + " failed on " + event);
+    }
+    if (before instanceof Serving && !(after instanceof Serving)) {
+      LifecycleInvariant.FAILURES_ARE_ISOLATED.require(
+          requestsDrain(event), () -> before + " became " + after + " on " + event);
+    }
+    if (event instanceof RetryDue && after instanceof Initializing) {
+      LifecycleInvariant.NO_RETRY_AFTER_EXHAUSTION.require(
+          !isExhausted(), () -> "retried after " + failureCount + " failures");
+    }
+  }
+
+  private static boolean requestsDrain(LifecycleEvent event) {
+    return switch (event) {
+      case DrainRequested _, RemovalRequested _, ShutdownRequested _ -> true;
+      case SwitchRequested request -> request.mode() == SwitchMode.DRAIN;
+      default -> false;
+    };
+  }
+
+  private void recordEvent(
+      VirtualClusterState before,
+      LifecycleEvent event,
+      TransitionResult result,
+      VirtualClusterState after) {
+    if (result instanceof TransitionResult.Rejected) {
+      return;
+    }
+    boolean transitioned = result instanceof TransitionResult.Transitioned;
+    switch (event) {
+      case DrainRequested _, RemovalRequested _, ShutdownRequested _ -> stopRequested = true;
+      case RetryRequested _, ConfigurationAccepted _ -> failureCount = 0;
+      case PrepareFailed _ when transitioned && after instanceof Failed -> failureCount++;
+      default -> {}
+    }
+    if (transitioned || !(event instanceof SwitchRequested)) {
+      deadlineOf(event).ifPresent(deadline -> drainDeadline = effectiveDeadline(before, deadline));
+    }
+  }
+
+  /** Returns the new deadline. A drain in progress can only be shortened. */
+  private Instant effectiveDeadline(VirtualClusterState before, Instant deadline) {
+    return before instanceof Draining && drainDeadline.isBefore(deadline)
+        ? drainDeadline
+        : deadline;
+  }
+
+  private static Optional<Instant> deadlineOf(LifecycleEvent event) {
+    return switch (event) {
+      case DrainRequested(Instant deadline) -> Optional.of(deadline);
+      case RemovalRequested(Instant deadline) -> Optional.of(deadline);
+      case ShutdownRequested(Instant deadline) -> Optional.of(deadline);
+      case SwitchRequested request -> Optional.of(request.deadline());
+      default -> Optional.empty();
+    };
+  }
+}

@@ -1,0 +1,35 @@
+package dev.sluice.simulation.lifecycle;
+
+import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.LifecycleEvent;
+import dev.sluice.lifecycle.LifecycleStateMachine;
+import dev.sluice.lifecycle.RetryDecision;
+import dev.sluice.lifecycle.StartupBarrier;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.function.Supplier;
+
+/** Delegates to the production lifecycle logic. Mutants override a method to inject a bug. */
+public interface LifecycleUnderTest {
+
+  Supplier<LifecycleUnderTest> REAL = () -> new LifecycleUnderTest() {};
+
+  /** Calls {@link LifecycleStateMachine#handle}. The cluster name is only used by mutants. */
+  default TransitionResult handle(String cluster, VirtualClusterState state, LifecycleEvent event) {
+    return LifecycleStateMachine.handle(state, event);
+  }
+
+  default RetryDecision decideRetry(FailurePolicy policy, int attempt, Instant at, double jitter) {
+    return policy.decideRetry(attempt, at, jitter);
+  }
+
+  default FailurePolicy.FailureOutcome evaluate(FailurePolicy policy, TransitionResult result) {
+    return policy.evaluate(result);
+  }
+
+  default boolean canOpenBarrier(Collection<VirtualClusterState> states) {
+    return StartupBarrier.canOpen(states);
+  }
+}

@@ -1,0 +1,229 @@
+package dev.sluice.simulation.quiesce;
+
+import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
+import dev.sluice.lifecycle.quiesce.QuiesceAction;
+import dev.sluice.lifecycle.quiesce.QuiesceOptions;
+import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
+import dev.sluice.lifecycle.quiesce.QuiescePhase;
+import dev.sluice.lifecycle.quiesce.QuiesceReason;
+import dev.sluice.lifecycle.quiesce.QuiesceResult;
+import dev.sluice.lifecycle.quiesce.QuiesceState;
+import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
+import dev.sluice.lifecycle.quiesce.RequestSummary.LateRequestPolicy;
+import dev.sluice.simulation.quiesce.SimConnection.TrackedRequest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Checks the quiesce invariants by observing the simulated connection from outside the state
+ * machine.
+ */
+final class QuiesceInvariantChecker {
+
+  private final QuiesceSimulation simulation;
+  private Optional<Instant> graceDeadline = Optional.empty();
+  private Optional<Instant> deadline = Optional.empty();
+  private Optional<TrackedRequest> pendingThrottle = Optional.empty();
+  private Instant throttledSince = Instant.MIN;
+  private Instant throttledUntil = Instant.MIN;
+  private Instant halfClosedAt = Instant.MAX;
+  private QuiesceReason halfCloseReason = QuiesceReason.EVENT_RECORDED;
+  private boolean rejected;
+  private boolean fetchAnsweredEarly;
+
+  QuiesceInvariantChecker(QuiesceSimulation simulation) {
+    this.simulation = simulation;
+  }
+
+  void onQuiesceRequested(Instant newGraceDeadline, Instant newDeadline) {
+    if (deadline.isEmpty() || newDeadline.isBefore(deadline.get())) {
+      deadline = Optional.of(newDeadline);
+    }
+    if (graceDeadline.isEmpty() || newGraceDeadline.isBefore(graceDeadline.get())) {
+      graceDeadline = Optional.of(newGraceDeadline);
+    }
+  }
+
+  /** Resets after a switch, because the connection can be quiesced again. */
+  void reset() {
+    graceDeadline = Optional.empty();
+    deadline = Optional.empty();
+    rejected = false;
+    fetchAnsweredEarly = false;
+  }
+
+  private boolean isGraceExpired() {
+    return graceDeadline.isPresent() && !simulation.time().now().isBefore(graceDeadline.get());
+  }
+
+  void onTransition(QuiesceState before, QuiesceResult result) {
+    for (var action : result.actions()) {
+      if (action instanceof QuiesceAction.StopReading) {
+        onStopReading(result);
+      }
+      if (action instanceof QuiesceAction.ShutdownOutput) {
+        halfClosedAt = simulation.time().now();
+        halfCloseReason = result.reason();
+      }
+    }
+    if (before.phase() != QuiescePhase.SWITCHED
+        && result.state().phase() == QuiescePhase.SWITCHED) {
+      QuiesceInvariant.SHARE_CONSUMERS_KEEP_UPSTREAM.require(
+          !simulation.connection().isShareConsumer()
+              || simulation.scenario().mode() == QuiesceMode.SWITCH_KEEP_UPSTREAM,
+          () -> "a share consumer is switched");
+      reset();
+    }
+  }
+
+  private void onStopReading(QuiesceResult result) {
+    boolean readSuspended = result.state().phase() == QuiescePhase.READ_SUSPENDED;
+    QuiesceInvariant.COMPLIANT_CLIENTS_ARE_READ.require(
+        !readSuspended
+            || simulation.scenario().assumedBehavior() != ThrottleBehavior.HONORS
+            || result.reason() == QuiesceReason.NOT_REJECTABLE
+            || result.reason() == QuiesceReason.UPSTREAM_LOST
+            || simulation.broker().isClosed(),
+        () -> "not read because of " + result.reason());
+  }
+
+  void onForward(TrackedRequest request) {
+    QuiesceInvariant.NO_DUPLICATE_FORWARDING.require(
+        !request.forwarded && !request.answeredLocally, () -> "forwarded again: " + request.id());
+    QuiesceInvariant.NO_FORWARDING_AFTER_HALF_CLOSE.require(
+        !simulation.connection().outputShutdown() && !simulation.connection().isClosed(),
+        () -> "forwarded after the end: " + request.id());
+    QuiesceInvariant.NO_FORWARDING_AFTER_REJECTION.require(
+        !rejected || !isRejectable(request), () -> "forwarded after a refusal: " + request.id());
+  }
+
+  private static boolean isRejectable(TrackedRequest request) {
+    return request.requestType().kind() == Kind.ORDINARY
+        && request.requestType().latePolicy() == LateRequestPolicy.RESPOND_LOCALLY;
+  }
+
+  void checkNotBeingRead(TrackedRequest request, boolean isBeingRead) {
+    QuiesceInvariant.NO_RESPONSE_DURING_READ.require(
+        !isBeingRead, () -> "not taken in yet: " + request.id());
+  }
+
+  void onLocalResponse(TrackedRequest request, long throttleNanos) {
+    var now = simulation.time().now();
+    boolean mayBeForwarded =
+        request.requestType().kind() == Kind.FETCH
+            || request.requestType().kind() == Kind.GROUP_WAIT;
+    QuiesceInvariant.NO_DUPLICATE_FORWARDING.require(
+        !request.forwarded || mayBeForwarded, () -> "refused what the broker has: " + request.id());
+    for (var earlier : simulation.connection().requests()) {
+      QuiesceInvariant.RESPONSES_IN_ORDER.require(
+          earlier.responseQueued || earlier.id() >= request.id(),
+          () -> "answers " + request.id() + " before " + earlier.id());
+    }
+    var minDelay = simulation.scenario().throttleTime().dividedBy(2);
+    QuiesceInvariant.LOCAL_RESPONSES_ARE_DELAYED.require(
+        request.forwarded || !now.isBefore(request.readAt().plus(minDelay)),
+        () -> "answered at once: " + request.id());
+    fetchAnsweredEarly |= request.requestType().kind() == Kind.FETCH;
+    QuiesceInvariant.NO_EARLY_REJECTION.require(
+        request.requestType().kind() == Kind.FETCH
+            || request.requestType().kind() == Kind.SHARE_FETCH
+            || fetchAnsweredEarly
+            || isGraceExpired(),
+        () -> "refused before the grace is over: " + request.id());
+    rejected |= isRejectable(request);
+    if (throttleNanos > 0) {
+      recordPendingThrottle(request);
+    }
+  }
+
+  /** Records a throttle that starts when the response is written. */
+  private void recordPendingThrottle(TrackedRequest request) {
+    pendingThrottle = Optional.of(request);
+  }
+
+  void onThrottle(TrackedRequest request, long throttleNanos) {
+    var half = Duration.ofNanos(throttleNanos / 2);
+    var now = simulation.time().now();
+    QuiesceInvariant.NO_REDUNDANT_THROTTLE.require(
+        pendingThrottle.isEmpty() && !now.plus(half).isBefore(throttledUntil),
+        () -> "stamped " + request.id() + " in a pause until " + throttledUntil);
+    recordPendingThrottle(request);
+  }
+
+  void onResponseWritten(TrackedRequest request) {
+    if (pendingThrottle.filter(request::equals).isPresent()) {
+      pendingThrottle = Optional.empty();
+      throttledSince = simulation.time().now();
+      throttledUntil = throttledSince.plus(request.throttle);
+    }
+  }
+
+  void onAcksZeroRead(boolean forwarded) {
+    QuiesceInvariant.NO_ACKS_ZERO_LOSS.require(
+        forwarded || simulation.broker().isClosed() || simulation.connection().isClosed(),
+        () -> "a one-way request was read, and discarded");
+  }
+
+  void onSwitch() {
+    QuiesceInvariant.NOTHING_IN_FLIGHT_AT_SWITCH.require(
+        simulation.connection().acksZeroInFlight() == 0
+            && simulation.connection().requests().stream().noneMatch(TrackedRequest::isInFlight),
+        () -> "a switch while something is in flight");
+  }
+
+  void checkDeadline() {
+    deadline.ifPresent(
+        end ->
+            QuiesceInvariant.CLOSED_BY_DEADLINE.require(
+                !simulation.time().now().isAfter(end) || isClosedOrSwitched(),
+                () -> "after the deadline it is " + simulation.connection().state().phase()));
+  }
+
+  private boolean isClosedOrSwitched() {
+    return simulation.connection().isClosed()
+        || simulation.connection().state().phase() == QuiescePhase.SWITCHED;
+  }
+
+  void checkFinalState(QuiesceOptions options) {
+    QuiesceInvariant.CLOSED_BY_DEADLINE.require(
+        deadline.isEmpty() || isClosedOrSwitched(),
+        () -> "in the end it is " + simulation.connection().state().phase());
+    checkReport();
+    boolean honoredThrottle =
+        halfCloseReason == QuiesceReason.QUIET_PERIOD_ELAPSED
+            && simulation.scenario().honorsThrottle()
+            && simulation.scenario().maxClientDelayMs() == 0;
+    QuiesceInvariant.NO_LOSS_WHEN_THROTTLE_HONORED.require(
+        !honoredThrottle || simulation.client().cancelled() == 0,
+        () -> simulation.client().cancelled() + " requests are cancelled");
+    if (simulation.scenario().faultFree()) {
+      checkFaultFree(options);
+    }
+  }
+
+  private void checkReport() {
+    if (!(simulation.connection().state() instanceof QuiesceState.Closed(var report))) {
+      return;
+    }
+    long unanswered =
+        simulation.connection().requests().stream().filter(request -> !request.written).count()
+            + (simulation.connection().hasDeferredRequest() ? 1 : 0);
+    int reported = report.unanswered().values().stream().mapToInt(Integer::intValue).sum();
+    QuiesceInvariant.REPORT_MATCHES_CLIENT.require(
+        reported == unanswered, () -> reported + " are counted, " + unanswered + " lack an answer");
+  }
+
+  private void checkFaultFree(QuiesceOptions options) {
+    QuiesceInvariant.FAULT_FREE_DRAIN_IS_LOSSLESS.require(
+        options.mode().keepsClientConnection()
+            ? simulation.connection().state().phase() == QuiescePhase.SWITCHED
+                && !simulation.connection().isClosed()
+            : graceDeadline.isPresent() && halfClosedAt.isBefore(graceDeadline.get()),
+        () -> "it ends as " + simulation.connection().state());
+    // An idle client cannot be throttled, so its next request may race with the close.
+    QuiesceInvariant.FAULT_FREE_DRAIN_IS_LOSSLESS.require(
+        simulation.client().cancelled() == 0 || halfCloseReason == QuiesceReason.IDLE,
+        () -> simulation.client().cancelled() + " requests are cancelled by " + halfCloseReason);
+  }
+}

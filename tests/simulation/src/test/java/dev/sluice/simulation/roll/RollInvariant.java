@@ -1,0 +1,50 @@
+package dev.sluice.simulation.roll;
+
+import dev.sluice.simulation.InvariantViolation;
+import java.util.function.Supplier;
+
+/** The safety and liveness properties of a roll. */
+public enum RollInvariant {
+  /** No action takes a partition with a spare replica below min ISR plus the margin. */
+  MIN_ISR_IS_PRESERVED,
+  /** No action stops an eligible leader replica of a partition that is below min ISR. */
+  ELIGIBLE_LEADERS_ARE_PRESERVED,
+  /** No action leaves the quorum without a majority of caught-up voters. */
+  QUORUM_MAJORITY_IS_PRESERVED,
+  /** At most one running controller is restarted at a time. */
+  ONE_CONTROLLER_AT_A_TIME,
+  /** No node is restarted during log recovery. */
+  NO_RESTART_DURING_RECOVERY,
+  /** No node is restarted while its state is unknown. */
+  NO_RESTART_IN_UNKNOWN_STATE,
+  /** No action starts on another node until the previously restarted nodes are serving. */
+  ONE_BATCH_AT_A_TIME,
+  /** No restart is repeated for a reason that the previous restart did not resolve. */
+  NO_RESTART_LOOPS,
+  /** Every restart reason matches the actual state of the node. */
+  RESTART_REASONS_ARE_VALID,
+  /** An operator's dynamic config is deleted, replaced or shadowed only on request. */
+  OPERATOR_CONFIGS_ARE_PRESERVED,
+  /** A roll that excludes a node changes no cluster default. */
+  PARTIAL_ROLL_KEEPS_CLUSTER_CONFIGS,
+  /** A value is set only on nodes whose own file asks for it. */
+  EACH_NODE_GETS_ITS_OWN_VALUE,
+  /** No update, deletion or restart lowers retention or min ISR without approval. */
+  DESTRUCTIVE_CHANGES_ARE_APPROVED,
+  /** The plan contains the old and new effective value of everything that an action changes. */
+  PLAN_SHOWS_EVERY_CONFIG_CHANGE,
+  /** No node is reconfigured or restarted more often in one roll than the policy allows. */
+  RETRIES_ARE_LIMITED,
+  /** Once faults stop, the roll completes with every node in its desired state. */
+  ROLL_CONVERGES;
+
+  InvariantViolation violation(String detail) {
+    return new InvariantViolation(name(), detail);
+  }
+
+  void require(boolean condition, Supplier<String> detail) {
+    if (!condition) {
+      throw violation(detail.get());
+    }
+  }
+}

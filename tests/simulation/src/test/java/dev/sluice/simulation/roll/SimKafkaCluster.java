@@ -1,0 +1,300 @@
+package dev.sluice.simulation.roll;
+
+import dev.sluice.simulation.SeededRandom;
+import dev.sluice.simulation.Trace;
+import dev.sluice.simulation.VirtualTime;
+import dev.sluice.simulation.roll.SimNode.State;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Simulates the nodes, partitions and metadata quorum of a Kafka cluster. */
+final class SimKafkaCluster {
+
+  /** How long a crashed broker stays in the ISR. */
+  static final Duration SESSION_TIMEOUT = Duration.ofSeconds(9);
+
+  static final Duration FETCH_TIMEOUT = Duration.ofSeconds(2);
+
+  final List<SimNode> nodes = new ArrayList<>();
+  final List<SimPartition> partitions = new ArrayList<>();
+  final FaultSelection faults;
+  final SeededRandom random;
+  final VirtualTime time;
+  final Trace trace;
+  Optional<SimConfigs> configs = Optional.empty();
+  String desiredRevision = "r0";
+  Instant desiredSince;
+  String badRevision = "";
+  int leader = -1;
+  private int nextTopicId;
+
+  SimKafkaCluster(FaultSelection faults, SeededRandom random, VirtualTime time, Trace trace) {
+    this.faults = faults;
+    this.random = random;
+    this.time = time;
+    this.trace = trace;
+    this.desiredSince = time.now();
+    for (int id = 0; id < faults.nodeCount(); id++) {
+      boolean controller = id < faults.controllers() + faults.combined();
+      nodes.add(new SimNode(id, id >= faults.controllers(), controller, time.now()));
+    }
+    leader = random.between(0, faults.controllers() + faults.combined() - 1);
+    int topicCount = random.between(0, 10);
+    for (int i = 0; i < topicCount; i++) {
+      createTopic();
+    }
+  }
+
+  int servingMask() {
+    int servingMask = 0;
+    for (SimNode node : nodes) {
+      servingMask |= node.broker && node.isServing() ? 1 << node.id : 0;
+    }
+    return servingMask;
+  }
+
+  int voterCount() {
+    return faults.controllers() + faults.combined();
+  }
+
+  /** Creates a single-partition topic on live brokers. */
+  void createTopic() {
+    int servingMask = servingMask();
+    int replicationFactor =
+        Math.min(Integer.bitCount(servingMask), random.oneOf(List.of(1, 2, 3, 3, 3, 4)));
+    if (replicationFactor == 0) {
+      return;
+    }
+    int replicas = 0;
+    while (Integer.bitCount(replicas) < replicationFactor) {
+      replicas |= (1 << random.between(0, nodes.size() - 1)) & servingMask;
+    }
+    int minIsr =
+        random.oneIn(6) ? replicationFactor : Math.max(1, replicationFactor - random.between(1, 2));
+    partitions.add(new SimPartition("t" + nextTopicId++, minIsr, replicas, time.now()));
+  }
+
+  void setDesiredRevision(String revision) {
+    desiredRevision = revision;
+    desiredSince = time.now();
+  }
+
+  void start(SimNode node) {
+    int epoch = ++node.epoch;
+    node.cannotStart = false;
+    configs.ifPresent(model -> model.onStart(node));
+    node.processStartedAt = time.now();
+    node.runningRevision = node.stuckRevision ? node.runningRevision : desiredRevision;
+    node.transitionTo(State.STARTING, time.now());
+    trace.append(time.now() + " starts " + node);
+    boolean slow = faults.slowStarts() && random.oneIn(6);
+    Duration delay = slow ? random.durationMs(40_000, 100_000) : random.durationMs(1_000, 20_000);
+    time.schedule(delay, () -> onStarted(node, epoch));
+  }
+
+  private void onStarted(SimNode node, int epoch) {
+    if (node.epoch != epoch) {
+      return;
+    }
+    if (node.runningRevision.equals(badRevision)) {
+      if (random.oneIn(2)) {
+        node.epoch++;
+        node.cannotStart = true;
+        node.processStartedAt = time.now();
+        node.transitionTo(State.DOWN, time.now());
+      }
+      return; // A node that did not crash hangs in startup.
+    }
+    if (node.broker && node.uncleanShutdown) {
+      node.segments = random.between(3, 60);
+      node.recoveryDuration =
+          faults.slowRecoveries()
+              ? random.durationMs(60_000, 400_000)
+              : random.durationMs(2_000, 60_000);
+      node.transitionTo(State.RECOVERING, time.now());
+      scheduleVoterCatchUp(node, epoch);
+      time.schedule(node.recoveryDuration, () -> onRegistered(node, epoch));
+    } else {
+      onRegistered(node, epoch);
+    }
+  }
+
+  private void onRegistered(SimNode node, int epoch) {
+    if (node.epoch != epoch) {
+      return;
+    }
+    leaveIsrs(node); // The new broker registration replaces the previous one.
+    if (node.uncleanShutdown) {
+      partitions.forEach(partition -> partition.onUncleanRestart(node.id));
+      node.uncleanShutdown = false;
+    }
+    node.fenced = node.broker;
+    node.transitionTo(State.UP, time.now());
+    scheduleVoterCatchUp(node, epoch);
+    if (node.broker) {
+      time.schedule(random.durationMs(100, 3_000), () -> onUnfenced(node, epoch));
+    }
+  }
+
+  private void onUnfenced(SimNode node, int epoch) {
+    if (node.epoch == epoch) {
+      node.fenced = false;
+      scheduleReplicaCatchUp(node, epoch);
+    }
+  }
+
+  private void scheduleVoterCatchUp(SimNode node, int epoch) {
+    if (!node.controller || node.caughtUp) {
+      return;
+    }
+    time.schedule(
+        random.durationMs(200, 8_000),
+        () -> {
+          if (node.epoch == epoch) {
+            node.caughtUp = true;
+            maybeScheduleElection();
+          }
+        });
+  }
+
+  /** Retries until the broker has joined the ISR of all its partitions. */
+  void scheduleReplicaCatchUp(SimNode node, int epoch) {
+    time.schedule(
+        random.durationMs(500, 15_000),
+        () -> {
+          if (node.epoch == epoch && node.isServing()) {
+            boolean allInSync = true;
+            for (SimPartition partition : partitions) {
+              allInSync &=
+                  !partition.hasReplica(node.id) || partition.tryJoinIsr(node.id, servingMask());
+            }
+            if (!allInSync) {
+              scheduleReplicaCatchUp(node, epoch);
+            }
+          }
+        });
+  }
+
+  /** Shuts the node down cleanly if it is running, then starts it. */
+  void restart(SimNode node) {
+    if (node.state == State.DOWN) {
+      node.staysDown = false;
+      start(node);
+      return;
+    }
+    int epoch = ++node.epoch;
+    node.transitionTo(State.STOPPING, time.now());
+    leaveIsrs(node);
+    leaveQuorum(node);
+    time.schedule(
+        random.durationMs(200, 5_000),
+        () -> {
+          if (node.epoch == epoch) {
+            onStopped(node);
+          }
+        });
+  }
+
+  private void onStopped(SimNode node) {
+    int epoch = ++node.epoch;
+    node.processStartedAt = time.now();
+    node.transitionTo(State.DOWN, time.now());
+    time.schedule(
+        random.durationMs(100, 2_000),
+        () -> {
+          if (node.epoch == epoch) {
+            start(node);
+          }
+        });
+  }
+
+  void crash(SimNode node, boolean staysDown) {
+    trace.append(time.now() + " crashes " + node);
+    int epoch = ++node.epoch;
+    node.uncleanShutdown = true;
+    node.staysDown = staysDown;
+    node.lastFaultAt = time.now();
+    node.processStartedAt = time.now();
+    node.transitionTo(State.DOWN, time.now());
+    leaveQuorum(node);
+    time.schedule(
+        SESSION_TIMEOUT,
+        () -> {
+          if (!node.isServing()) {
+            leaveIsrs(node);
+          }
+        });
+    time.schedule(
+        random.durationMs(1_000, 20_000),
+        () -> {
+          if (node.epoch == epoch && !node.staysDown) {
+            start(node);
+          }
+        });
+  }
+
+  private void leaveIsrs(SimNode node) {
+    if (node.broker) {
+      partitions.forEach(partition -> partition.leaveIsr(node.id));
+    }
+  }
+
+  private void leaveQuorum(SimNode node) {
+    if (!node.controller) {
+      return;
+    }
+    if (node.caughtUp) {
+      node.caughtUp = false;
+      node.caughtUpAt = time.now();
+    }
+    if (leader == node.id) {
+      leader = -1;
+      maybeScheduleElection();
+    }
+  }
+
+  void maybeScheduleElection() {
+    if (leader < 0) {
+      time.schedule(random.durationMs(200, 2_000), this::electLeader);
+    }
+  }
+
+  private void electLeader() {
+    if (leader >= 0) {
+      return;
+    }
+    List<SimNode> liveVoters = nodes.stream().filter(SimNode::canVote).toList();
+    boolean majority = liveVoters.size() >= voterCount() / 2 + 1;
+    // Prefer caught-up voters, which have all committed records.
+    List<SimNode> candidates = liveVoters.stream().filter(node -> node.caughtUp).toList();
+    if (majority) {
+      SimNode elected = random.oneOf(candidates.isEmpty() ? liveVoters : candidates);
+      leader = elected.id;
+      elected.caughtUp = true;
+      trace.append(time.now() + " leads " + leader);
+    }
+  }
+
+  void injectVoterLag(SimNode voter, Duration duration) {
+    if (voter.canVote() && voter.caughtUp && leader != voter.id) {
+      int epoch = voter.epoch;
+      voter.caughtUp = false;
+      voter.caughtUpAt = time.now();
+      voter.lastFaultAt = time.now();
+      time.schedule(
+          duration,
+          () -> {
+            if (voter.epoch == epoch) {
+              voter.caughtUp = true;
+            }
+          });
+    }
+  }
+
+  Instant caughtUpAt(SimNode voter) {
+    return voter.caughtUp && voter.canVote() ? time.now() : voter.caughtUpAt;
+  }
+}

@@ -1,0 +1,110 @@
+package dev.sluice.simulation.roll;
+
+import dev.sluice.planner.snapshot.NodeRole;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.Set;
+
+/** The actual state of a simulated node. */
+final class SimNode {
+
+  enum State {
+    DOWN,
+    STARTING,
+    RECOVERING,
+    UP,
+    STOPPING
+  }
+
+  final int id;
+  final boolean broker;
+  final boolean controller;
+  State state = State.UP;
+
+  /** When the current process started, or when the last one exited if the node is down. */
+  Instant processStartedAt;
+
+  Instant stateChangedAt;
+
+  /** Incremented to invalidate events that were scheduled for a previous process. */
+  int epoch;
+
+  String runningRevision = "r0";
+  boolean cannotStart;
+  boolean stuckRevision;
+  boolean rejectsConfigUpdates;
+  boolean uncleanShutdown;
+  boolean fenced;
+  boolean pendingConfigUpdate;
+  boolean staysDown;
+  boolean caughtUp = true;
+  Instant caughtUpAt;
+  Instant agentDownUntil;
+  Instant agentDownSince;
+  Instant platformDownUntil;
+  Instant platformDownSince;
+  Instant lastFaultAt;
+  Duration recoveryDuration = Duration.ZERO;
+  int segments;
+
+  SimNode(int id, boolean broker, boolean controller, Instant now) {
+    this.id = id;
+    this.broker = broker;
+    this.controller = controller;
+    Instant oneHourAgo = now.minus(Duration.ofHours(1));
+    this.processStartedAt = oneHourAgo;
+    this.stateChangedAt = oneHourAgo;
+    this.caughtUpAt = now;
+    this.agentDownUntil = oneHourAgo;
+    this.agentDownSince = oneHourAgo;
+    this.platformDownUntil = oneHourAgo;
+    this.platformDownSince = oneHourAgo;
+    this.lastFaultAt = oneHourAgo;
+  }
+
+  Set<NodeRole> roles() {
+    Set<NodeRole> roles = EnumSet.noneOf(NodeRole.class);
+    if (broker) {
+      roles.add(NodeRole.BROKER);
+    }
+    if (controller) {
+      roles.add(NodeRole.CONTROLLER);
+    }
+    return roles;
+  }
+
+  void transitionTo(State next, Instant now) {
+    state = next;
+    stateChangedAt = now;
+  }
+
+  boolean isServing() {
+    return state == State.UP && !fenced;
+  }
+
+  /** A combined node can vote while its broker is in log recovery. */
+  boolean canVote() {
+    return controller && (state == State.UP || state == State.RECOVERING);
+  }
+
+  boolean isAgentDown(Instant now) {
+    return now.isBefore(agentDownUntil);
+  }
+
+  boolean isPlatformDown(Instant now) {
+    return now.isBefore(platformDownUntil);
+  }
+
+  /** Assumes that log recovery proceeds at a constant rate. */
+  int remainingSegments(Instant now) {
+    long elapsedMs = Duration.between(stateChangedAt, now).toMillis();
+    long totalMs = Math.max(1, recoveryDuration.toMillis());
+    return (int) Math.max(1, segments - segments * elapsedMs / totalMs);
+  }
+
+  @Override
+  public String toString() {
+    return id + " " + state + (fenced ? " fenced" : "") + " " + runningRevision;
+  }
+}

@@ -1,0 +1,131 @@
+package dev.sluice.audit.client.external;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.sluice.audit.config.ClientSecurity;
+import dev.sluice.audit.ledger.LogLine;
+import java.util.Optional;
+
+/**
+ * The JSON Lines protocol of external clients, with commands on standard input and events on
+ * standard output. See {@code tools/audit/clients/README.md}.
+ */
+public final class ExternalClientProtocol {
+
+  private static final JsonMapper JSON = JsonMapper.builder().build();
+  private static final int MAX_QUOTED_LENGTH = 200;
+
+  private ExternalClientProtocol() {}
+
+  /**
+   * The command that configures and starts a client.
+   *
+   * @param role {@code producer} or {@code reader}
+   * @param clientId the client ID, also used as a consumer's group ID
+   * @param producer the producer name in each record's payload
+   * @param rate the initial number of records per second
+   * @param recordSize the size of each value in bytes
+   * @param security the credentials, or empty for plaintext
+   */
+  public record StartCommand(
+      String role,
+      String bootstrapServers,
+      String topic,
+      String clientId,
+      String producer,
+      int rate,
+      int recordSize,
+      Optional<ClientSecurity> security) {
+
+    String toJson() {
+      var node =
+          JSON.createObjectNode()
+              .put("command", "start")
+              .put("role", role)
+              .put("bootstrap", bootstrapServers)
+              .put("topic", topic)
+              .put("client", clientId)
+              .put("producer", producer)
+              .put("rate", rate)
+              .put("size", recordSize);
+      security.ifPresent(
+          credentials ->
+              node.putObject("security")
+                  .put("ca", credentials.caCertificates().toString())
+                  .put("certificate", credentials.certificate().toString())
+                  .put("key", credentials.key().toString())
+                  .put("mechanism", credentials.mechanism())
+                  .put("user", credentials.user())
+                  .put("password", credentials.password()));
+      return node.toString();
+    }
+
+    /** Omits the credentials. */
+    @Override
+    public String toString() {
+      return "Start[" + role + ", " + clientId + ", " + topic + "]";
+    }
+  }
+
+  static String rateCommand(int recordsPerSecond) {
+    return JSON.createObjectNode().put("command", "rate").put("rate", recordsPerSecond).toString();
+  }
+
+  static String stopCommand() {
+    return JSON.createObjectNode().put("command", "stop").toString();
+  }
+
+  /**
+   * Parses one line of client output.
+   *
+   * @throws IllegalArgumentException if the line is not a valid event
+   */
+  static ExternalClientEvent parseEvent(String line) {
+    JsonNode node = parseJson(line);
+    String event = node.path("event").asText();
+    return switch (event) {
+      case "sent" -> new ExternalClientEvent.Sent(requireLong(node, "seq"));
+      case "acked" -> new ExternalClientEvent.Acknowledged(requireLong(node, "seq"));
+      case "seen" ->
+          new ExternalClientEvent.Consumed(
+              Math.toIntExact(requireLong(node, "partition")), node.path("value").asText());
+      case "exception" -> new ExternalClientEvent.Failed(node.path("text").asText());
+      case "log" ->
+          new ExternalClientEvent.Logged(
+              parseLevel(node.path("level").asText()), node.path("text").asText());
+      case "rebalance" -> new ExternalClientEvent.Rebalanced();
+      case "done" -> new ExternalClientEvent.Done();
+      default -> throw protocolError(line);
+    };
+  }
+
+  private static JsonNode parseJson(String line) {
+    try {
+      return JSON.readTree(line);
+    } catch (JsonProcessingException e) {
+      throw new IllegalArgumentException(protocolError(line).getMessage(), e);
+    }
+  }
+
+  private static long requireLong(JsonNode node, String field) {
+    if (!node.path(field).isIntegralNumber()) {
+      throw protocolError(node.toString());
+    }
+    return node.path(field).asLong();
+  }
+
+  private static LogLine.Level parseLevel(String text) {
+    return switch (text) {
+      case "ERROR" -> LogLine.Level.ERROR;
+      case "WARN" -> LogLine.Level.WARN;
+      default -> LogLine.Level.INFO;
+    };
+  }
+
+  private static IllegalArgumentException protocolError(String line) {
+    return new IllegalArgumentException(
+        "Expected an event of tools/audit/clients/README.md, found: "
+            + line.substring(0, Math.min(line.length(), MAX_QUOTED_LENGTH)));
+  }
+}

@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.audit.client.external;
+
+import org.jspecify.annotations.NullMarked;

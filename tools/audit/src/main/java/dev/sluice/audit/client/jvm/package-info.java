@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.audit.client.jvm;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,16 @@
+package dev.sluice.audit.ledger;
+
+/** Tracks the records and incidents of one client. */
+public sealed interface ClientLedger permits ProducerTopic, ConsumerLedger {
+
+  /** Returns the client name. */
+  String client();
+
+  ClientIncidents incidents();
+
+  /** Returns the number of records sent after the last acknowledged or consumed record. */
+  long lag();
+
+  /** Attributes subsequent records and incidents to the given phase. */
+  void enterPhase(AuditPhase phase);
+}

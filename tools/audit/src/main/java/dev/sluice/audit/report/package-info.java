@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.audit.report;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.bench.load;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,97 @@
+package dev.sluice.bench.micro;
+
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.RecoveryStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+
+/**
+ * Generates a healthy cluster in which every broker needs a restart. Each partition has one replica
+ * in each of three racks and a minimum ISR of two.
+ *
+ * @param brokers the number of brokers, at least 3; the rack is the node ID modulo 3
+ * @param partitions the total number of partitions, 100 per topic
+ * @param seed the seed for replica placement
+ */
+record SyntheticCluster(int brokers, int partitions, long seed) {
+
+  private static final int RACKS = 3;
+  private static final int MIN_ISR = 2;
+  private static final int PARTITIONS_PER_TOPIC = 100;
+  private static final int CONTROLLER_ID = 100_000;
+  private static final Instant NOW = Instant.parse("2026-03-01T00:00:00Z");
+
+  ClusterSnapshot snapshot() {
+    SortedMap<Integer, NodeStatus> statuses = new TreeMap<>();
+    for (int id = 0; id < brokers; id++) {
+      statuses.put(id, outdatedBroker(id));
+    }
+    Replica voter = new Replica(CONTROLLER_ID, QuorumStatus.NO_DIRECTORY_ID, NOW.toEpochMilli());
+    QuorumStatus quorum =
+        new QuorumStatus(
+            OptionalInt.of(CONTROLLER_ID), List.of(voter), List.of(), Duration.ofSeconds(2));
+    return new ClusterSnapshot(
+        NOW,
+        statuses,
+        Observed.known(quorum, NOW),
+        Observed.known(assignReplicas(), NOW),
+        Observed.known(Reassignments.NONE, NOW),
+        Optional.empty());
+  }
+
+  private static NodeStatus outdatedBroker(int id) {
+    PlatformStatus running =
+        new PlatformStatus(
+            ProcessState.RUNNING,
+            NOW.minus(Duration.ofDays(1)),
+            true,
+            "",
+            "as it runs",
+            "as it should be",
+            List.of());
+    return new NodeStatus(
+        id,
+        Set.of(NodeRole.BROKER),
+        Observed.known(running, NOW),
+        Observed.known(RecoveryStatus.NOT_RECOVERING, NOW),
+        Observed.known(true, NOW),
+        Observed.known(false, NOW),
+        Observed.known(ConfigDiff.NONE, NOW));
+  }
+
+  private PartitionTable assignReplicas() {
+    SplittableRandom random = new SplittableRandom(seed);
+    PartitionTable.Builder builder = PartitionTable.builder();
+    int[] replicas = new int[RACKS];
+    for (int i = 0; i < partitions; i++) {
+      if (i % PARTITIONS_PER_TOPIC == 0) {
+        builder.topic("topic-" + i / PARTITIONS_PER_TOPIC, MIN_ISR);
+      }
+      int leaderRack = random.nextInt(RACKS);
+      for (int r = 0; r < RACKS; r++) {
+        int rack = (leaderRack + r) % RACKS;
+        int brokersInRack = (brokers - rack + RACKS - 1) / RACKS;
+        replicas[r] = rack + RACKS * random.nextInt(brokersInRack);
+      }
+      builder.partition(i % PARTITIONS_PER_TOPIC, replicas, replicas);
+    }
+    return builder.build();
+  }
+}

@@ -1,0 +1,122 @@
+package dev.sluice.bench.model;
+
+import static dev.sluice.bench.model.Variant.DIRECT;
+import static dev.sluice.bench.model.Variant.DIRECT2;
+import static dev.sluice.bench.model.Variant.FILTERED;
+import static dev.sluice.bench.model.Variant.HAPROXY;
+import static dev.sluice.bench.model.Variant.KROXYLICIOUS;
+import static dev.sluice.bench.model.Variant.RELAY;
+import static dev.sluice.bench.model.Variant.SLUICE;
+
+import java.util.List;
+import java.util.Locale;
+
+/** The benchmark workloads, each reported in its own table. */
+@SuppressWarnings("ImmutableEnumChecker") // The record and the lists are immutable.
+public enum Workload {
+  /** Many records in a batch of 64 KiB. */
+  SMALL(
+      "1,000-byte records in batches of 64 KiB",
+      new RecordProfile(1_000, 1, 1),
+      BackendType.BROKER,
+      List.of(DIRECT, DIRECT2, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
+  /** Every record is a batch. */
+  LARGE(
+      "1 MiB records",
+      new RecordProfile(1 << 20, 1, 1),
+      BackendType.BROKER,
+      List.of(DIRECT, DIRECT2, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
+  /** Many partitions, which means small batches and large responses. */
+  TINY(
+      "100-byte records over 1,000 partitions",
+      new RecordProfile(100, 1_000, 0.1),
+      BackendType.BROKER,
+      List.of(DIRECT, DIRECT2, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
+  /** TLS on both the client and broker side. */
+  TLS(
+      "1,000-byte records, TLS in and out",
+      new RecordProfile(1_000, 1, 0.4),
+      BackendType.TLS_BROKER,
+      List.of(DIRECT, SLUICE, HAPROXY, KROXYLICIOUS)),
+  /** The overhead of a filter that does not handle Produce or Fetch. */
+  FILTER(
+      "1,000-byte records, one filter that decodes Metadata only",
+      new RecordProfile(1_000, 1, 1),
+      BackendType.BROKER,
+      List.of(SLUICE, FILTERED)),
+  /** Open-loop latency, measured from the scheduled send time. */
+  LATENCY(
+      "open loop at 35 % of what direct can do, 1,000-byte records",
+      new RecordProfile(1_000, 1, 1),
+      BackendType.BROKER,
+      List.of(DIRECT, DIRECT2, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
+  /** The variant's own cost, without a broker or Kafka client. */
+  STUB(
+      "a stub that answers at once, Produce requests of 64 KiB and of 1 KiB, five in flight",
+      RecordProfile.NONE,
+      BackendType.STUB,
+      List.of(DIRECT, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
+  /** Memory per idle connection. */
+  IDLE(
+      "idle connections, arms started anew for each round",
+      RecordProfile.NONE,
+      BackendType.STUB,
+      List.of(RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
+  /** Startup, reload and drain times. */
+  LIFECYCLE(
+      "the proxy's own life: starting, changing one of 500 clusters, draining",
+      RecordProfile.NONE,
+      BackendType.STUB,
+      List.of(SLUICE));
+
+  /**
+   * The records that a workload produces.
+   *
+   * @param bytes the size of each value; records have no key
+   * @param partitions the number of partitions, written round-robin
+   * @param volumeFraction the fraction of the configured volume, reduced for slow workloads
+   */
+  public record RecordProfile(int bytes, int partitions, double volumeFraction) {
+    public static final RecordProfile NONE = new RecordProfile(1, 1, 0);
+
+    /** Returns the record count for a configured volume, at least one per partition. */
+    public int count(double gigabytes) {
+      return (int) Math.max(partitions, Math.round(gigabytes * volumeFraction * GIGABYTE / bytes));
+    }
+  }
+
+  public static final double GIGABYTE = 1e9;
+
+  private final String title;
+  private final RecordProfile records;
+  private final BackendType backend;
+  private final List<Variant> variants;
+
+  Workload(String title, RecordProfile records, BackendType backend, List<Variant> variants) {
+    this.title = title;
+    this.records = records;
+    this.backend = backend;
+    this.variants = variants;
+  }
+
+  public String label() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  public String title() {
+    return title;
+  }
+
+  public RecordProfile records() {
+    return records;
+  }
+
+  public BackendType backend() {
+    return backend;
+  }
+
+  /** Returns the variants that apply to this workload. */
+  List<Variant> variants() {
+    return variants;
+  }
+}

@@ -1,0 +1,83 @@
+package dev.sluice.bench.process;
+
+import dev.sluice.bench.model.Variant;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A variant that is ready for clients.
+ *
+ * @param process the measured process, or null for a direct connection
+ */
+public record RunningVariant(
+    Variant variant, String bootstrapServers, @Nullable OwnedProcess process)
+    implements AutoCloseable {
+
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+
+  /** Waits until the process listens on the port. */
+  public static RunningVariant awaitListening(Variant variant, OwnedProcess process, int port)
+      throws InterruptedException, IOException {
+    long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
+    while (!isListening(port)) {
+      if (!process.isAlive() || System.nanoTime() > deadline) {
+        String logTail = process.logTail();
+        process.close();
+        throw new IOException(
+            "Expected %s to listen on port %d within %s, found that it does not; it said: %s"
+                .formatted(variant.label(), port, START_TIMEOUT, logTail));
+      }
+      Thread.sleep(POLL_INTERVAL);
+    }
+    return new RunningVariant(variant, "127.0.0.1:" + port, process);
+  }
+
+  private static boolean isListening(int port) {
+    try (var _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      return true;
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  /** Returns the process ID, or 0 for a direct connection. */
+  public long pid() {
+    return process == null ? 0 : process.pid();
+  }
+
+  /** Returns the resident set size, or empty for a direct connection. */
+  public OptionalLong rssBytes() throws IOException {
+    return process == null
+        ? OptionalLong.empty()
+        : OptionalLong.of(ProcStatusReader.rssBytes(pid()));
+  }
+
+  /** Triggers a full garbage collection if the process is a JVM. */
+  public void collectGarbage() throws IOException, InterruptedException {
+    if (process != null && variant.isJava()) {
+      var command = List.of(JavaCommand.JCMD, Long.toString(pid()), "GC.run");
+      int exitCode =
+          new ProcessBuilder(command)
+              .redirectErrorStream(true)
+              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+              .start()
+              .waitFor();
+      if (exitCode != 0) {
+        throw new IOException("Expected %s to end with 0, found %d".formatted(command, exitCode));
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    if (process != null) {
+      process.close();
+    }
+  }
+}

@@ -1,0 +1,134 @@
+package dev.sluice.bench.process;
+
+import dev.sluice.bench.model.BackendType;
+import dev.sluice.bench.model.Variant;
+import dev.sluice.bench.model.VariantBinding;
+import dev.sluice.bench.stub.RelayMain;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * Starts variant processes.
+ *
+ * @param cluster the broker, whose directory also holds the variants' files
+ * @param stubAddress the stub broker's {@code host:port}
+ * @param cpu the CPU to which variants are pinned, if any
+ * @param jvmOptions additional options for JVM variants
+ */
+public record VariantLauncher(
+    BenchCluster cluster,
+    String stubAddress,
+    VariantBinaries binaries,
+    OptionalInt cpu,
+    List<String> jvmOptions) {
+
+  private static final String JAVA_OPTS = "JAVA_OPTS";
+
+  public VariantLauncher {
+    jvmOptions = List.copyOf(jvmOptions);
+  }
+
+  public VariantLauncher(
+      BenchCluster cluster, String stubAddress, VariantBinaries binaries, OptionalInt cpu) {
+    this(cluster, stubAddress, binaries, cpu, List.of());
+  }
+
+  public VariantLauncher withJvmOptions(List<String> options) {
+    return new VariantLauncher(cluster, stubAddress, binaries, cpu, options);
+  }
+
+  public RunningVariant start(VariantBinding binding) throws IOException, InterruptedException {
+    var configs = new VariantConfigs(cluster, addressFor(binding), binding.backend());
+    if (!binding.variant().hasProcess()) {
+      return new RunningVariant(binding.variant(), configs.upstream(), null);
+    }
+    int port = cluster.variantPort(binding);
+    var output =
+        cluster.dir().resolve(binding.variant().label() + "-" + binding.backend().name() + ".out");
+    var process =
+        OwnedProcess.start(pinToVariantCpu(command(binding.variant(), configs, port)), output);
+    return RunningVariant.awaitListening(binding.variant(), process, port);
+  }
+
+  private List<String> command(Variant variant, VariantConfigs configs, int port)
+      throws IOException {
+    return switch (variant) {
+      case RELAY -> relayCommand(configs, port);
+      case SLUICE -> sluiceCommand(configs, port, false);
+      case FILTERED -> sluiceCommand(configs, port, true);
+      case HAPROXY ->
+          List.of(
+              binaries.haproxy().orElseThrow().toString(),
+              "-db",
+              "-f",
+              configs.writeHaproxyConfig(port).toString());
+      case KROXYLICIOUS -> kroxyliciousCommand(configs, port);
+      case DIRECT, DIRECT2 -> throw new IllegalArgumentException("Expected an arm, found none");
+    };
+  }
+
+  private String addressFor(VariantBinding binding) {
+    return binding.backend() == BackendType.STUB ? stubAddress : cluster.addressFor(binding);
+  }
+
+  public List<String> pinToVariantCpu(List<String> command) {
+    return cpu.isEmpty() ? command : taskset(Integer.toString(cpu.getAsInt()), command);
+  }
+
+  /** Allows a command to use both the variant CPU and this JVM's CPU. */
+  public List<String> pinToBothCpus(List<String> command) {
+    return cpu.isEmpty() ? command : taskset("0," + cpu.getAsInt(), command);
+  }
+
+  private static List<String> taskset(String cpus, List<String> command) {
+    var pinned = new ArrayList<>(List.of("taskset", "-c", cpus));
+    pinned.addAll(command);
+    return pinned;
+  }
+
+  private List<String> relayCommand(VariantConfigs configs, int port) {
+    String upstream = configs.upstream();
+    var command =
+        new ArrayList<>(JavaCommand.of(RelayMain.class, jvmOptions.toArray(String[]::new)));
+    command.add(Integer.toString(port));
+    command.add(upstream.substring(upstream.lastIndexOf(':') + 1));
+    return command;
+  }
+
+  private List<String> sluiceCommand(VariantConfigs configs, int port, boolean filtered)
+      throws IOException {
+    var command = new ArrayList<String>();
+    if (!jvmOptions.isEmpty()) {
+      var options = new ArrayList<>(jvmOptions);
+      Optional.ofNullable(System.getenv(JAVA_OPTS)).ifPresent(options::addFirst);
+      command.addAll(List.of("env", JAVA_OPTS + "=" + String.join(" ", options)));
+    }
+    command.addAll(
+        List.of(
+            binaries.sluice().toString(),
+            "proxy",
+            "-c",
+            configs.writeSluiceConfig(port, filtered).toString()));
+    return command;
+  }
+
+  private List<String> kroxyliciousCommand(VariantConfigs configs, int port) throws IOException {
+    var command = new ArrayList<>(List.of(JavaCommand.JAVA));
+    command.addAll(jvmOptions);
+    command.addAll(
+        List.of(
+            "-cp",
+            binaries.kroxyliciousClassPath(),
+            binaries
+                .kroxylicious()
+                .orElseThrow()
+                .toAbsolutePath()
+                .resolve("RunKroxylicious.java")
+                .toString(),
+            configs.writeKroxyliciousConfig(port).toString()));
+    return command;
+  }
+}

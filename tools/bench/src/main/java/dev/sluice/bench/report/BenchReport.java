@@ -1,0 +1,80 @@
+package dev.sluice.bench.report;
+
+import dev.sluice.bench.model.BenchConfig;
+import dev.sluice.bench.model.WorkloadResult;
+import dev.sluice.bench.process.VariantBinaries;
+import io.netty.util.Version;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.Properties;
+
+/** Formats the environment and results of a benchmark run as Markdown. */
+public record BenchReport(BenchConfig config, VariantBinaries binaries, String revision) {
+
+  /** Describes the machine and software versions. */
+  public String header() throws IOException {
+    return """
+        * machine: %s; broker's files on %s
+        * pinning: %s
+        * versions: Sluice %s, Kafka %s, Netty %s, JDK %s, %s, %s
+        * date of the last run: %s
+        """
+        .formatted(
+            MachineInfo.describe(),
+            Files.getFileStore(Path.of(System.getProperty("java.io.tmpdir"))).type(),
+            config.describePinning(),
+            revision,
+            kafkaVersion(),
+            nettyVersion(),
+            Runtime.version(),
+            binaries.haproxyVersion(),
+            binaries.kroxyliciousVersion(),
+            today());
+  }
+
+  /**
+   * Formats the results of one workload.
+   *
+   * @param loadBefore the load averages before the workload started
+   */
+  public String section(WorkloadResult result, String loadBefore) throws IOException {
+    return """
+        `%s`: **%s**
+
+        %s
+        * %s, Sluice %s; load average %s before and %s after (the run itself makes 1 to 2)
+        * `%s`
+        """
+        .formatted(
+            result.workload().label(),
+            result.workload().title(),
+            new ResultTables(result).markdown(),
+            today(),
+            revision,
+            loadBefore,
+            MachineInfo.loadAverages(),
+            config.command(result.workload()));
+  }
+
+  private static LocalDate today() {
+    return LocalDate.now(ZoneOffset.UTC);
+  }
+
+  private static String kafkaVersion() throws IOException {
+    try (var file = BenchReport.class.getResourceAsStream("/kafka/kafka-version.properties")) {
+      var properties = new Properties();
+      if (file != null) {
+        properties.load(file);
+      }
+      return properties.getProperty("version", "unknown");
+    }
+  }
+
+  private static String nettyVersion() {
+    var version = Version.identify().get("netty-common");
+    return version == null ? "unknown" : version.artifactVersion();
+  }
+}

@@ -1,0 +1,108 @@
+package dev.sluice.bench.report;
+
+import dev.sluice.bench.model.BenchMetric;
+import dev.sluice.bench.model.MedianConfidenceInterval;
+import dev.sluice.bench.model.Variant;
+import dev.sluice.bench.model.Workload;
+import dev.sluice.bench.model.WorkloadResult;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * A performance goal of the proxy, evaluated against the median.
+ *
+ * @param atMost whether the threshold is a maximum rather than a minimum
+ */
+record PerformanceGoal(
+    String description,
+    Workload workload,
+    Function<WorkloadResult, Optional<MedianConfidenceInterval>> measurement,
+    boolean atMost,
+    double threshold) {
+
+  private static final double P99_FACTOR = 1.05;
+  private static final double P99_ALLOWANCE_MS = 0.3;
+
+  static final List<PerformanceGoal> ALL =
+      List.of(
+          maxRatio(
+              "CPU s/GB, both ways, × haproxy",
+              Workload.SMALL,
+              BenchMetric.CPU,
+              Variant.HAPROXY,
+              1.25),
+          maxRatio(
+              "CPU s/GB, both ways, × kroxylicious",
+              Workload.SMALL,
+              BenchMetric.CPU,
+              Variant.KROXYLICIOUS,
+              0.5),
+          new PerformanceGoal(
+              "throughput, both ways, × haproxy",
+              Workload.SMALL,
+              result -> result.ratio(BenchMetric.RATE, Variant.SLUICE, Variant.HAPROXY),
+              false,
+              0.97),
+          maxRatio(
+              "CPU s/GB, both ways, × relay", Workload.LARGE, BenchMetric.CPU, Variant.RELAY, 1.1),
+          new PerformanceGoal(
+              "p99 above 1.05 × direct + 0.3 ms, in ms",
+              Workload.LATENCY,
+              result ->
+                  result.comparePaired(
+                      BenchMetric.P99,
+                      Variant.SLUICE,
+                      Variant.DIRECT,
+                      PerformanceGoal::excessP99Ms),
+              true,
+              0),
+          maxRatio(
+              "memory of an idle connection (1,000), × relay",
+              Workload.IDLE,
+              BenchMetric.IDLE_MEMORY_1K,
+              Variant.RELAY,
+              1.5),
+          maxRatio(
+              "memory of an idle connection (10,000), × relay",
+              Workload.IDLE,
+              BenchMetric.IDLE_MEMORY_10K,
+              Variant.RELAY,
+              1.5),
+          lifecycleGoal(
+              "s until the proxy serves one cluster", BenchMetric.STARTUP_ONE_CLUSTER, 1.5),
+          lifecycleGoal("s for `sluice status`", BenchMetric.STATUS, 0.4),
+          lifecycleGoal("ms of a drain after the last answer", BenchMetric.DRAIN_OVERHEAD, 500));
+
+  private static double excessP99Ms(double proxyMs, double directMs) {
+    return proxyMs - (P99_FACTOR * directMs + P99_ALLOWANCE_MS);
+  }
+
+  private static PerformanceGoal maxRatio(
+      String description,
+      Workload workload,
+      BenchMetric metric,
+      Variant baseline,
+      double threshold) {
+    return new PerformanceGoal(
+        description,
+        workload,
+        result -> result.ratio(metric, Variant.SLUICE, baseline),
+        true,
+        threshold);
+  }
+
+  private static PerformanceGoal lifecycleGoal(
+      String description, BenchMetric metric, double threshold) {
+    return new PerformanceGoal(
+        description,
+        Workload.LIFECYCLE,
+        result -> result.summarize(Variant.SLUICE, metric),
+        true,
+        threshold);
+  }
+
+  boolean isMetBy(MedianConfidenceInterval result) {
+    return atMost ? result.median() <= threshold : result.median() >= threshold;
+  }
+}

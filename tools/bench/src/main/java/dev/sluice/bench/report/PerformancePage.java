@@ -1,0 +1,42 @@
+package dev.sluice.bench.report;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * Updates the marked sections of the performance page. A run replaces only the sections of its own
+ * workloads.
+ */
+public final class PerformancePage {
+
+  /** The section that describes the machine and software versions. */
+  public static final String HEADER_SECTION = "head";
+
+  private PerformancePage() {}
+
+  public static void write(Path page, String section, String report) throws IOException {
+    Files.writeString(page, replaceSection(Files.readString(page), section, report));
+  }
+
+  public static String replaceSection(String page, String section, String report) {
+    String startMarker = marker(section, "begin");
+    String endMarker = marker(section, "end");
+    int start = page.indexOf(startMarker);
+    int end = page.indexOf(endMarker);
+    if (start < 0 || end < start) {
+      throw new IllegalArgumentException(
+          "Expected the lines '%s' and '%s', in this order, found a page without them; add them"
+              .formatted(startMarker, endMarker));
+    }
+    return page.substring(0, start + startMarker.length())
+        + "\n\n"
+        + report.strip()
+        + "\n\n"
+        + page.substring(end);
+  }
+
+  public static String marker(String section, String boundary) {
+    return "<!-- tools/bench/run %s: %s -->".formatted(section, boundary);
+  }
+}

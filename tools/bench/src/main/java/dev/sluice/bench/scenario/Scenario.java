@@ -1,0 +1,16 @@
+package dev.sluice.bench.scenario;
+
+import dev.sluice.bench.model.Sample;
+import dev.sluice.bench.process.RunningVariant;
+import java.io.IOException;
+import java.util.List;
+
+/** The procedure for measuring one variant. */
+public interface Scenario {
+
+  /** Runs unmeasured load before the first round. */
+  void warmUp(RunningVariant variant) throws IOException;
+
+  /** Runs one round and returns its samples. */
+  List<Sample> measure(int round, RunningVariant variant) throws IOException, InterruptedException;
+}

@@ -1,0 +1,5 @@
+/** PLACEHOLDER. */
+@NullMarked
+package dev.sluice.bench.scenario;
+
+import org.jspecify.annotations.NullMarked;

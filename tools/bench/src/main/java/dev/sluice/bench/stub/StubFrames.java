@@ -1,0 +1,164 @@
+package dev.sluice.bench.stub;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.util.List;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
+import org.apache.kafka.common.message.HeartbeatRequestData;
+import org.apache.kafka.common.message.HeartbeatResponseData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
+import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.message.ResponseHeaderData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.MessageUtil;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+
+/** Encodes the requests and responses exchanged with the stub broker. */
+public final class StubFrames {
+
+  static final int LENGTH_BYTES = 4;
+
+  private static final int CORRELATION_ID_OFFSET = 8;
+
+  /** Old enough for all compared proxies to support. */
+  private static final short PRODUCE_VERSION = 11;
+
+  private static final short HEARTBEAT_VERSION = 4;
+  private static final short API_VERSIONS_VERSION = 3;
+  private static final String TOPIC = "bench";
+  private static final int TIMEOUT_MS = 30_000;
+
+  private StubFrames() {}
+
+  /** Returns a Produce request with the given number of record bytes. */
+  public static ByteBuffer produceRequest(int bytes) {
+    var partition =
+        new PartitionProduceData()
+            .setIndex(0)
+            .setRecords(MemoryRecords.readableRecords(ByteBuffer.allocate(bytes)));
+    var topic = new TopicProduceData().setName(TOPIC).setPartitionData(List.of(partition));
+    var data = new ProduceRequestData().setAcks((short) 1).setTimeoutMs(TIMEOUT_MS);
+    data.topicData().add(topic);
+    return request(ApiKeys.PRODUCE, PRODUCE_VERSION, data);
+  }
+
+  public static ByteBuffer produceResponse() {
+    var partition = new PartitionProduceResponse().setIndex(0).setBaseOffset(1);
+    var topic = new TopicProduceResponse().setName(TOPIC).setPartitionResponses(List.of(partition));
+    var data = new ProduceResponseData();
+    data.responses().add(topic);
+    return response(ApiKeys.PRODUCE, PRODUCE_VERSION, data);
+  }
+
+  /** Returns a request whose response the stub delays. */
+  public static ByteBuffer slowRequest() {
+    return request(
+        ApiKeys.HEARTBEAT,
+        HEARTBEAT_VERSION,
+        new HeartbeatRequestData().setGroupId("late").setMemberId("late"));
+  }
+
+  static ByteBuffer responseFor(ApiKeys key, short version, int port) {
+    return switch (key) {
+      case API_VERSIONS -> response(key, version, apiVersions());
+      case METADATA -> response(key, version, metadata(port));
+      case PRODUCE -> produceResponse();
+      case HEARTBEAT -> response(key, version, new HeartbeatResponseData());
+      default ->
+          throw new IllegalArgumentException("Expected what the stub answers, found " + key.name);
+    };
+  }
+
+  private static ApiVersionsResponseData apiVersions() {
+    var data = new ApiVersionsResponseData();
+    for (var key : List.of(ApiKeys.API_VERSIONS, ApiKeys.METADATA, ApiKeys.PRODUCE)) {
+      data.apiKeys()
+          .add(
+              new ApiVersion()
+                  .setApiKey(key.id)
+                  .setMinVersion(key.oldestVersion())
+                  .setMaxVersion(key.latestVersion()));
+    }
+    return data;
+  }
+
+  private static MetadataResponseData metadata(int port) {
+    var data = new MetadataResponseData().setClusterId("stub").setControllerId(1);
+    data.brokers()
+        .add(new MetadataResponseBroker().setNodeId(1).setHost("127.0.0.1").setPort(port));
+    return data;
+  }
+
+  public static void exchangeApiVersions(SocketChannel channel) throws IOException {
+    var request =
+        request(
+            ApiKeys.API_VERSIONS,
+            API_VERSIONS_VERSION,
+            new ApiVersionsRequestData()
+                .setClientSoftwareName("bench")
+                .setClientSoftwareVersion("1"));
+    while (request.hasRemaining()) {
+      channel.write(request);
+    }
+    skipFrame(channel);
+  }
+
+  static void skipFrame(SocketChannel channel) throws IOException {
+    var length = ByteBuffer.allocate(LENGTH_BYTES);
+    readFully(channel, length);
+    readFully(channel, ByteBuffer.allocate(length.getInt(0)));
+  }
+
+  public static void readFully(SocketChannel channel, ByteBuffer buffer) throws IOException {
+    while (buffer.hasRemaining()) {
+      if (channel.read(buffer) < 0) {
+        throw new EOFException("expected an answer, found the end");
+      }
+    }
+  }
+
+  public static void setCorrelationId(ByteBuffer request, int correlationId) {
+    request.putInt(CORRELATION_ID_OFFSET, correlationId);
+  }
+
+  private static ByteBuffer request(ApiKeys key, short version, ApiMessage body) {
+    var header =
+        new RequestHeaderData()
+            .setRequestApiKey(key.id)
+            .setRequestApiVersion(version)
+            .setClientId("bench");
+    return encodeFrame(
+        serialize(header, key.requestHeaderVersion(version)), serialize(body, version));
+  }
+
+  private static ByteBuffer response(ApiKeys key, short version, ApiMessage body) {
+    return encodeFrame(
+        serialize(new ResponseHeaderData(), key.responseHeaderVersion(version)),
+        serialize(body, version));
+  }
+
+  private static ByteBuffer serialize(ApiMessage message, short version) {
+    return MessageUtil.toByteBufferAccessor(message, version).buffer();
+  }
+
+  private static ByteBuffer encodeFrame(ByteBuffer header, ByteBuffer body) {
+    int bytes = header.remaining() + body.remaining();
+    return ByteBuffer.allocateDirect(LENGTH_BYTES + bytes)
+        .putInt(bytes)
+        .put(header)
+        .put(body)
+        .flip();
+  }
+}

@@ -1,0 +1,182 @@
+package dev.sluice.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+
+import dev.sluice.bench.load.CpuClock;
+import dev.sluice.bench.load.Latencies;
+import dev.sluice.bench.load.LoadRequest;
+import dev.sluice.bench.load.LoadResult;
+import dev.sluice.bench.load.SendSchedule;
+import dev.sluice.bench.model.BenchMetric;
+import dev.sluice.bench.model.MedianConfidenceInterval;
+import dev.sluice.bench.model.Sample;
+import dev.sluice.bench.model.Variant;
+import dev.sluice.bench.model.Workload;
+import dev.sluice.bench.model.WorkloadResult;
+import dev.sluice.bench.process.FileDescriptorLimit;
+import dev.sluice.bench.process.ProcStatusReader;
+import dev.sluice.bench.report.PerformancePage;
+import dev.sluice.bench.report.ResultTables;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class BenchMeasurementTest {
+
+  @Test
+  void shouldComputeAndFormatMedian() {
+    assertThat(MedianConfidenceInterval.of(List.of(4.0, 1.0, 2.0, 3.0)).median()).isEqualTo(2.5);
+    assertThat(MedianConfidenceInterval.of(List.of(3.0, 1.0, 2.0)).format(1))
+        .isEqualTo("2.0 (1.0–3.0)");
+    assertThat(MedianConfidenceInterval.of(List.of(3.0, -1.0, 2.0)).formatSigned(1))
+        .isEqualTo("+2.0 (−1.0 to +3.0)");
+  }
+
+  @Test
+  void shouldChooseNarrowestIntervalWith95PercentConfidence() {
+    var seven =
+        MedianConfidenceInterval.of(IntStream.rangeClosed(1, 7).mapToObj(Double::valueOf).toList());
+    assertThat(seven.lower()).isEqualTo(1);
+    assertThat(seven.upper()).isEqualTo(7);
+    assertThat(seven.confidence()).isCloseTo(0.984, within(0.001));
+    var eleven =
+        MedianConfidenceInterval.of(
+            IntStream.rangeClosed(1, 11).mapToObj(Double::valueOf).toList());
+    assertThat(eleven.lower()).isEqualTo(2);
+    assertThat(eleven.upper()).isEqualTo(10);
+    assertThat(eleven.confidence()).isCloseTo(0.988, within(0.001));
+    assertThat(MedianConfidenceInterval.of(List.of(1.0)).confidence()).isZero();
+  }
+
+  @Test
+  void shouldParseRssFromProcStatus() {
+    assertThat(ProcStatusReader.parse("Name:\ta\nVmRSS:\t    2048 kB\n")).isEqualTo(2 << 20);
+  }
+
+  @Test
+  void shouldAdvanceCpuClockWhileProcessRuns() {
+    long self = ProcessHandle.current().pid();
+    double before = CpuClock.seconds(self);
+    double now = before;
+    while (now <= before) {
+      now = CpuClock.seconds(self);
+    }
+    assertThat(before).isPositive();
+  }
+
+  @Test
+  void shouldComputeRatiosWithinRounds() {
+    var result =
+        new WorkloadResult(
+            Workload.SMALL,
+            List.of(
+                cpuSample(1, Variant.SLUICE, 2),
+                cpuSample(1, Variant.HAPROXY, 1),
+                cpuSample(2, Variant.SLUICE, 12),
+                cpuSample(2, Variant.HAPROXY, 4),
+                cpuSample(3, Variant.SLUICE, 7)));
+    assertThat(result.ratio(BenchMetric.CPU, Variant.SLUICE, Variant.HAPROXY).orElseThrow())
+        .isEqualTo(MedianConfidenceInterval.of(List.of(2.0, 3.0)));
+    assertThat(new ResultTables(result).markdown())
+        .contains("7.000 (2.000–12.000)")
+        .contains("× 2.50 (2.00–3.00)")
+        .contains("≤ 1.25")
+        .contains("**no**")
+        .doesNotContain("relay");
+  }
+
+  @Test
+  void shouldCompareLatencyByDifference() {
+    var result =
+        new WorkloadResult(
+            Workload.LATENCY,
+            List.of(
+                new Sample(1, Variant.DIRECT, BenchMetric.P99, 2),
+                new Sample(1, Variant.SLUICE, BenchMetric.P99, 3)));
+    assertThat(new ResultTables(result).markdown())
+        .contains("+1.00 (+1.00 to +1.00)")
+        .contains("0.60 (0.60–0.60)");
+  }
+
+  @Test
+  void shouldShowMetricsAsRowsForSingleVariant() {
+    var result =
+        new WorkloadResult(
+            Workload.LIFECYCLE, List.of(new Sample(1, Variant.SLUICE, BenchMetric.STATUS, 0.3)));
+    assertThat(new ResultTables(result).markdown())
+        .contains("| s for `sluice status` |")
+        .contains("0.30 (0.30–0.30)")
+        .contains("| yes ");
+  }
+
+  @Test
+  void shouldScheduleRecordsAtFixedRate() {
+    var schedule = new SendSchedule(1_000);
+    assertThat(schedule.sendTimeNanos(0)).isZero();
+    assertThat(schedule.sendTimeNanos(1_500)).isEqualTo(1_500_000_000L);
+    assertThat(schedule.recordsDueBy(-1)).isZero();
+    assertThat(schedule.recordsDueBy(0)).isEqualTo(1);
+    assertThat(schedule.recordsDueBy(SendSchedule.secondsToNanos(2))).isEqualTo(2_001);
+    assertThatThrownBy(() -> new SendSchedule(0)).hasMessageContaining("0");
+  }
+
+  @Test
+  void shouldComputeNearestRankQuantiles() {
+    long[] nanos =
+        IntStream.rangeClosed(1, 1_000).mapToLong(i -> (1_001 - i) * 1_000_000L).toArray();
+    var latencies = Latencies.of(nanos);
+    assertThat(latencies.quantileMs(0.5)).isEqualTo(500);
+    assertThat(latencies.quantileMs(0.99)).isEqualTo(990);
+    assertThat(latencies.quantileMs(0.999)).isEqualTo(999);
+    assertThat(Latencies.of(new long[] {3_000_000}).quantileMs(0.999)).isEqualTo(3);
+  }
+
+  @Test
+  void shouldReserveTwoDescriptorsPerConnection() {
+    assertThat(FileDescriptorLimit.capConnections(10_000, 20_000)).isEqualTo(9_800);
+    assertThat(FileDescriptorLimit.capConnections(10_000, 1_000_000)).isEqualTo(10_000);
+  }
+
+  @Test
+  void shouldReplaceOnlyGivenPageSection() {
+    String page =
+        "above\n%s\nold\n%s\n%s\nkept\n%s\nbelow\n"
+            .formatted(
+                PerformancePage.marker("small", "begin"),
+                PerformancePage.marker("small", "end"),
+                PerformancePage.marker("large", "begin"),
+                PerformancePage.marker("large", "end"));
+    assertThat(PerformancePage.replaceSection(page, "small", "new\n"))
+        .isEqualTo(page.replace("\nold\n", "\n\nnew\n\n"));
+  }
+
+  @Test
+  void shouldRejectPageWithoutMarkers() {
+    assertThatThrownBy(() -> PerformancePage.replaceSection("nothing here", "tiny", "new"))
+        .hasMessageContaining(PerformancePage.marker("tiny", "begin"));
+  }
+
+  @Test
+  void shouldRoundTripLoadRequestAndResult() {
+    var request =
+        new LoadRequest(
+            LoadRequest.Operation.PRODUCE,
+            "127.0.0.1:9092",
+            LoadRequest.NONE,
+            7,
+            "t",
+            new Workload.RecordProfile(1000, 3, 1),
+            12,
+            0.5,
+            3);
+    assertThat(LoadRequest.parse(request.toLine())).isEqualTo(request);
+    var result = new LoadResult(1.5, Double.NaN).withExtraValues(1.0, 2.0);
+    assertThat(LoadResult.parse(result.toLine())).isEqualTo(result);
+  }
+
+  private static Sample cpuSample(int round, Variant variant, double seconds) {
+    return new Sample(round, variant, BenchMetric.CPU, seconds);
+  }
+}

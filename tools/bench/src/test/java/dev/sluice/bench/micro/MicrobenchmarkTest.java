@@ -1,0 +1,51 @@
+package dev.sluice.bench.micro;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.planner.Planner;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.protocol.MalformedFrameException;
+import dev.sluice.protocol.RequestHeaderParser;
+import org.junit.jupiter.api.Test;
+
+/** Verifies that the microbenchmarks exercise the intended code paths. */
+class MicrobenchmarkTest {
+
+  @Test
+  void shouldRollSyntheticClusterRackByRack() {
+    SyntheticCluster cluster = new SyntheticCluster(31, 5_000, 1);
+    RollPlan plan =
+        Planner.plan(
+            cluster.snapshot(),
+            RollHistory.EMPTY,
+            RollPolicy.DEFAULT.withMaxParallel(cluster.brokers()));
+    assertThat(plan.blocked()).isEmpty();
+    assertThat(plan.steps())
+        .extracting(step -> step.targets().size())
+        .containsExactlyInAnyOrder(11, 10, 10);
+  }
+
+  @Test
+  void shouldParseRequestHeaders() {
+    RequestHeaderParserBenchmark benchmark = new RequestHeaderParserBenchmark();
+    assertThat(benchmark.fetch()).isEqualTo(RequestHeaderParser.Result.PARSED);
+    assertThat(benchmark.produce()).isEqualTo(RequestHeaderParser.Result.PARSED);
+  }
+
+  @Test
+  void shouldCompleteAllInFlightRequests() {
+    InFlightRequestsBenchmark benchmark = new InFlightRequestsBenchmark();
+    assertThat(benchmark.fiveRequests()).isEqualTo(0 + 1 + 2 + 3 + 4);
+    assertThat(benchmark.inFlightCount()).isZero();
+  }
+
+  @Test
+  void shouldChangeLengthOnlyWhenResponseHasEndpoints() throws MalformedFrameException {
+    NodeEndpointsRewriterBenchmark benchmark = new NodeEndpointsRewriterBenchmark();
+    int expectedDelta = 3 * ("broker.here.example".length() - "broker-0.there.example".length());
+    assertThat(benchmark.withoutEndPoints()).isZero();
+    assertThat(benchmark.withThreeEndPoints()).isEqualTo(expectedDelta);
+  }
+}

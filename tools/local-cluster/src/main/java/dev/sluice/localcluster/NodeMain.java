@@ -1,0 +1,68 @@
+package dev.sluice.localcluster;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * The main class of a node's JVM. Formats the storage if necessary and runs Kafka. Halts when
+ * standard input reaches EOF, which means that the supervisor has exited.
+ *
+ * <p>Kafka's entry points are called reflectively, so that any Kafka version can be used.
+ *
+ * <p>The arguments are the properties file, the cluster ID and further options for {@code
+ * kafka-storage format}.
+ */
+final class NodeMain {
+
+  /** The same exit code as for SIGKILL. */
+  private static final int ORPHANED_EXIT_CODE = 137;
+
+  private static final MethodType MAIN = MethodType.methodType(void.class, String[].class);
+  private static final MethodType EXECUTE =
+      MethodType.methodType(int.class, String[].class, PrintStream.class);
+
+  private NodeMain() {}
+
+  public static void main(String[] args) throws Throwable {
+    Thread.ofPlatform().daemon().name("supervisor-watch").start(NodeMain::haltWhenSupervisorExits);
+    BrokerStateAgent.start(Path.of(args[0]).resolveSibling("agent.port"));
+    var lookup = MethodHandles.publicLookup();
+    int formatExitCode =
+        (int)
+            lookup
+                .findStatic(Class.forName("kafka.tools.StorageTool"), "execute", EXECUTE)
+                .invokeExact(formatOptions(args), System.out);
+    if (formatExitCode != 0) {
+      System.exit(formatExitCode);
+    }
+    lookup
+        .findStatic(Class.forName("kafka.Kafka"), "main", MAIN)
+        .invokeExact(new String[] {args[0]});
+  }
+
+  private static String[] formatOptions(String[] args) {
+    List<String> options =
+        new ArrayList<>(
+            List.of("format", "--ignore-formatted", "--config", args[0], "--cluster-id", args[1]));
+    options.addAll(Arrays.asList(args).subList(2, args.length));
+    return options.toArray(String[]::new);
+  }
+
+  private static void haltWhenSupervisorExits() {
+    try (InputStream in = System.in) {
+      while (in.read() >= 0) {
+        // Wait for EOF.
+      }
+    } catch (IOException _) {
+      // Treat a read error as EOF.
+    }
+    Runtime.getRuntime().halt(ORPHANED_EXIT_CODE);
+  }
+}

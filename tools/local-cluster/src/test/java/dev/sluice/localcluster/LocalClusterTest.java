@@ -1,0 +1,213 @@
+package dev.sluice.localcluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests a shared cluster of three combined nodes, which are restored before each test. */
+@DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
+@Timeout(value = 4, unit = TimeUnit.MINUTES)
+class LocalClusterTest {
+
+  private static final Duration READY_TIMEOUT = LocalCluster.START_TIMEOUT;
+
+  /**
+   * A restarted broker can register only after its previous session expires, so the default of 9
+   * seconds slows these tests. A much lower value makes heartbeats time out under load.
+   */
+  private static final LocalClusterConfig CONFIG =
+      LocalClusterConfig.combined(3).withProperty("broker.session.timeout.ms", "6000");
+
+  private static LocalCluster cluster;
+
+  @BeforeAll
+  static void startCluster() throws Exception {
+    cluster = LocalCluster.start(CONFIG);
+  }
+
+  @AfterAll
+  static void stopCluster() {
+    if (cluster != null) {
+      cluster.close();
+      assertThat(cluster.dir()).doesNotExist();
+    }
+  }
+
+  @BeforeEach
+  void restoreNodes() throws Exception {
+    for (LocalNode node : cluster.nodes()) {
+      node.resume();
+      node.start();
+    }
+    cluster.awaitReady(READY_TIMEOUT);
+  }
+
+  @Test
+  void shouldProduceAndConsume() throws Exception {
+    var topic = TopicFixture.create(cluster, "produced").produce(20);
+
+    assertThat(topic.consume(20)).isEqualTo(TopicFixture.expectedValues(20));
+  }
+
+  @Test
+  void shouldStopNodeWithSigterm() {
+    var stopped = cluster.node(1).stop();
+
+    assertThat(stopped.alive()).isFalse();
+    assertThat(stopped.exitStatus()).hasValue(128 + 15);
+    assertThat(cluster.node(1).lastLogLines(400))
+        .anyMatch(line -> line.contains("BrokerServer id=1] shut down completed"));
+  }
+
+  @Test
+  void shouldRecoverKilledNode() throws Exception {
+    var topic = TopicFixture.create(cluster, "killed").produce(20);
+
+    var killed = cluster.node(3).kill();
+    assertThat(killed.alive()).isFalse();
+    assertThat(killed.exitStatus()).hasValue(128 + 9);
+
+    cluster.node(3).start();
+    cluster.awaitReady(READY_TIMEOUT);
+    assertThat(topic.consume(20)).isEqualTo(TopicFixture.expectedValues(20));
+  }
+
+  @Test
+  void shouldNotRespondWhilePaused() throws Exception {
+    var node = cluster.node(1);
+    String address = node.brokerAddress().orElseThrow();
+
+    assertThat(node.pause().paused()).isTrue();
+    assertThat(node.isAlive()).isTrue();
+    assertThat(ListenerProbe.isResponding(address)).isFalse();
+
+    assertThat(node.resume().paused()).isFalse();
+    cluster.awaitReady(READY_TIMEOUT);
+    await().atMost(READY_TIMEOUT).until(() -> ListenerProbe.isResponding(address));
+  }
+
+  @Test
+  void shouldIgnoreSigint() throws Exception {
+    long nodePid = cluster.node(1).pid();
+    for (long pid : List.of(nodePid, cluster.supervisorPid())) {
+      Process kill = new ProcessBuilder("/bin/sh", "-c", "kill -INT " + pid).start();
+      assertThat(kill.waitFor()).isZero();
+    }
+
+    assertThat(cluster.node(2).pause().paused()).as("the supervisor still obeys").isTrue();
+    assertThat(cluster.node(2).resume().paused()).isFalse();
+    assertThat(cluster.node(1).pid()).isEqualTo(nodePid);
+    assertThat(cluster.node(1).isAlive()).isTrue();
+  }
+
+  @Test
+  void shouldStopPausedNode() {
+    cluster.node(2).pause();
+
+    assertThat(cluster.node(2).stop().alive()).isFalse();
+  }
+
+  @Test
+  void shouldApplyPropertiesAndKeepRecordsOnRestart() throws Exception {
+    var node = cluster.node(2);
+    var topic = TopicFixture.create(cluster, "restarted").produce(20);
+    var before = node.status();
+    assertThat(before.isOutdated()).isFalse();
+
+    node.updateProperties(Map.of("message.max.bytes", "654321"));
+    assertThat(node.status().isOutdated()).isTrue();
+
+    var after = node.restart();
+    cluster.awaitReady(READY_TIMEOUT);
+    assertThat(after.startCount()).isEqualTo(before.startCount() + 1);
+    assertThat(after.pid()).isNotEqualTo(before.pid());
+    assertThat(after.startedAt()).isAfter(before.startedAt());
+    assertThat(node.status().isOutdated()).isFalse();
+    assertThat(describeConfig(2, "message.max.bytes")).isEqualTo("654321");
+    assertThat(describeConfig(1, "message.max.bytes")).isNotEqualTo("654321");
+    assertThat(topic.consume(20)).isEqualTo(TopicFixture.expectedValues(20));
+  }
+
+  @Test
+  void shouldAttachByDirectory() throws Exception {
+    try (var attached = LocalCluster.attach(cluster.dir())) {
+      assertThat(attached.clusterId()).isEqualTo(cluster.clusterId());
+      assertThat(attached.bootstrapServers()).isEqualTo(cluster.bootstrapServers());
+      assertThat(attached.node(1).roles()).containsExactlyInAnyOrder(ProcessRole.values());
+
+      assertThat(attached.node(1).pause().paused()).isTrue();
+      assertThat(cluster.node(1).status().paused()).isTrue();
+      assertThat(attached.node(1).resume().paused()).isFalse();
+      attached.awaitReady(READY_TIMEOUT);
+    }
+    assertThat(cluster.statuses()).hasSize(3).allMatch(ProcessStatus::alive);
+  }
+
+  @Test
+  void shouldRejectInvalidToken() throws Exception {
+    var addressFile = cluster.dir().resolve("supervisor.properties");
+    var address = SupervisorAddress.read(addressFile);
+    var unauthorizedClient =
+        new SupervisorClient(new SupervisorAddress(address.port(), "guessed", address.pid()));
+
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(addressFile)))
+        .isEqualTo("rw-------");
+    assertThatThrownBy(unauthorizedClient::statuses)
+        .isInstanceOf(UncheckedIOException.class)
+        .hasRootCauseMessage("'facts -1 0 -1' was answered with nothing");
+  }
+
+  @Test
+  void shouldRejectUnknownNodeId() {
+    var client =
+        new SupervisorClient(
+            SupervisorAddress.read(cluster.dir().resolve("supervisor.properties")));
+
+    assertThatThrownBy(() -> client.send(SupervisorCommand.START, 77, Duration.ZERO))
+        .hasRootCauseMessage(
+            "'start 77 0 -1' was answered with failed Expected the id of a server, found 77");
+  }
+
+  @Test
+  void shouldEnableAllGroupTypes() throws Exception {
+    try (Admin admin = Admin.create(TopicFixture.clientConfig(cluster))) {
+      var features = admin.describeFeatures().featureMetadata().get(60, TimeUnit.SECONDS);
+
+      assertThat(features.finalizedFeatures())
+          .containsKeys("group.version", "share.version", "streams.version", "transaction.version");
+    }
+  }
+
+  @Test
+  void shouldUseReplicationFactorThreeAndMinIsrTwo() throws Exception {
+    assertThat(describeConfig(1, "default.replication.factor")).isEqualTo("3");
+    assertThat(describeConfig(1, "offsets.topic.replication.factor")).isEqualTo("3");
+    assertThat(describeConfig(1, "min.insync.replicas")).isEqualTo("2");
+  }
+
+  private static String describeConfig(int id, String name) throws Exception {
+    var broker = new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(id));
+    try (Admin admin = Admin.create(TopicFixture.clientConfig(cluster))) {
+      var configs = admin.describeConfigs(List.of(broker)).all().get(60, TimeUnit.SECONDS);
+      return Objects.requireNonNull(configs.get(broker)).get(name).value();
+    }
+  }
+}
