@@ -117,7 +117,7 @@ groups:
           runbook: docs/guide/troubleshooting.md#clients-connect-and-are-closed-at-once
 
       - alert: SluiceCannotAccept
-        expr: increase(sluice_accepting_pauses_total[5m]) > 0
+        expr: increase(sluice_accept_pauses_total[5m]) > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} could not accept connections: it is out of file descriptors, or memory"
@@ -125,7 +125,7 @@ groups:
 
       - alert: SluiceBufferMemoryExhausted
         # Not what is held: that is kept to be used again, and stays near its limit after one busy hour.
-        expr: sum by (instance) (increase(sluice_disconnects_total{cause="no_memory"}[15m])) > 0
+        expr: sum by (instance) (increase(sluice_disconnects_total{cause="out_of_memory"}[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} cuts connections: it has no memory left for bytes on their way"
@@ -142,7 +142,7 @@ groups:
   - name: sluice-roll
     rules:
       - alert: SluiceRollHalted
-        expr: sluice_roll_state{state="Halted"} == 1 or sluice_roll_ended{outcome="halted"} == 1
+        expr: sluice_roll_state{state="Halted"} == 1 or sluice_roll_outcome{outcome="halted"} == 1
         labels: { severity: critical }
         annotations:
           summary: "A roll of Kafka has halted: it is not safe to go on"
@@ -165,9 +165,9 @@ groups:
           runbook: docs/guide/troubleshooting.md#a-roll-waits
 
       - alert: SluiceRollServerAway
-        expr: sluice_roll_server_state{state=~"NotRunning|NotReady"} == 1
+        expr: sluice_roll_node_state{state=~"NotRunning|NotReady"} == 1
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: "Server {{ $labels.server }} has been {{ $labels.state }} for ten minutes"
+          summary: "Server {{ $labels.node_id }} has been {{ $labels.state }} for ten minutes"
           runbook: docs/guide/troubleshooting.md#a-roll-has-halted

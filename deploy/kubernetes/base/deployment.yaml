@@ -35,7 +35,7 @@ spec:
       containers:
         - name: sluice
           image: sluice
-          args: [roll, serve, -c, /etc/sluice/roll.yaml, --host, 0.0.0.0, --port, "9191"]
+          args: [roll, serve, -c, /etc/sluice/roll.yaml, --bind-address, 0.0.0.0, --port, "9191"]
           ports:
             - name: management
               containerPort: 9191

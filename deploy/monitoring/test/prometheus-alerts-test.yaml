@@ -92,8 +92,8 @@ tests:
   - name: connections are cut for want of memory; elsewhere it only is kept to be used again
     interval: 1m
     input_series:
-      - { series: 'sluice_disconnects_total{instance="a:9190",virtual_cluster="orders",cause="no_memory"}', values: "0x4 3x30" }
-      - { series: 'sluice_disconnects_total{instance="b:9190",virtual_cluster="orders",cause="no_memory"}', values: "0x34" }
+      - { series: 'sluice_disconnects_total{instance="a:9190",virtual_cluster="orders",cause="out_of_memory"}', values: "0x4 3x30" }
+      - { series: 'sluice_disconnects_total{instance="b:9190",virtual_cluster="orders",cause="out_of_memory"}', values: "0x34" }
       - { series: 'sluice_buffer_memory_bytes{instance="b:9190"}', values: "99x34" }
       - { series: 'sluice_buffer_memory_limit_bytes{instance="b:9190"}', values: "100x34" }
     alert_rule_test:
@@ -112,8 +112,8 @@ tests:
   - name: a drain cut connections and left a request unanswered, which is over after a quarter of an hour
     interval: 1m
     input_series:
-      - { series: 'sluice_drain_connections_total{instance="a:9190",virtual_cluster="orders",how="force_closed"}', values: "0x4 2x30" }
-      - { series: 'sluice_drain_connections_total{instance="a:9190",virtual_cluster="orders",how="quiesced"}', values: "0x4 50x30" }
+      - { series: 'sluice_drain_connections_total{instance="a:9190",virtual_cluster="orders",outcome="force_closed"}', values: "0x4 2x30" }
+      - { series: 'sluice_drain_connections_total{instance="a:9190",virtual_cluster="orders",outcome="quiesced"}', values: "0x4 50x30" }
       - { series: 'sluice_drain_unanswered_requests_total{instance="a:9190",virtual_cluster="orders",api="PRODUCE"}', values: "_x4 1x30" }
     alert_rule_test:
       - { alertname: SluiceDrainClosedByForce, eval_time: 4m, exp_alerts: [] }
@@ -192,7 +192,7 @@ tests:
   - name: out of file descriptors once, and a message lost
     interval: 1m
     input_series:
-      - { series: 'sluice_accepting_pauses_total{instance="a:9190"}', values: "0 1x10" }
+      - { series: 'sluice_accept_pauses_total{instance="a:9190"}', values: "0 1x10" }
       - { series: 'sluice_escalations_total{instance="a:9190",outcome="failed"}', values: "0 1x10" }
       - { series: 'sluice_escalations_total{instance="a:9190",outcome="delivered"}', values: "0 1x10" }
     alert_rule_test:
@@ -240,7 +240,7 @@ tests:
     interval: 1m
     input_series:
       - { series: 'sluice_roll_state{instance="r:9191",state="Halted"}', values: "0 1x2 _x10" }
-      - { series: 'sluice_roll_ended{instance="n:9100",outcome="halted"}', values: "0x3 1x20" }
+      - { series: 'sluice_roll_outcome{instance="n:9100",outcome="halted"}', values: "0x3 1x20" }
     alert_rule_test:
       - { alertname: SluiceRollHalted, eval_time: 0m, exp_alerts: [] }
       - alertname: SluiceRollHalted
@@ -261,8 +261,8 @@ tests:
     input_series:
       - { series: 'sluice_roll_state{instance="r:9191",state="Waiting"}', values: "1x40" }
       - { series: 'sluice_roll_blocked_partitions{instance="r:9191"}', values: "3x40" }
-      - { series: 'sluice_roll_server_state{instance="r:9191",server="2",state="NotReady"}', values: "1x40" }
-      - { series: 'sluice_roll_server_state{instance="r:9191",server="1",state="Steady"}', values: "1x40" }
+      - { series: 'sluice_roll_node_state{instance="r:9191",node_id="2",state="NotReady"}', values: "1x40" }
+      - { series: 'sluice_roll_node_state{instance="r:9191",node_id="1",state="Steady"}', values: "1x40" }
     alert_rule_test:
       - { alertname: SluiceRollWaits, eval_time: 29m, exp_alerts: [] }
       - alertname: SluiceRollWaits
@@ -283,7 +283,7 @@ tests:
       - alertname: SluiceRollServerAway
         eval_time: 10m
         exp_alerts:
-          - exp_labels: { severity: critical, instance: "r:9191", server: "2", state: NotReady }
+          - exp_labels: { severity: critical, instance: "r:9191", node_id: "2", state: NotReady }
             exp_annotations:
               summary: "Server 2 has been NotReady for ten minutes"
               runbook: docs/guide/troubleshooting.md#a-roll-has-halted

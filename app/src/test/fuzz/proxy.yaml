@@ -20,24 +20,24 @@ network:
     shutdownTimeout: 20s
     idleTimeout: 1h
     unauthenticatedIdleTimeout: 5s
-    progressTimeout: 1m30s
+    partialFrameTimeout: 1m30s
     connectTimeout: 3s
     tlsHandshakeTimeout: 4s
-    repeatedLogInterval: 500ms
+    logRateLimitInterval: 500ms
 clusterDefinitions:
   - name: east
     bootstrapServers: " kafka-0:9092 , [::1]:9093 "
     tls: { trust: { storeFile: ca.p12, storePassword: { password: "${env:SECRET}" } } }
 filterDefinitions:
   - { name: prefix, type: TopicPrefix, config: { prefix: "team-a." } }
-  - { name: audit, type: AuditLog, timeLimit: 2s }
+  - { name: audit, type: AuditLog, timeout: 2s }
 defaultFilters: [ audit ]
 virtualClusters:
   - name: orders
     drainTimeout: 0s
-    drain: { pause: 60ms, reconnectWait: 1s }
+    drain: { throttleTime: 60ms, reconnectWait: 1s }
     target: { cluster: east }
-    limits: { maxFrameSize: 64KiB, maxConnections: 7, maxInFlight: 3 }
+    limits: { maxFrameSize: 64KiB, maxConnections: 7, maxInFlightRequests: 3 }
     filters: [ prefix ]
     gateways:
       - name: local

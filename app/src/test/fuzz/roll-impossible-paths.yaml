@@ -2,6 +2,6 @@ kafka:
   bootstrapServers: kafka-1.example:9092
   propertiesFile: "\u0000"
 platform:
-  process: { folder: "kafka\u0000" }
+  process: { dir: "kafka\u0000" }
 configuration: { file: "\u0000\uD800" }
-stateFolder: "\u0000"
+stateDir: "\u0000"

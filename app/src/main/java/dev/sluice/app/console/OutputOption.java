@@ -21,7 +21,7 @@ public final class OutputOption {
 
   @Option(
       names = {"-o", "--output"},
-      paramLabel = "FORM",
+      paramLabel = "FORMAT",
       defaultValue = "table",
       description = "table, json or yaml (default: ${DEFAULT-VALUE}).")
   private Format format = Format.table;

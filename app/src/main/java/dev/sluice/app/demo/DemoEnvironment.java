@@ -56,7 +56,7 @@ record DemoEnvironment(
   boolean runCommand(int expectedStatus, String... command) {
     println("$ sluice " + String.join(" ", command));
     var arguments = new ArrayList<>(List.of(command));
-    arguments.addAll(List.of("--management", managementUrl()));
+    arguments.addAll(List.of("--management-url", managementUrl()));
     int status = CommandLineFactory.create(terminal).execute(arguments.toArray(String[]::new));
     if (status != expectedStatus) {
       println("Expected exit status " + expectedStatus + ", found " + status + ".");

@@ -114,7 +114,7 @@ public record Playground(int basePort, int managementPort) {
             Optional.of(LOOPBACK),
             bootstrap,
             bootstrap.port() + 1,
-            List.of(new NodeIdRange("servers", 1, NODE_COUNT)),
+            List.of(new NodeIdRange("nodes", 1, NODE_COUNT)),
             HOST);
     return new VirtualClusterConfig(
         CLUSTER_NAMES.get(clusterIndex),

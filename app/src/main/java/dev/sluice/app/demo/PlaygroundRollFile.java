@@ -23,7 +23,7 @@ public final class PlaygroundRollFile {
    * @param minReadyTime truncated to whole seconds
    */
   public static Path write(LocalCluster kafka, Duration minReadyTime) {
-    return write(kafka, "policy: { steadyHold: %ds }\n".formatted(minReadyTime.toSeconds()));
+    return write(kafka, "policy: { minReadyTime: %ds }\n".formatted(minReadyTime.toSeconds()));
   }
 
   private static Path write(LocalCluster kafka, String policy) {
@@ -31,9 +31,9 @@ public final class PlaygroundRollFile {
       return Files.writeString(
           kafka.dir().resolve("roll.yaml"),
           """
-          platform: { process: { folder: %s } }
+          platform: { process: { dir: %s } }
           kafka: { bootstrapServers: "%s", bootstrapControllers: "%s" }
-          stateFolder: rolls
+          stateDir: rolls
           %s"""
               .formatted(
                   quote(kafka.dir().toString()),

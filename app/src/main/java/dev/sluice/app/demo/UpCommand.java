@@ -64,7 +64,7 @@ public final class UpCommand implements Callable<Integer> {
     var managementUrl = "http://127.0.0.1:" + port;
     var orders = bootstrapAddress(config, 0);
     var payments = bootstrapAddress(config, 1);
-    var managementOption = port == 9190 ? "" : " --management " + managementUrl;
+    var managementOption = port == 9190 ? "" : " --management-url " + managementUrl;
     return """
 
         Kafka        %s

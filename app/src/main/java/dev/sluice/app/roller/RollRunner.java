@@ -318,7 +318,7 @@ public final class RollRunner implements AutoCloseable {
     for (var id : options.nodeIds()) {
       if (!knownIds.contains(id)) {
         throw new IOException(
-            "Expected one of the servers %s, found %d; mend --server, or name it in the configuration."
+            "Expected one of the servers %s, found %d; mend --node, or name it in the configuration."
                 .formatted(new TreeSet<>(knownIds), id));
       }
     }

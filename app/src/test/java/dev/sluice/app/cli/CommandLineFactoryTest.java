@@ -106,7 +106,8 @@ class CommandLineFactoryTest {
 
   @Test
   void shouldSuggestRemedyWhenProxyIsUnreachable() {
-    assertThat(run("status", "--management", "http://127.0.0.1:1")).isEqualTo(ExitStatus.FAILURE);
+    assertThat(run("status", "--management-url", "http://127.0.0.1:1"))
+        .isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString())
         .contains("Expected a running proxy at http://127.0.0.1:1")
         .contains("sluice up")
@@ -115,7 +116,7 @@ class CommandLineFactoryTest {
 
   @Test
   void shouldPrintStackTraceWithDebug() {
-    assertThat(run("status", "--debug", "--management", "http://127.0.0.1:1"))
+    assertThat(run("status", "--debug", "--management-url", "http://127.0.0.1:1"))
         .isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString()).contains("\tat ");
   }

@@ -55,7 +55,7 @@ class RetryingConnectorTest {
     var connector =
         createConnector(
             """
-            platform: { process: { folder: kafka } }
+            platform: { process: { dir: kafka } }
             kafka: { bootstrapServers: "kafka.invalid:9092" }
             """);
 

@@ -287,7 +287,11 @@ public final class ProxyFixture implements AutoCloseable {
   }
 
   public double sniRejections(SniRejectReason reason) {
-    return registry.get("sluice.unled.clients").tag("reason", reason.label()).counter().count();
+    return registry
+        .get("sluice.sni.rejected.connections")
+        .tag("reason", reason.label())
+        .counter()
+        .count();
   }
 
   /** Allows logged internal errors that contain the text, for tests that inject them. */

@@ -45,10 +45,11 @@ public final class TestLimits {
     return network(Map.of(), NetworkConfig.DEFAULT_SHUTDOWN_TIMEOUT, interval);
   }
 
-  public static ProxyFixture.Options limits(int maxFrameSize, int maxConnections, int maxInFlight) {
+  public static ProxyFixture.Options limits(
+      int maxFrameSize, int maxConnections, int maxInFlightRequests) {
     return ProxyFixture.Options.DEFAULT
         .withNetwork(logRateLimit(NO_LOG_RATE_LIMIT))
-        .withLimits(new LimitsConfig(maxFrameSize, maxConnections, maxInFlight));
+        .withLimits(new LimitsConfig(maxFrameSize, maxConnections, maxInFlightRequests));
   }
 
   private static NetworkConfig network(Map<LimitType, Duration> timeouts) {

@@ -130,7 +130,7 @@ class NodeStateDocsTest {
     lines.add("## What an exemption can skip");
     lines.add("");
     for (SafetyRule rule : SafetyRule.values()) {
-      if (rule != SafetyRule.FROZEN && rule != SafetyRule.PLATFORM) {
+      if (rule != SafetyRule.SKIPPED && rule != SafetyRule.PLATFORM) {
         lines.add("* `" + rule + "`");
       }
     }

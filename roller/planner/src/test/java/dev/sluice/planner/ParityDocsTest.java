@@ -42,7 +42,7 @@ class ParityDocsTest {
               "PodStateMapperTest.shouldMapPodToProcessState"),
           new PodRow(
               "P42 a pod stuck in ContainerCreating",
-              "It is on its way until `startGrace` is over: time decides, not a list of reasons.",
+              "It is on its way until `startupTimeout` is over: time decides, not a list of reasons.",
               KUBERNETES_TEST_DIR,
               "PodStateMapperTest.shouldMapPodToProcessState"),
           sameBehavior(

@@ -47,8 +47,8 @@ import picocli.CommandLine.TypeConversionException;
     footer = {
       "",
       "Examples:",
-      "  sluice audit --bootstrap localhost:9192 --for 60s",
-      "  sluice audit --bootstrap localhost:9192 --clients java-plain,kafkajs"
+      "  sluice audit --bootstrap-server localhost:9192 --duration 60s",
+      "  sluice audit --bootstrap-server localhost:9192 --clients java-plain,kafkajs"
           + " --max-pause 500ms-above-baseline",
       "",
       "Clients in other languages are set up once by tools/audit/clients/setup."
@@ -64,21 +64,21 @@ public final class AuditCommand implements Callable<Integer> {
   @Spec private @Nullable CommandSpec commandSpec;
 
   @Option(
-      names = "--bootstrap",
+      names = "--bootstrap-server",
       required = true,
       paramLabel = "HOST:PORT",
       description = "Where the clients begin.")
   private String bootstrapServer = "";
 
   @Option(
-      names = "--witness",
+      names = "--direct-bootstrap-server",
       paramLabel = "HOST:PORT",
       description =
           "Another way to the same cluster, past what is audited: topics are made and read there.")
   private @Nullable String directBootstrapServer;
 
   @Option(
-      names = "--for",
+      names = "--duration",
       paramLabel = "DURATION",
       defaultValue = "60s",
       converter = DurationConverter.class,
@@ -101,8 +101,8 @@ public final class AuditCommand implements Callable<Integer> {
   private String clients = "java";
 
   @Option(
-      names = "--programs",
-      paramLabel = "FOLDER",
+      names = "--clients-dir",
+      paramLabel = "DIR",
       description = "Where tools/audit/clients/setup put clients in other languages.")
   private Path clientsDir = DEFAULT_CLIENTS_DIR;
 
@@ -114,7 +114,7 @@ public final class AuditCommand implements Callable<Integer> {
   private int rate;
 
   @Option(
-      names = "--size",
+      names = "--record-size",
       paramLabel = "BYTES",
       defaultValue = "200",
       description = "Bytes of each value (default: ${DEFAULT-VALUE}).")

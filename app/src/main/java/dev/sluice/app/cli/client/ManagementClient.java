@@ -137,7 +137,7 @@ public final class ManagementClient implements AutoCloseable {
       return builder;
     } catch (IllegalArgumentException e) {
       throw new CommandFailedException(
-          "Expected a URL such as http://127.0.0.1:9190 with --management, found '"
+          "Expected a URL such as http://127.0.0.1:9190 with --management-url, found '"
               + baseUrl
               + "'.",
           e);
@@ -170,7 +170,7 @@ public final class ManagementClient implements AutoCloseable {
           "Expected a running proxy at "
               + baseUrl
               + ", found nobody who answers; start one with 'sluice up' or 'sluice proxy', or name"
-              + " another with --management.",
+              + " another with --management-url.",
           e);
     }
   }

@@ -13,11 +13,11 @@ import picocli.CommandLine.Option;
 public final class ManagementClientOptions {
 
   @Option(
-      names = "--management",
+      names = "--management-url",
       paramLabel = "URL",
-      defaultValue = "${env:SLUICE_MANAGEMENT:-http://127.0.0.1:9190}",
+      defaultValue = "${env:SLUICE_MANAGEMENT_URL:-http://127.0.0.1:9190}",
       description = {
-        "The management API of the proxy (default: $$SLUICE_MANAGEMENT, or",
+        "The management API of the proxy (default: $$SLUICE_MANAGEMENT_URL, or",
         "http://127.0.0.1:9190)."
       })
   private URI url = URI.create("http://127.0.0.1:9190");

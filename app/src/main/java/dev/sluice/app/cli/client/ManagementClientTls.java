@@ -105,7 +105,7 @@ public final class ManagementClientTls {
           + url.getHost()
           + "' ("
           + certificateError.getMessage()
-          + "); call it by a name that its certificate is for, with --management";
+          + "); call it by a name that its certificate is for, with --management-url";
     }
     return message.contains("SSL message")
         ? "one that speaks no TLS; call http:// if you mean to"

@@ -26,7 +26,7 @@ final class RollRequestOptions {
   private @Nullable CommandSpec commandSpec;
 
   @Option(
-      names = "--server",
+      names = "--node",
       split = ",",
       paramLabel = "ID",
       description = "Only these servers are acted upon.")

@@ -54,7 +54,7 @@ import picocli.CommandLine.Spec;
       "Examples:",
       "  sluice roll run -c roll.yaml",
       "  sluice roll run -c roll.yaml --reason 'new certificates' --max-parallel 4",
-      "  sluice roll run -c roll.yaml --until 06:00 --serve 9191",
+      "  sluice roll run -c roll.yaml --until 06:00 --management-port 9191",
       "  sluice roll run -c roll.yaml --metrics-file /var/lib/node-exporter/roll.prom"
     })
 public final class RollRunCommand implements Callable<Integer> {
@@ -74,11 +74,11 @@ public final class RollRunCommand implements Callable<Integer> {
       description = "No batch begins after this time of day, in the zone of this machine.")
   private @Nullable String until;
 
-  @Option(names = "--anew", description = "Forget a roll that did not come to its end.")
+  @Option(names = "--no-resume", description = "Forget a roll that did not come to its end.")
   private boolean noResume;
 
   @Option(
-      names = "--serve",
+      names = "--management-port",
       paramLabel = "PORT",
       description =
           "Show it at / and answer GET /api/v1/rolls/current and /metrics on this port of 127.0.0.1 meanwhile; 0"
@@ -160,7 +160,7 @@ public final class RollRunCommand implements Callable<Integer> {
           .println(
               "Going on with the roll asked for at "
                   + request.requestedAt()
-                  + "; --anew begins another.");
+                  + "; --no-resume begins another.");
     }
   }
 

@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  sluice roll serve -c roll.yaml",
-      "  sluice roll serve -c roll.yaml --host 0.0.0.0 --port 9191"
+      "  sluice roll serve -c roll.yaml --bind-address 0.0.0.0 --port 9191"
     })
 public final class RollServeCommand implements Callable<Integer> {
 
@@ -51,7 +51,7 @@ public final class RollServeCommand implements Callable<Integer> {
   @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
 
   @Option(
-      names = "--host",
+      names = "--bind-address",
       paramLabel = "ADDRESS",
       defaultValue = "127.0.0.1",
       description =
@@ -67,7 +67,7 @@ public final class RollServeCommand implements Callable<Integer> {
   private int port;
 
   @Option(
-      names = "--every",
+      names = "--poll-interval",
       paramLabel = "SECONDS",
       description = "Between looks when nothing is to be done. Default: 30.")
   private int pollIntervalSeconds = DEFAULT_POLL_INTERVAL_SECONDS;

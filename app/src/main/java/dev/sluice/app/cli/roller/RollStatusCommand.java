@@ -42,7 +42,7 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  sluice roll status -c roll.yaml",
-      "  sluice roll status --management http://127.0.0.1:9191 --watch"
+      "  sluice roll status --management-url http://127.0.0.1:9191 --watch"
     })
 public final class RollStatusCommand implements Callable<Integer> {
 
@@ -62,9 +62,9 @@ public final class RollStatusCommand implements Callable<Integer> {
   /** Selects either a running roll or the journal as the source of the status. */
   static final class Source {
     @Option(
-        names = "--management",
+        names = "--management-url",
         paramLabel = "URL",
-        description = "Where a roll serves what it does: see 'roll run --serve'.")
+        description = "Where a roll serves what it does: see 'roll run --management-port'.")
     private java.net.@Nullable URI url;
 
     @Option(

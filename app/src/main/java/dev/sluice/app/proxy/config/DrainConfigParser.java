@@ -26,7 +26,7 @@ final class DrainConfigParser {
         timeout(cluster),
         durationInRange(
             drain,
-            "pause",
+            "throttleTime",
             QuiesceLimits.MIN_THROTTLE_TIME,
             QuiesceLimits.MAX_THROTTLE_TIME,
             QuiesceLimits.DEFAULT_THROTTLE_TIME),

@@ -100,7 +100,7 @@ final class FilterConfigParser {
               + "'"
               + hint(type.get(), factories.typeNames()));
     }
-    var timeout = section.getDuration("timeLimit").orElse(FilterConfig.DEFAULT_TIMEOUT);
+    var timeout = section.getDuration("timeout").orElse(FilterConfig.DEFAULT_TIMEOUT);
     return factory.flatMap(
         filterFactory ->
             parseSettings(section, filterFactory)

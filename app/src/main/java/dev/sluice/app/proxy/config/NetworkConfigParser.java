@@ -17,13 +17,15 @@ final class NetworkConfigParser {
         section
             .getDuration("unauthenticatedIdleTimeout")
             .orElse(NetworkConfig.DEFAULT_UNAUTHENTICATED_IDLE_TIMEOUT),
-        section.getDuration("progressTimeout").orElse(NetworkConfig.DEFAULT_PARTIAL_FRAME_TIMEOUT),
+        section
+            .getDuration("partialFrameTimeout")
+            .orElse(NetworkConfig.DEFAULT_PARTIAL_FRAME_TIMEOUT),
         section.getDuration("connectTimeout").orElse(NetworkConfig.DEFAULT_CONNECT_TIMEOUT),
         section
             .getDuration("tlsHandshakeTimeout")
             .orElse(NetworkConfig.DEFAULT_TLS_HANDSHAKE_TIMEOUT),
         section
-            .getDuration("repeatedLogInterval")
+            .getDuration("logRateLimitInterval")
             .orElse(NetworkConfig.DEFAULT_LOG_RATE_LIMIT_INTERVAL));
   }
 }

@@ -38,12 +38,13 @@ public final class NonReloadableSections {
     sections.put(
         "network.proxy.unauthenticatedIdleTimeout",
         c -> c.proxy().network().unauthenticatedIdleTimeout());
-    sections.put("network.proxy.progressTimeout", c -> c.proxy().network().partialFrameTimeout());
+    sections.put(
+        "network.proxy.partialFrameTimeout", c -> c.proxy().network().partialFrameTimeout());
     sections.put("network.proxy.connectTimeout", c -> c.proxy().network().connectTimeout());
     sections.put(
         "network.proxy.tlsHandshakeTimeout", c -> c.proxy().network().tlsHandshakeTimeout());
     sections.put(
-        "network.proxy.repeatedLogInterval", c -> c.proxy().network().logRateLimitInterval());
+        "network.proxy.logRateLimitInterval", c -> c.proxy().network().logRateLimitInterval());
     sections.put("proxy.onVirtualClusterFailure.serve", c -> c.proxy().onFailure().serve());
     sections.put("proxy.onVirtualClusterFailure.retry", c -> c.proxy().onFailure().retry());
     sections.put("proxy.onVirtualClusterFailure.escalate", ProxyServerConfig::escalation);

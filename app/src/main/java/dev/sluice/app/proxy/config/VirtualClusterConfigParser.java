@@ -81,7 +81,7 @@ final class VirtualClusterConfigParser {
     return new LimitsConfig(
         maxFrameSize(section).orElse(LimitsConfig.DEFAULT_MAX_FRAME_SIZE),
         section.getInt("maxConnections").orElse(LimitsConfig.DEFAULT_MAX_CONNECTIONS),
-        section.getInt("maxInFlight").orElse(LimitsConfig.DEFAULT_MAX_IN_FLIGHT_REQUESTS));
+        section.getInt("maxInFlightRequests").orElse(LimitsConfig.DEFAULT_MAX_IN_FLIGHT_REQUESTS));
   }
 
   private static Optional<Integer> maxFrameSize(ConfigNode section) {

@@ -39,16 +39,16 @@ public final class RollMetrics implements RollListener {
           Label.of("state", "of the roll", ROLL_STATES.stream()));
   private static final MetricDefinition OUTCOME =
       MetricDefinition.gauge(
-          "sluice.roll.ended",
+          "sluice.roll.outcome",
           "1 for how the roll has ended; 0 for all as long as it lasts.",
           "In the file that `--metrics-file` leaves: `halted` wants somebody.",
           Label.of("outcome", "of the roll", OUTCOMES.stream()));
   private static final MetricDefinition NODE_STATE =
       MetricDefinition.gauge(
-          "sluice.roll.server.state",
+          "sluice.roll.node.state",
           "1 for the condition that a server is in, 0 for the others.",
           "A server does not come back; `sluice roll plan` says why.",
-          Label.dynamic("server", "the id of one"),
+          Label.dynamic("node_id", "the id of one"),
           Label.of("state", "its condition", NODE_STATES.stream()));
   private static final MetricDefinition ACTIONS =
       MetricDefinition.counter(

@@ -61,9 +61,9 @@ final class RollConfigParser {
       return Optional.empty();
     }
     if (platform.get() instanceof PlatformConfig.Command
-        && (nodes.isEmpty() || nodes.size() < root.children("servers").size())) {
+        && (nodes.isEmpty() || nodes.size() < root.children("nodes").size())) {
       root.error(
-          root.has("servers") ? "servers" : "platform",
+          root.has("nodes") ? "nodes" : "platform",
           "expected a list of all servers with their roles, which commands do not tell");
     }
     if (platform.get() instanceof PlatformConfig.Command(var commands)) {
@@ -86,13 +86,15 @@ final class RollConfigParser {
             parseComparison(),
             policy,
             new RollLoopConfig(
-                policySection.getDuration("pause").orElse(RollLoopConfig.DEFAULT.pollInterval()),
                 policySection
-                    .getDuration("quiet")
+                    .getDuration("pollInterval")
+                    .orElse(RollLoopConfig.DEFAULT.pollInterval()),
+                policySection
+                    .getDuration("externalRestartCooldown")
                     .orElse(RollLoopConfig.DEFAULT.externalRestartCooldown()),
                 Optional.empty()),
             policySection.getDuration("observationTimeout").orElse(DEFAULT_OBSERVATION_TIMEOUT),
-            root.getPath("stateFolder", directory).orElseGet(this::defaultStateDir)));
+            root.getPath("stateDir", directory).orElseGet(this::defaultStateDir)));
   }
 
   private Path defaultStateDir() {
@@ -110,7 +112,7 @@ final class RollConfigParser {
     if (platform.has("process")) {
       var process = platform.child("process");
       return process
-          .getPath("folder", directory)
+          .getPath("dir", directory)
           .map(
               dir ->
                   new PlatformConfig.LocalProcess(
@@ -187,15 +189,15 @@ final class RollConfigParser {
   private List<NodeConfig> parseNodes(
       SortedMap<Integer, Map<String, String>> variables, Set<Integer> skippedNodeIds) {
     var nodes = new ArrayList<NodeConfig>();
-    for (var node : root.children("servers")) {
+    for (var node : root.children("nodes")) {
       var id = node.getInt("id");
       if (id.isEmpty()) {
         continue;
       }
-      if (variables.put(id.get(), node.getStringMap("values")) != null) {
+      if (variables.put(id.get(), node.getStringMap("variables")) != null) {
         node.error("id", "expected an id that no other server has, found " + id.get());
       }
-      if (node.bool("hold").orElse(false)) {
+      if (node.bool("skip").orElse(false)) {
         skippedNodeIds.add(id.get());
       }
       node.getStringList("roles")

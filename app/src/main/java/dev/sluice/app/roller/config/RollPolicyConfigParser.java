@@ -38,16 +38,16 @@ final class RollPolicyConfigParser {
     return new RollPolicy(
         parseTimeouts(),
         policy.getInt("maxParallel").orElse(defaults.maxParallel()),
-        policy.getInt("margin").orElse(defaults.minIsrMargin()),
+        policy.getInt("minIsrMargin").orElse(defaults.minIsrMargin()),
         policy.getInt("maxRestarts").orElse(defaults.maxRestarts()),
         policy.getInt("maxReconfigurations").orElse(defaults.maxReconfigurations()),
-        policy.bool("curesDownServers").orElse(defaults.continueWithNodesDown()),
+        policy.bool("continueWithNodesDown").orElse(defaults.continueWithNodesDown()),
         skippedNodeIds,
         parseExemptions(),
         parseMaintenanceWindows(),
         new RestartEstimates(
-            duration("expectedController", RestartEstimates.DEFAULT.controller()),
-            duration("expectedBroker", RestartEstimates.DEFAULT.broker()),
+            duration("estimatedControllerRestartTime", RestartEstimates.DEFAULT.controller()),
+            duration("estimatedBrokerRestartTime", RestartEstimates.DEFAULT.broker()),
             RestartEstimates.DEFAULT.reconfiguration()),
         ConfigApprovals.NONE);
   }
@@ -55,14 +55,14 @@ final class RollPolicyConfigParser {
   private RollTimeouts parseTimeouts() {
     var defaults = RollTimeouts.DEFAULT;
     return new RollTimeouts(
-        duration("readingAgeMax", defaults.maxObservationAge()),
-        duration("startGrace", defaults.startupTimeout()),
-        duration("recoveryStallMax", defaults.recoveryStallTimeout()),
-        duration("steadyHold", defaults.minReadyTime()),
-        duration("returnBudget", defaults.restartProgressTimeout()),
-        duration("actionGrace", defaults.actionStartTimeout()),
-        duration("changeSettles", defaults.reconfigurationTimeout()),
-        duration("holdMax", defaults.blockedTimeout()));
+        duration("maxObservationAge", defaults.maxObservationAge()),
+        duration("startupTimeout", defaults.startupTimeout()),
+        duration("recoveryStallTimeout", defaults.recoveryStallTimeout()),
+        duration("minReadyTime", defaults.minReadyTime()),
+        duration("restartProgressTimeout", defaults.restartProgressTimeout()),
+        duration("actionStartTimeout", defaults.actionStartTimeout()),
+        duration("reconfigurationTimeout", defaults.reconfigurationTimeout()),
+        duration("blockedTimeout", defaults.blockedTimeout()));
   }
 
   private Duration duration(String key, Duration defaultValue) {
@@ -80,8 +80,8 @@ final class RollPolicyConfigParser {
                       Arrays.stream(SafetyRule.values())
                           .filter(candidate -> label(candidate).equals(text))
                           .findFirst());
-      if (exemption.getInt("server").isPresent() && rule.isPresent()) {
-        exemptions.add(new Exemption(exemption.getInt("server").get(), rule.get()));
+      if (exemption.getInt("node").isPresent() && rule.isPresent()) {
+        exemptions.add(new Exemption(exemption.getInt("node").get(), rule.get()));
       }
     }
     return exemptions;
@@ -92,17 +92,17 @@ final class RollPolicyConfigParser {
   }
 
   private List<MaintenanceWindow> parseMaintenanceWindows() {
-    return policy.children("windows").stream()
+    return policy.children("maintenanceWindows").stream()
         .flatMap(RollPolicyConfigParser::parseWindow)
         .toList();
   }
 
   private static Stream<MaintenanceWindow> parseWindow(ConfigNode window) {
-    var start = window.getString("from").map(LocalTime::parse);
-    var duration = window.getDuration("for");
+    var start = window.getString("start").map(LocalTime::parse);
+    var duration = window.getDuration("duration");
     var zone = parseZone(window);
     if (duration.filter(l -> l.compareTo(MAX_WINDOW_DURATION) > 0).isPresent()) {
-      window.error("for", "expected at most 24h, found " + window.displayValue("for"));
+      window.error("duration", "expected at most 24h, found " + window.displayValue("duration"));
       return Stream.empty();
     }
     if (start.isEmpty() || duration.isEmpty() || zone.isEmpty()) {

@@ -19,13 +19,13 @@ class AuditCommandTest {
   @CsvSource({
     "--clients, java-plane, java-plain",
     "--max-pause, fast, 500ms-above-baseline",
-    "--for, soon, 1m30s",
+    "--duration, soon, 1m30s",
     "--rate, 0, records per second",
     "--max-lost, few, --max-lost",
   })
   void shouldReportUsageErrorWithHintForInvalidOption(
       String option, String value, String expectedHint) {
-    assertThat(run("audit", "--bootstrap", "localhost:1", option, value))
+    assertThat(run("audit", "--bootstrap-server", "localhost:1", option, value))
         .isEqualTo(ExitStatus.USAGE_ERROR);
     assertThat(err.toString()).contains(expectedHint).contains(value);
   }
@@ -33,7 +33,7 @@ class AuditCommandTest {
   @Test
   void shouldRequireBootstrapServer() {
     assertThat(run("audit")).isEqualTo(ExitStatus.USAGE_ERROR);
-    assertThat(err.toString()).contains("--bootstrap");
+    assertThat(err.toString()).contains("--bootstrap-server");
   }
 
   private int run(String... arguments) {

@@ -174,7 +174,7 @@ class ClusterCommandsTest {
   private int run(int port, String command, String... extraArguments) {
     var terminal = new Terminal(new PrintWriter(out, true), new PrintWriter(err, true), false);
     var url = "http://127.0.0.1:" + port;
-    var arguments = new ArrayList<>(List.of(command, "orders", "--management", url));
+    var arguments = new ArrayList<>(List.of(command, "orders", "--management-url", url));
     arguments.addAll(List.of(extraArguments));
     return CommandLineFactory.create(terminal).execute(arguments.toArray(String[]::new));
   }

@@ -117,7 +117,7 @@ class ManagementTlsTest {
     start(wrongHostCert, "");
 
     assertThat(runCommand("status", "--ca", writeCaFile(rootCa))).isEqualTo(ExitStatus.FAILURE);
-    assertThat(err.toString()).contains("not for '127.0.0.1'", "by a name", "--management");
+    assertThat(err.toString()).contains("not for '127.0.0.1'", "by a name", "--management-url");
   }
 
   @Test
@@ -134,7 +134,8 @@ class ManagementTlsTest {
   void shouldNameOptionWhenCaFileHasNoCertificates() throws IOException {
     var file = Files.writeString(dir.resolve("nothing.pem"), "nothing");
 
-    assertThat(execute("status", "--management", "https://127.0.0.1:1", "--ca", file.toString()))
+    assertThat(
+            execute("status", "--management-url", "https://127.0.0.1:1", "--ca", file.toString()))
         .isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString()).contains("Expected --ca to be a PEM file", "nothing.pem");
   }
@@ -184,7 +185,8 @@ class ManagementTlsTest {
   void shouldSuggestHttpsWhenServerUsesTls() throws IOException {
     start(firstCert, "");
 
-    assertThat(execute("status", "--management", "http://127.0.0.1:" + server().managementPort()))
+    assertThat(
+            execute("status", "--management-url", "http://127.0.0.1:" + server().managementPort()))
         .isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString()).contains("call https://");
   }
@@ -201,7 +203,7 @@ class ManagementTlsTest {
   void shouldWarnWhenTokenIsSentInPlaintext() throws IOException {
     var token = Files.writeString(dir.resolve("t"), TOKEN).toString();
 
-    execute("status", "--management", "http://sluice.invalid:1", "--token-file", token);
+    execute("status", "--management-url", "http://sluice.invalid:1", "--token-file", token);
     assertThat(err.toString()).contains("warning: expected https://").doesNotContain(TOKEN);
   }
 
@@ -408,7 +410,8 @@ class ManagementTlsTest {
   /** Runs a command against the test proxy over HTTPS. */
   private int runCommand(String... arguments) {
     var allArguments = new ArrayList<>(Arrays.asList(arguments));
-    allArguments.addAll(List.of("--management", "https://127.0.0.1:" + server().managementPort()));
+    allArguments.addAll(
+        List.of("--management-url", "https://127.0.0.1:" + server().managementPort()));
     allArguments.addAll(List.of("--token-file", dir.resolve("token").toString()));
     return execute(allArguments.toArray(String[]::new));
   }

@@ -34,7 +34,7 @@ class FilterConfigParserTest {
         loadValid(
             """
             filterDefinitions:
-              - { name: a, type: TopicPrefix, config: { prefix: "team-a." }, timeLimit: 2s }
+              - { name: a, type: TopicPrefix, config: { prefix: "team-a." }, timeout: 2s }
               - { name: b, type: TopicPrefix, config: { prefix: "${env:PREFIX}" } }
             defaultFilters: [ a ]
             """,

@@ -94,18 +94,18 @@ class ProxyConfigLoaderTest {
                 shutdownTimeout: 20s
                 idleTimeout: 1h
                 unauthenticatedIdleTimeout: 5s
-                progressTimeout: 1m30s
+                partialFrameTimeout: 1m30s
                 connectTimeout: 3s
                 tlsHandshakeTimeout: 4s
-                repeatedLogInterval: 500ms
+                logRateLimitInterval: 500ms
             clusterDefinitions:
               - { name: east, bootstrapServers: " kafka-0:9092 , [::1]:9093 " }
             virtualClusters:
               - name: orders
                 drainTimeout: 0s
-                drain: { pause: 60ms, reconnectWait: 1s }
+                drain: { throttleTime: 60ms, reconnectWait: 1s }
                 target: { cluster: east }
-                limits: { maxFrameSize: 64KiB, maxConnections: 7, maxInFlight: 3 }
+                limits: { maxFrameSize: 64KiB, maxConnections: 7, maxInFlightRequests: 3 }
                 gateways:
                   - name: local
                     portIdentifiesNode:
@@ -322,11 +322,11 @@ class ProxyConfigLoaderTest {
 
   @Test
   void shouldRejectOutOfRangeDrainSettings() {
-    var drain = "drain: { pause: 49ms, reconnectWait: 2001ms }\n    gateways:";
+    var drain = "drain: { throttleTime: 49ms, reconnectWait: 2001ms }\n    gateways:";
 
     assertThat(issues(MINIMAL_CONFIG.replace("gateways:", drain)))
         .containsExactly(
-            "f:4:21: virtualClusters[0].drain.pause: expected 50ms to 200ms, found '49ms'",
+            "f:4:21: virtualClusters[0].drain.throttleTime: expected 50ms to 200ms, found '49ms'",
             "f:4:42: virtualClusters[0].drain.reconnectWait: expected 0s to 2s, found '2001ms'");
   }
 

@@ -128,7 +128,7 @@ class RollStatusServerTest {
               .execute(
                   "roll",
                   "status",
-                  "--management",
+                  "--management-url",
                   "http://127.0.0.1:" + server.port(),
                   "--token-file",
                   token.toString());
@@ -153,8 +153,8 @@ class RollStatusServerTest {
     simulateFailedRestart();
     try (var server = RollStatusServer.start(0, Optional.empty(), tracker, registry::scrape)) {
       assertThat(get(server, "/metrics").body())
-          .contains("sluice_roll_server_state{server=\"3\",state=\"Steady\"} 1.0")
-          .contains("sluice_roll_server_state{server=\"3\",state=\"Unknown\"} 0.0")
+          .contains("sluice_roll_node_state{node_id=\"3\",state=\"Steady\"} 1.0")
+          .contains("sluice_roll_node_state{node_id=\"3\",state=\"Unknown\"} 0.0")
           .contains("sluice_roll_actions_total{action=\"restart\",outcome=\"failed\"} 1.0")
           .contains("sluice_roll_blocked_partitions 0.0")
           .contains("sluice_roll_batch_size 1.0")
@@ -174,8 +174,8 @@ class RollStatusServerTest {
     }
 
     assertThat(Files.readString(file))
-        .contains("sluice_roll_ended{outcome=\"stopped\"} 1.0")
-        .contains("sluice_roll_ended{outcome=\"halted\"} 0.0")
+        .contains("sluice_roll_outcome{outcome=\"stopped\"} 1.0")
+        .contains("sluice_roll_outcome{outcome=\"halted\"} 0.0")
         .contains("sluice_roll_state{state=\"Rolling\"} 0.0");
     assertThat(directory).isDirectoryNotContaining(path -> !path.equals(file));
   }

@@ -19,7 +19,7 @@ class RollConfigLoaderTest {
 
   private static final String PROCESS_CONFIG =
       """
-      platform: { process: { folder: kafka } }
+      platform: { process: { dir: kafka } }
       kafka: { bootstrapServers: "localhost:9092" }
       """;
 
@@ -52,7 +52,7 @@ class RollConfigLoaderTest {
     var loader = new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.empty());
     var yaml =
         """
-        platform: { process: { folder: kafka } }
+        platform: { process: { dir: kafka } }
         kafka: { bootstrapServers: "kafka:9092", properties: { security.protocol: SSL }%s }
         """;
     var inherited = (RollConfigLoader.Result.Accepted) loader.load(yaml.formatted(""), Path.of(""));
@@ -83,10 +83,10 @@ class RollConfigLoaderTest {
                     + """
                     policy:
                       maxParallel: 4
-                      steadyHold: 0s
-                      exemptions: [ { server: 3, rule: eligible-leader } ]
-                      windows: [ { days: [sunday], from: "01:30", for: 4h, zone: Europe/Berlin } ]
-                    servers: [ { id: 7, hold: true } ]
+                      minReadyTime: 0s
+                      exemptions: [ { node: 3, rule: eligible-leader } ]
+                      maintenanceWindows: [ { days: [sunday], start: "01:30", duration: 4h, zone: Europe/Berlin } ]
+                    nodes: [ { id: 7, skip: true } ]
                     """)
             .policy();
 
@@ -103,8 +103,8 @@ class RollConfigLoaderTest {
         loadValid(
             COMMAND_CONFIG
                 + """
-                servers:
-                  - { id: 1, roles: [broker], values: { host: kafka-1, port: 22 } }
+                nodes:
+                  - { id: 1, roles: [broker], variables: { host: kafka-1, port: 22 } }
                 """);
 
     assertThat(config.kafka().properties()).containsEntry("retries", "3");
@@ -116,34 +116,33 @@ class RollConfigLoaderTest {
     assertThat(
             issues(
                 """
-                platform: { process: { folder: x }, command: { status: [a], restart: [b] } }
+                platform: { process: { dir: x }, command: { status: [a], restart: [b] } }
                 kafka: { bootstrapServer: "localhost:9092" }
-                policy: { steadyHold: soon, maxParalel: 2 }
-                servers: [ { id: 1 }, { id: 1 } ]
+                policy: { minReadyTime: soon, maxParalel: 2 }
+                nodes: [ { id: 1 }, { id: 1 } ]
                 """))
         .anyMatch(issue -> issue.contains("f:1:11: platform: expected exactly one of process"))
         .anyMatch(issue -> issue.contains("did you mean 'bootstrapServers'?"))
-        .anyMatch(issue -> issue.startsWith("f:3:23: policy.steadyHold: expected a duration"))
+        .anyMatch(issue -> issue.startsWith("f:3:23: policy.minReadyTime: expected a duration"))
         .anyMatch(issue -> issue.contains("did you mean 'maxParallel'?"))
-        .anyMatch(
-            issue -> issue.contains("servers[1].id: expected an id that no other server has"));
+        .anyMatch(issue -> issue.contains("nodes[1].id: expected an id that no other server has"));
   }
 
   @Test
   void shouldRequireNodesWithRolesForCommandPlatform() {
     assertThat(issues(COMMAND_CONFIG))
         .anyMatch(issue -> issue.contains("expected a list of all servers"));
-    assertThat(issues(COMMAND_CONFIG + "servers: [ { id: 1 } ]\n"))
-        .anyMatch(issue -> issue.contains("servers: expected a list of all servers"));
+    assertThat(issues(COMMAND_CONFIG + "nodes: [ { id: 1 } ]\n"))
+        .anyMatch(issue -> issue.contains("nodes: expected a list of all servers"));
   }
 
   @Test
   void shouldRejectRestartCommandSharedByNodes() {
     var nodes =
         """
-        servers:
-          - { id: 1, roles: [broker], values: { host: a } }
-          - { id: 2, roles: [broker], values: { host: a } }
+        nodes:
+          - { id: 1, roles: [broker], variables: { host: a } }
+          - { id: 2, roles: [broker], variables: { host: a } }
         """;
 
     assertThat(issues(COMMAND_CONFIG + nodes))
@@ -152,8 +151,8 @@ class RollConfigLoaderTest {
             load(
                 COMMAND_CONFIG
                     + nodes.replace(
-                        "id: 2, roles: [broker], values: { host: a }",
-                        "id: 2, roles: [broker], values: { host: b }")))
+                        "id: 2, roles: [broker], variables: { host: a }",
+                        "id: 2, roles: [broker], variables: { host: b }")))
         .isInstanceOf(Result.Accepted.class);
   }
 
@@ -164,11 +163,11 @@ class RollConfigLoaderTest {
                 PROCESS_CONFIG
                     + """
                     policy:
-                      windows:
-                        - { from: "01:00", for: 25h }
-                        - { from: "01:00", for: 1h, zone: Atlantis }
+                      maintenanceWindows:
+                        - { start: "01:00", duration: 25h }
+                        - { start: "01:00", duration: 1h, zone: Atlantis }
                     """))
-        .anyMatch(issue -> issue.contains("windows[0].for: expected at most 24h"))
-        .anyMatch(issue -> issue.contains("windows[1].zone: expected a zone"));
+        .anyMatch(issue -> issue.contains("maintenanceWindows[0].duration: expected at most 24h"))
+        .anyMatch(issue -> issue.contains("maintenanceWindows[1].zone: expected a zone"));
   }
 }

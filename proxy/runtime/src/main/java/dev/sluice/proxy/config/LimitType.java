@@ -7,13 +7,13 @@ public enum LimitType {
   /** The connections of one virtual cluster. */
   MAX_CONNECTIONS("maxConnections"),
   /** The in-flight requests of one connection. Reaching it only pauses reads. */
-  MAX_IN_FLIGHT_REQUESTS("maxInFlight"),
+  MAX_IN_FLIGHT_REQUESTS("maxInFlightRequests"),
   /** The time without activity. */
   IDLE_TIMEOUT("idleTimeout"),
   /** The time until the first request completes. */
   UNAUTHENTICATED_IDLE_TIMEOUT("unauthenticatedIdleTimeout"),
   /** The time that a partial frame makes no progress. */
-  PARTIAL_FRAME_TIMEOUT("progressTimeout"),
+  PARTIAL_FRAME_TIMEOUT("partialFrameTimeout"),
   /** The time to connect to one broker address. */
   CONNECT_TIMEOUT("connectTimeout"),
   /** The duration of a TLS handshake with a client or broker. */

@@ -154,14 +154,14 @@ final class ConnectionCloser {
   /** Force-closes first to free the queued buffers, because logging needs memory too. */
   private void onOutOfMemory(OutOfMemoryError failure) {
     boolean alreadyClosing = closing;
-    recordCause(DisconnectCause.NO_MEMORY);
+    recordCause(DisconnectCause.OUT_OF_MEMORY);
     forceClose();
     if (alreadyClosing) {
       return;
     }
     try {
       maybeLogClose(
-          DisconnectCause.NO_MEMORY,
+          DisconnectCause.OUT_OF_MEMORY,
           "no memory was left for its bytes: "
               + failure.getMessage()
               + "; raise -XX:MaxDirectMemorySize, or -Xmx, or lower limits.maxConnections",
@@ -405,7 +405,7 @@ final class ConnectionCloser {
     connection.generation().metrics().recordLimitReached(LimitType.PARTIAL_FRAME_TIMEOUT);
     close(
         DisconnectCause.STALLED,
-        "%s had begun and did not go on within progressTimeout of %d ms"
+        "%s had begun and did not go on within partialFrameTimeout of %d ms"
             .formatted(frameDescription, networkConfig.partialFrameTimeout().toMillis()));
   }
 }

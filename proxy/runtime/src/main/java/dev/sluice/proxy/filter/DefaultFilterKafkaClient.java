@@ -208,7 +208,7 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
     if (calls.remove(call)) {
       call.fail(
           newException(
-              "expected an answer within its timeLimit of %d ms, found none"
+              "expected an answer within its timeout of %d ms, found none"
                   .formatted(filter.timeout().toMillis())));
       if (channel != null) {
         channel.close();

@@ -243,7 +243,7 @@ public final class FilterInvocation {
     }
 
     private void timeOut() {
-      fail("took longer than its timeLimit of " + filter.timeout().toMillis() + " ms", null);
+      fail("took longer than its timeout of " + filter.timeout().toMillis() + " ms", null);
     }
 
     private void fail(String problem, @Nullable Throwable cause) {

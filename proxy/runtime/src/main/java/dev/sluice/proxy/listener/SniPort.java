@@ -171,7 +171,7 @@ final class SniPort {
 
   /** Counts a rejection that is not logged, because the client will retry. */
   void recordClusterUnavailable() {
-    network.metrics().recordSniRejection(SniRejectReason.NOBODY_THERE);
+    network.metrics().recordSniRejection(SniRejectReason.CLUSTER_UNAVAILABLE);
   }
 
   /** Logs the number of suppressed rejection messages. Called on the control thread. */

@@ -75,7 +75,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
     if (!decided) {
       decided = true;
       recordRejection(
-          SniRejectReason.TOO_SLOW,
+          SniRejectReason.HANDSHAKE_TIMEOUT,
           "it did not say within tlsHandshakeTimeout of %d ms for which host it came"
               .formatted(timeout.toMillis()));
       client.close();
@@ -131,7 +131,8 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
   }
 
   private void rejectUnknownHost(@Nullable String hostName) {
-    port.recordRejection(hostName == null ? SniRejectReason.NO_HOST : SniRejectReason.UNKNOWN_HOST)
+    port.recordRejection(
+            hostName == null ? SniRejectReason.MISSING_SNI : SniRejectReason.UNKNOWN_HOST)
         .ifPresent(
             suppressed ->
                 LogRateLimiter.withSuppressed(suppressed, LOG.atWarn())

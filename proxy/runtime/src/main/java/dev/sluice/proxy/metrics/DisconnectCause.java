@@ -27,7 +27,7 @@ public enum DisconnectCause {
   /** The virtual cluster was at its connection limit. */
   TOO_MANY_CONNECTIONS,
   /** The proxy ran out of memory. */
-  NO_MEMORY,
+  OUT_OF_MEMORY,
   /** A drain closed the connection after all in-flight requests completed. */
   DRAINED,
   /** A drain force-closed the connection at its deadline. */

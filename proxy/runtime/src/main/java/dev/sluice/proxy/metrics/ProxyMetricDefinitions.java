@@ -46,7 +46,7 @@ public final class ProxyMetricDefinitions {
           Arrays.stream(SniRejectReason.values()).map(SniRejectReason::label));
   private static final Label OUTCOME_LABEL =
       Label.of(
-          "how",
+          "outcome",
           "how it ended for the connection",
           Arrays.stream(QuiesceOutcome.values()).map(ProxyMetricDefinitions::outcomeLabel));
 
@@ -95,29 +95,29 @@ public final class ProxyMetricDefinitions {
   static final MetricDefinition LIMIT_REACHED =
       MetricDefinition.counter(
           "sluice.limit.reached",
-          "How often somebody ran into a limit. At `maxInFlight` a client is not read for a while, at"
+          "How often somebody ran into a limit. At `maxInFlightRequests` a client is not read for a while, at"
               + " all others a connection is refused or ends.",
           "Connections end, or clients are slow, and neither Kafka nor the network is the reason.",
           CLUSTER_LABEL,
           LIMIT_TYPE_LABEL);
   static final MetricDefinition TIMEOUT =
       MetricDefinition.gauge(
-              "sluice.time.limit",
+              "sluice.timeout",
               "The time-outs of `network.proxy`.",
               "A limit is reached often: how long was waited.",
               TIMEOUT_LABEL)
           .withUnit("seconds");
   static final MetricDefinition SNI_REJECTED_CONNECTIONS =
       MetricDefinition.counter(
-          "sluice.unled.clients",
+          "sluice.sni.rejected.connections",
           "Clients at a port that gateways share that were led to no virtual cluster.",
           "Clients cannot connect and no virtual cluster has seen them: of `unknown_host` and"
-              + " `no_host` the log tells what they asked for; `nobody_there` passes when their"
+              + " `missing_sni` the log tells what they asked for; `cluster_unavailable` passes when their"
               + " virtual cluster serves again.",
           REASON_LABEL);
   static final MetricDefinition ACCEPT_PAUSES =
       MetricDefinition.counter(
-          "sluice.accepting.pauses",
+          "sluice.accept.pauses",
           "How often accepting paused since no connection could be taken, as when the process has"
               + " no file descriptor left.",
           "Clients wait to be connected: raise the limit of open files, or lower"
@@ -132,7 +132,7 @@ public final class ProxyMetricDefinitions {
       MetricDefinition.gauge(
               "sluice.buffer.memory.limit",
               "The most that there may be of it: `-XX:MaxDirectMemorySize`, or as much as the heap.",
-              "Connections end as `no_memory`: `sluice_buffer_memory_bytes` has come up to it.")
+              "Connections end as `out_of_memory`: `sluice_buffer_memory_bytes` has come up to it.")
           .withUnit("bytes");
   static final MetricDefinition REQUESTS =
       MetricDefinition.counter(
@@ -159,7 +159,7 @@ public final class ProxyMetricDefinitions {
           OUTCOME_LABEL);
   static final MetricDefinition DRAIN_REJECTED_REQUESTS =
       MetricDefinition.counter(
-          "sluice.drain.refused.requests",
+          "sluice.drain.rejected.requests",
           "Requests that a drain answered with a refusal, which clients try again by themselves.",
           "A drain took long: which requests came on and on.",
           CLUSTER_LABEL,
@@ -173,7 +173,7 @@ public final class ProxyMetricDefinitions {
           API_LABEL);
   static final MetricDefinition DRAIN_EARLY_RESPONSES =
       MetricDefinition.counter(
-          "sluice.drain.early.answers",
+          "sluice.drain.early.responses",
           "Polls that a drain answered early, and empty, because a broker sat on them.",
           "Consumers poll more often than expected after a restart.",
           CLUSTER_LABEL,

@@ -7,15 +7,15 @@ public enum SniRejectReason {
   /** The requested host name is not configured. */
   UNKNOWN_HOST,
   /** The client sent no SNI host name. */
-  NO_HOST,
+  MISSING_SNI,
   /** The virtual cluster is stopped or has failed. */
-  NOBODY_THERE,
+  CLUSTER_UNAVAILABLE,
   /** The client did not send a valid TLS handshake. */
   BAD_HANDSHAKE,
   /** The PROXY protocol header was missing or malformed. */
   BAD_PROXY_HEADER,
   /** The ClientHello did not arrive in time. */
-  TOO_SLOW;
+  HANDSHAKE_TIMEOUT;
 
   /** Returns the name used in metrics and logs. */
   public String label() {

@@ -51,12 +51,13 @@ class ConnectionFailureTest {
 
   @Test
   void shouldCloseWhenDeferredRequestRunsOutOfMemory() throws Exception {
-    assertClosesOnResumeFailure(() -> new OutOfMemoryError("made up"), DisconnectCause.NO_MEMORY);
+    assertClosesOnResumeFailure(
+        () -> new OutOfMemoryError("made up"), DisconnectCause.OUT_OF_MEMORY);
   }
 
   @Test
   void shouldCloseWhenLoggingAlsoRunsOutOfMemory() throws Exception {
-    assertClosesOnResumeFailure(UnloggableError::new, DisconnectCause.NO_MEMORY);
+    assertClosesOnResumeFailure(UnloggableError::new, DisconnectCause.OUT_OF_MEMORY);
   }
 
   @Test
@@ -171,7 +172,7 @@ class ConnectionFailureTest {
           new FailingAllocator(ALWAYS, () -> new OutOfMemoryError("made up")).install(proxy);
           mayRespond.countDown();
           awaitClose(client);
-          proxy.awaitDisconnect(DisconnectCause.NO_MEMORY);
+          proxy.awaitDisconnect(DisconnectCause.OUT_OF_MEMORY);
         }
       }
     }

@@ -33,18 +33,19 @@ class ConnectionLimitsTest {
 
   @Test
   void shouldPauseAndResumeReadsAtMaxInFlight() throws Exception {
-    int maxInFlight = 4;
+    int maxInFlightRequests = 4;
     var mayRespond = new Semaphore(0);
     var receivedCount = new AtomicInteger();
     try (var broker =
             new StubBroker(client -> respondWhenAllowed(client, receivedCount, mayRespond));
-        var proxy = ProxyFixture.serving(broker, TestLimits.limits(1 << 20, 10, maxInFlight));
+        var proxy =
+            ProxyFixture.serving(broker, TestLimits.limits(1 << 20, 10, maxInFlightRequests));
         var client = proxy.connect()) {
       for (int i = 0; i < 100; i++) {
         client.write(KafkaFrames.heartbeat(i));
       }
-      await().until(receivedCount::get, count -> count == maxInFlight);
-      assertThat(proxy.status().requestsInFlight()).isEqualTo(maxInFlight);
+      await().until(receivedCount::get, count -> count == maxInFlightRequests);
+      assertThat(proxy.status().requestsInFlight()).isEqualTo(maxInFlightRequests);
       assertThat(proxy.limitReachedCount(LimitType.MAX_IN_FLIGHT_REQUESTS)).isPositive();
       mayRespond.release(100);
       for (int i = 0; i < 100; i++) {
@@ -359,7 +360,7 @@ class ConnectionLimitsTest {
       assertThat(proxy.log().connectionWarnings())
           .hasSize(2)
           .allMatch(line -> line.contains("a request of the client had begun"))
-          .allMatch(line -> line.contains("progressTimeout of 300 ms"));
+          .allMatch(line -> line.contains("partialFrameTimeout of 300 ms"));
     }
   }
 

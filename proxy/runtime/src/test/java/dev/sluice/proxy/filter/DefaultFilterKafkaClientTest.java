@@ -131,7 +131,7 @@ class DefaultFilterKafkaClientTest {
   @Test
   void shouldFailInitializationWhenRequestGetsNoResponse() throws Exception {
     assertThat(initializationFailure(new StubBroker(TestSocket::readToEnd), Duration.ofMillis(300)))
-        .contains("expected an answer within its timeLimit of 300 ms, found none");
+        .contains("expected an answer within its timeout of 300 ms, found none");
     assertThat(initializationFailure(new StubBroker(_ -> {}), TIMEOUT))
         .contains("found the connection closed; does the listener want authentication");
     var unreachableBroker = new StubBroker(_ -> {});

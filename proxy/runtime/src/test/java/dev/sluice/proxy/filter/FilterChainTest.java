@@ -229,7 +229,7 @@ class FilterChainTest {
         new ScriptedFilter(REQUESTS)
             .onRequest((_, _) -> new CompletableFuture<>())
             .timeout(Duration.ofMillis(50)),
-        "filter 'f0' took longer than its timeLimit of 50 ms");
+        "filter 'f0' took longer than its timeout of 50 ms");
     assertClosesConnection(
         new ScriptedFilter(REQUESTS)
             .onRequest((_, _) -> RequestFilterResult.forward(new ProduceRequestData())),

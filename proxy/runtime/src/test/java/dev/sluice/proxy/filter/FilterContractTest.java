@@ -138,7 +138,7 @@ class FilterContractTest {
         new ScriptedFilter(RESPONSES)
             .onResponse((_, _) -> new CompletableFuture<>())
             .timeout(Duration.ofMillis(50)),
-        "filter 'f0' took longer than its timeLimit of 50 ms");
+        "filter 'f0' took longer than its timeout of 50 ms");
   }
 
   private static void assertClosesConnection(ScriptedFilter filter, String reason)

@@ -53,7 +53,7 @@ class FilterExecutionTest {
       assertThat(proxy.log().connectionWarnings())
           .singleElement()
           .asString()
-          .contains("timeLimit of 50 ms");
+          .contains("timeout of 50 ms");
     }
   }
 

@@ -51,7 +51,7 @@ class FilterOutOfMemoryTest {
         var proxy = ProxyFixture.serving(broker, filter);
         var client = proxy.connect()) {
       client.write(leaveGroupRequest());
-      proxy.awaitDisconnect(DisconnectCause.NO_MEMORY);
+      proxy.awaitDisconnect(DisconnectCause.OUT_OF_MEMORY);
       await().until(() -> proxy.status().connections(), connections -> connections == 0);
     }
   }
@@ -70,7 +70,7 @@ class FilterOutOfMemoryTest {
         var proxy = ProxyFixture.serving(broker, filter);
         var client = proxy.connect()) {
       client.write(leaveGroupRequest());
-      proxy.awaitDisconnect(DisconnectCause.NO_MEMORY);
+      proxy.awaitDisconnect(DisconnectCause.OUT_OF_MEMORY);
       await().until(() -> proxy.status().connections(), connections -> connections == 0);
     }
   }

@@ -75,7 +75,7 @@ class AcceptControllerTest {
     try (var _ = new Socket(socket.localAddress().getAddress(), socket.localAddress().getPort())) {
       await().until(acceptedClients::size, count -> count == 1);
     }
-    assertThat(registry.get("sluice.accepting.pauses").counter().count()).isEqualTo(1);
+    assertThat(registry.get("sluice.accept.pauses").counter().count()).isEqualTo(1);
     assertThat(log.atLeast(Level.INFO))
         .hasSize(2)
         .anyMatch(line -> line.contains("Cannot accept connections: Too many open files"))
@@ -209,7 +209,7 @@ class AcceptControllerTest {
       injectFailure();
     }
     assertThat(log.errors()).hasSize(1);
-    assertThat(registry.get("sluice.accepting.pauses").counter().count()).isEqualTo(5);
+    assertThat(registry.get("sluice.accept.pauses").counter().count()).isEqualTo(5);
   }
 
   private void injectFailure() throws Exception {

@@ -90,7 +90,7 @@ class SniPortTest {
           .asString()
           .contains("'three.example'", "one.example, broker-$(nodeId).one.example", "two.example");
       assertThat(proxy.sniRejections(SniRejectReason.UNKNOWN_HOST)).isEqualTo(1);
-      assertThat(proxy.sniRejections(SniRejectReason.NOBODY_THERE)).isZero();
+      assertThat(proxy.sniRejections(SniRejectReason.CLUSTER_UNAVAILABLE)).isZero();
     }
   }
 
@@ -107,7 +107,7 @@ class SniPortTest {
         client.write(new byte[] {22, 3, 1, 2, 0, 1}); // The beginning of a ClientHello.
         assertThat(client.readToEnd()).isEmpty();
       }
-      assertThat(proxy.sniRejections(SniRejectReason.TOO_SLOW)).isEqualTo(1);
+      assertThat(proxy.sniRejections(SniRejectReason.HANDSHAKE_TIMEOUT)).isEqualTo(1);
       assertThat(proxy.log().connectionWarnings())
           .singleElement()
           .asString()
@@ -126,7 +126,7 @@ class SniPortTest {
             .satisfiesAnyOf(
                 failure -> assertThat(failure).isInstanceOf(EOFException.class),
                 failure -> assertThat(failure).hasRootCauseInstanceOf(EOFException.class));
-        assertThat(proxy.sniRejections(SniRejectReason.NOBODY_THERE)).isEqualTo(1);
+        assertThat(proxy.sniRejections(SniRejectReason.CLUSTER_UNAVAILABLE)).isEqualTo(1);
       }
     }
   }

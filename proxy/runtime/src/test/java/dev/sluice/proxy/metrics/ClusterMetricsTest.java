@@ -62,7 +62,7 @@ class ClusterMetricsTest {
         .isSubsetOf(
             ProxyMetricDefinitions.PER_CLUSTER.stream().map(MetricDefinition::name).toList());
     assertThat(registry.find("sluice.drain.connections").counters())
-        .extracting(counter -> counter.getId().getTag("how"))
+        .extracting(counter -> counter.getId().getTag("outcome"))
         .containsExactlyInAnyOrder(
             Arrays.stream(QuiesceOutcome.values())
                 .map(ProxyMetricDefinitions::outcomeLabel)
@@ -90,11 +90,11 @@ class ClusterMetricsTest {
     var _ = new ClusterMetrics(registry, "one", () -> 0, () -> new LimitsConfig(1_000, 20, 3));
     assertThat(limitGauge("sluice.limit", "maxFrameSize")).isEqualTo(1_000);
     assertThat(limitGauge("sluice.limit", "maxConnections")).isEqualTo(20);
-    assertThat(limitGauge("sluice.limit", "maxInFlight")).isEqualTo(3);
+    assertThat(limitGauge("sluice.limit", "maxInFlightRequests")).isEqualTo(3);
 
     var _ = new ProxyMetrics(registry, TestLimits.handshakeTimeout(Duration.ofMillis(1_500)));
-    assertThat(limitGauge("sluice.time.limit", "tlsHandshakeTimeout")).isEqualTo(1.5);
-    assertThat(limitGauge("sluice.time.limit", "idleTimeout")).isEqualTo(600);
+    assertThat(limitGauge("sluice.timeout", "tlsHandshakeTimeout")).isEqualTo(1.5);
+    assertThat(limitGauge("sluice.timeout", "idleTimeout")).isEqualTo(600);
     assertThat(registry.getMeters().stream().map(meter -> meter.getId().getName()))
         .containsAll(
             ProxyMetricDefinitions.PROXY_WIDE.stream().map(MetricDefinition::name).toList());

@@ -18,30 +18,32 @@ class LogRateLimiterTest {
 
   @Test
   void shouldAllowFirstMessageOfEachKind() {
-    assertThat(limiter.tryAcquire(SniRejectReason.TOO_SLOW)).isEqualTo(OptionalLong.of(0));
+    assertThat(limiter.tryAcquire(SniRejectReason.HANDSHAKE_TIMEOUT)).isEqualTo(OptionalLong.of(0));
     assertThat(limiter.tryAcquire(SniRejectReason.UNKNOWN_HOST)).isEqualTo(OptionalLong.of(0));
   }
 
   @Test
   void shouldSuppressWithinIntervalAndReportCountWithNextMessage() {
-    limiter.tryAcquire(SniRejectReason.TOO_SLOW);
+    limiter.tryAcquire(SniRejectReason.HANDSHAKE_TIMEOUT);
     nowNanos += INTERVAL.toNanos() - 1;
-    assertThat(limiter.tryAcquire(SniRejectReason.TOO_SLOW)).isEmpty();
-    assertThat(limiter.tryAcquire(SniRejectReason.TOO_SLOW)).isEmpty();
+    assertThat(limiter.tryAcquire(SniRejectReason.HANDSHAKE_TIMEOUT)).isEmpty();
+    assertThat(limiter.tryAcquire(SniRejectReason.HANDSHAKE_TIMEOUT)).isEmpty();
     nowNanos += 1;
-    assertThat(limiter.tryAcquire(SniRejectReason.TOO_SLOW)).isEqualTo(OptionalLong.of(2));
-    assertThat(limiter.tryAcquire(SniRejectReason.TOO_SLOW)).isEmpty();
+    assertThat(limiter.tryAcquire(SniRejectReason.HANDSHAKE_TIMEOUT)).isEqualTo(OptionalLong.of(2));
+    assertThat(limiter.tryAcquire(SniRejectReason.HANDSHAKE_TIMEOUT)).isEmpty();
   }
 
   @Test
   void shouldFlushSuppressedCountOnceAfterInterval() {
-    limiter.tryAcquire(SniRejectReason.TOO_SLOW);
-    limiter.tryAcquire(SniRejectReason.TOO_SLOW);
+    limiter.tryAcquire(SniRejectReason.HANDSHAKE_TIMEOUT);
+    limiter.tryAcquire(SniRejectReason.HANDSHAKE_TIMEOUT);
     assertThat(flushSuppressed()).isEmpty();
     nowNanos += INTERVAL.toNanos();
-    assertThat(flushSuppressed()).isEqualTo(Map.of(SniRejectReason.TOO_SLOW, 1L));
+    assertThat(flushSuppressed()).isEqualTo(Map.of(SniRejectReason.HANDSHAKE_TIMEOUT, 1L));
     assertThat(flushSuppressed()).isEmpty();
-    assertThat(limiter.tryAcquire(SniRejectReason.TOO_SLOW)).as("that counts as a line").isEmpty();
+    assertThat(limiter.tryAcquire(SniRejectReason.HANDSHAKE_TIMEOUT))
+        .as("that counts as a line")
+        .isEmpty();
   }
 
   private Map<SniRejectReason, Long> flushSuppressed() {

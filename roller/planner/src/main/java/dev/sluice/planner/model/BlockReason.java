@@ -25,7 +25,7 @@ public sealed interface BlockReason {
 
     @Override
     public SafetyRule rule() {
-      return SafetyRule.PARTITION_MINIMUM;
+      return SafetyRule.MIN_ISR;
     }
 
     @Override
@@ -117,7 +117,7 @@ public sealed interface BlockReason {
   record PartitionsUnknown(String reason) implements BlockReason {
     @Override
     public SafetyRule rule() {
-      return SafetyRule.PARTITION_MINIMUM;
+      return SafetyRule.MIN_ISR;
     }
 
     @Override
@@ -172,7 +172,7 @@ public sealed interface BlockReason {
       return switch (state) {
         case NodeState.Unknown _ -> SafetyRule.UNKNOWN;
         case NodeState.Recovering _ -> SafetyRule.RECOVERING;
-        case NodeState.Starting _, NodeState.CatchingUp _ -> SafetyRule.UNSETTLED;
+        case NodeState.Starting _, NodeState.CatchingUp _ -> SafetyRule.STARTING;
         case NodeState.NotRunning _, NodeState.NotReady _, NodeState.Ready _ ->
             throw new IllegalArgumentException(
                 "expected a condition that forbids to act, found " + state);
@@ -216,7 +216,7 @@ public sealed interface BlockReason {
   record ReconfigurationInProgress() implements BlockReason {
     @Override
     public SafetyRule rule() {
-      return SafetyRule.UNSETTLED;
+      return SafetyRule.STARTING;
     }
 
     @Override
@@ -229,7 +229,7 @@ public sealed interface BlockReason {
   record StaleDecision(RollStage plannedStage) implements BlockReason {
     @Override
     public SafetyRule rule() {
-      return SafetyRule.UNSETTLED;
+      return SafetyRule.STARTING;
     }
 
     @Override
@@ -242,7 +242,7 @@ public sealed interface BlockReason {
   record UnsafeBatch() implements BlockReason {
     @Override
     public SafetyRule rule() {
-      return SafetyRule.PARTITION_MINIMUM;
+      return SafetyRule.MIN_ISR;
     }
 
     @Override
@@ -255,7 +255,7 @@ public sealed interface BlockReason {
   record Skipped() implements BlockReason {
     @Override
     public SafetyRule rule() {
-      return SafetyRule.FROZEN;
+      return SafetyRule.SKIPPED;
     }
 
     @Override

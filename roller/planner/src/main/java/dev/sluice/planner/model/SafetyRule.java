@@ -3,7 +3,7 @@ package dev.sluice.planner.model;
 /** A rule that can block an action. Only an exemption for a specific node bypasses a rule. */
 public enum SafetyRule {
   /** A partition would have fewer in-sync replicas than min ISR plus the margin. */
-  PARTITION_MINIMUM,
+  MIN_ISR,
   /** The node is an eligible leader replica of a partition that is below min ISR. */
   ELIGIBLE_LEADER,
   /** The broker may host partitions that cannot be described. */
@@ -17,9 +17,9 @@ public enum SafetyRule {
   /** The node's state or required action is unknown. */
   UNKNOWN,
   /** The node is starting or catching up. */
-  UNSETTLED,
+  STARTING,
   /** The platform would reject the restart. No exemption applies. */
   PLATFORM,
   /** The operator excluded the node from the roll. */
-  FROZEN
+  SKIPPED
 }

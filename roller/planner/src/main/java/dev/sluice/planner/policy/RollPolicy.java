@@ -54,7 +54,7 @@ public record RollPolicy(
   public RollPolicy {
     if (maxParallel < 1 || minIsrMargin < 0 || maxRestarts < 1 || maxReconfigurations < 1) {
       throw new IllegalArgumentException(
-          "expected maxParallel, maxRestarts and maxReconfigurations of at least 1 and a margin of at"
+          "expected maxParallel, maxRestarts and maxReconfigurations of at least 1 and a minIsrMargin of at"
               + " least 0, found %d, %d, %d and %d"
                   .formatted(maxParallel, maxRestarts, maxReconfigurations, minIsrMargin));
     }

@@ -44,7 +44,7 @@ public record RollTimeouts(
         || !maxObservationAge.isPositive()
         || !restartProgressTimeout.isPositive()) {
       throw new IllegalArgumentException(
-          "expected a positive readingAgeMax and returnBudget and a steadyHold of at least 0, found "
+          "expected a positive maxObservationAge and restartProgressTimeout and a minReadyTime of at least 0, found "
               + maxObservationAge
               + ", "
               + restartProgressTimeout

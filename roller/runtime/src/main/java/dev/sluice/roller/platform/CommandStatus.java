@@ -15,7 +15,7 @@ import java.util.TreeMap;
  * show --timestamp=unix -p
  * ActiveState,SubState,ExecMainStartTimestamp,ExecMainExitTimestamp,Result}, or {@code state}
  * ({@code running}, {@code starting}, {@code stopped}, {@code failed}), {@code since} (ISO 8601 or
- * epoch seconds), {@code ready} and {@code why}.
+ * epoch seconds), {@code ready} and {@code reason}.
  *
  * @param since when the process entered this state
  */
@@ -51,7 +51,7 @@ record CommandStatus(ProcessState processState, Instant since, boolean ready, St
         processState,
         since.orElse(Instant.EPOCH),
         running && !fields.getOrDefault("ready", "true").equals("false"),
-        fields.getOrDefault("why", fields.getOrDefault("Result", "")));
+        fields.getOrDefault("reason", fields.getOrDefault("Result", "")));
   }
 
   static Map<String, String> parsePairs(String output) {

@@ -93,14 +93,14 @@ final class AbuseLatencyHarness implements AutoCloseable {
                 certificate.writeCertificateChain(dir.resolve("gateway.crt")),
                 certificate.writePrivateKey(dir.resolve("gateway.key")));
     var limits =
-        "limits: { maxFrameSize: 40MiB, maxConnections: %d, maxInFlight: 16 }"
+        "limits: { maxFrameSize: 40MiB, maxConnections: %d, maxInFlightRequests: 16 }"
             .formatted(AbuseTestHarness.MAX_CONNECTIONS);
     return """
     management: { port: %d }
     network:
       proxy:
         unauthenticatedIdleTimeout: 5s
-        progressTimeout: 5s
+        partialFrameTimeout: 5s
         connectTimeout: 5s
         tlsHandshakeTimeout: 5s
     virtualClusters:

@@ -133,7 +133,7 @@ class DashboardIT {
   }
 
   private void verifyRoll(RollTestHarness harness) throws Exception {
-    try (var roll = harness.startRoll("--reason", "new certificates", "--serve", "0")) {
+    try (var roll = harness.startRoll("--reason", "new certificates", "--management-port", "0")) {
       roll.awaitAnyOutput("shows what it does");
       var matcher = DASHBOARD_URL.matcher(roll.output());
       assertThat(matcher.find()).as(roll.output()).isTrue();

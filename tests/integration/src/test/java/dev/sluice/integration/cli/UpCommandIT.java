@@ -27,9 +27,10 @@ public class UpCommandIT {
       up.awaitOutput("Ctrl-C ends all of it.");
       var managementUrl = managementUrl(up);
 
-      assertThat(runSluice("status", "--management", managementUrl))
+      assertThat(runSluice("status", "--management-url", managementUrl))
           .contains("orders    serving", "payments  serving");
-      assertThat(runSluice("reload", "--management", managementUrl)).contains("Reload unchanged");
+      assertThat(runSluice("reload", "--management-url", managementUrl))
+          .contains("Reload unchanged");
       produceAndConsume(port);
 
       var children = up.descendants();

@@ -59,7 +59,7 @@ record GuideShell(
 
   GuideShell withManagementUrl(String uri) {
     var updated = new HashMap<>(environment);
-    updated.put("SLUICE_MANAGEMENT", uri);
+    updated.put("SLUICE_MANAGEMENT_URL", uri);
     return new GuideShell(dir, timeout, updated, replacements, hosts)
         .withReplacement("localhost:9190", uri.replaceFirst("https?://", ""));
   }

@@ -202,7 +202,7 @@ class KubernetesGuideIT {
             .withEnv("KUBECONFIG", harness.kubeconfig().toRealPath().toString())
             .withEnv("HOME", dir.toString())
             .withReplacement(DOCUMENTED_STATEFUL_SET, ACTUAL_STATEFUL_SET)
-            .withReplacement("--host 0.0.0.0", "--host 127.0.0.1 --port 0");
+            .withReplacement("--bind-address 0.0.0.0", "--bind-address 127.0.0.1 --port 0");
     var manifests = Path.of("../..", "deploy", "kubernetes").toRealPath();
     runSuccessfully(shell, "mkdir kubernetes && cp -r " + manifests + " kubernetes/");
     return shell;

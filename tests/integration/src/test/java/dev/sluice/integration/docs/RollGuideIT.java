@@ -78,7 +78,7 @@ class RollGuideIT {
   }
 
   private static Map<Integer, Integer> expectedRestarts(String command) {
-    if (command.contains("--server 3,4")) {
+    if (command.contains("--node 3,4")) {
       return SELECTED_RESTARTED;
     }
     return command.contains("--reason") ? ALL_RESTARTED : NO_RESTARTS;

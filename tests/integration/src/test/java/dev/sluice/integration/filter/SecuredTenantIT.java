@@ -145,7 +145,7 @@ class SecuredTenantIT {
     writeConfig(cluster);
     assertThat(
             RollTestHarness.runSluice(
-                List.of("reload", "--management", "http://127.0.0.1:" + managementPort)))
+                List.of("reload", "--management-url", "http://127.0.0.1:" + managementPort)))
         .contains("Reload applied");
   }
 
@@ -164,7 +164,7 @@ class SecuredTenantIT {
         reload: { watch: false }
         filterDefinitions:
           - { name: prefix, type: TopicPrefix, config: { prefix: "a." } }
-          - { name: audit, type: AuditLog, timeLimit: %ds }
+          - { name: audit, type: AuditLog, timeout: %ds }
         virtualClusters:
           - name: a
             targetCluster:

@@ -50,11 +50,17 @@ class ReloadTriggersIT {
       writeConfig(file, 2, false);
       var dryRun =
           runSluice(
-              "reload", "--dry-run", "--management", managementUrl(), "--token-file", tokenFile());
+              "reload",
+              "--dry-run",
+              "--management-url",
+              managementUrl(),
+              "--token-file",
+              tokenFile());
       assertThat(dryRun).contains("orders", "changed", "Reload planned");
       assertThat(generation()).isEqualTo(1);
 
-      assertThat(runSluice("reload", "--management", managementUrl(), "--token-file", tokenFile()))
+      assertThat(
+              runSluice("reload", "--management-url", managementUrl(), "--token-file", tokenFile()))
           .contains("switched", "in-place", "Reload applied: 1 of 1 virtual clusters affected");
       assertThat(generation()).isEqualTo(2);
 
@@ -108,7 +114,7 @@ class ReloadTriggersIT {
           file, Files.readString(file).replace("drainTimeout: 1s", "drainTimout: 1s"));
       try (var command =
           SluiceProcess.start(
-              "reload", "--management", managementUrl(), "--token-file", tokenFile())) {
+              "reload", "--management-url", managementUrl(), "--token-file", tokenFile())) {
         assertThat(command.awaitExit()).isEqualTo(1);
         assertThat(command.output())
             .contains(file + ":5:5: virtualClusters[0].drainTimout: unknown key", "drainTimeout")

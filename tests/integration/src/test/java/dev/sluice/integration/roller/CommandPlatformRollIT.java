@@ -62,7 +62,7 @@ class CommandPlatformRollIT {
   }
 
   private static void assertRollFinishes(RollTestHarness harness, int downNodeId) throws Exception {
-    try (var roll = harness.startRoll("--serve", "0")) {
+    try (var roll = harness.startRoll("--management-port", "0")) {
       roll.awaitAnyOutput("SERVER "); // The table is printed after the action is journaled.
       var matcher = STATUS_URL.matcher(roll.output());
       assertThat(matcher.find()).as(roll.output()).isTrue();
@@ -71,7 +71,8 @@ class CommandPlatformRollIT {
           new ObjectMapper()
               .readTree(
                   RollTestHarness.runSluice(
-                      List.of("roll", "status", "--management", matcher.group(1), "-o", "json")));
+                      List.of(
+                          "roll", "status", "--management-url", matcher.group(1), "-o", "json")));
       assertThat(status.path("state").asText()).isNotEmpty().isNotEqualTo("Idle");
       assertThat(status.path("servers")).hasSize(3);
 

@@ -46,7 +46,7 @@ class RollDynamicConfigIT {
       var expected = cluster.dynamicConfigs();
       produceOldRecords(cluster);
 
-      assertThat(roll(0, "run", "--server", "3"))
+      assertThat(roll(0, "run", "--node", "3"))
           .containsPattern(
               "3 +log.retention.ms .* dynamic_cluster +2592000000 +604800000 +2592000000 +drift");
       assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
@@ -69,7 +69,7 @@ class RollDynamicConfigIT {
       var before = cluster.dynamicConfigs();
       produceOldRecords(cluster);
       try (var isrMonitor = new MinIsrMonitor(cluster.kafka())) {
-        roll(0, "run", "--server", "3", "--reason", "OS patch");
+        roll(0, "run", "--node", "3", "--reason", "OS patch");
         assertThat(isrMonitor.underMinIsrPartitions()).isEmpty();
       }
       assertThat(cluster.kafka().node(3).status().startCount()).isEqualTo(2);
@@ -109,8 +109,7 @@ class RollDynamicConfigIT {
 
       assertThat(roll(HALTED, "run"))
           .contains(OVERWRITE + " " + MIN_ISR, "set max.connections", "1 batches");
-      assertThat(roll(HALTED, "run", "--server", "3", OVERWRITE, MIN_ISR))
-          .contains("excludes nodes");
+      assertThat(roll(HALTED, "run", "--node", "3", OVERWRITE, MIN_ISR)).contains("excludes nodes");
       assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
 
       roll(0, "run", OVERWRITE, MIN_ISR);
@@ -135,14 +134,14 @@ class RollDynamicConfigIT {
       Files.writeString(file, yaml);
 
       broker.updateProperties(Map.of(THREADS, "64"));
-      assertThat(roll(HALTED, "plan", "--server", "3", "--reason", "OS patch"))
+      assertThat(roll(HALTED, "plan", "--node", "3", "--reason", "OS patch"))
           .contains("Cannot restart node 3");
       roll(0, "run");
       assertThat(cluster.dynamicConfigs().get("3")).containsEntry(THREADS, "64");
 
       broker.stop();
       broker.updateProperties(Map.of("log.retention.bytes", "1"));
-      assertThat(roll(HALTED, "run", "--server", "3", "--reason", "disk replaced"))
+      assertThat(roll(HALTED, "run", "--node", "3", "--reason", "disk replaced"))
           .contains(DESTRUCTIVE + " log.retention.bytes");
       assertThat(broker.status().startCount()).isOne();
     }
@@ -186,7 +185,7 @@ class RollDynamicConfigIT {
        propertiesFile: '%s'
        controllerPropertiesFile: '%s'
      configuration: { file: '%s/server-{id}/server.properties' }
-     stateFolder: state
+     stateDir: state
      """
                   .formatted(
                       cluster.bootstrapServers(),

@@ -92,7 +92,9 @@ class RollFailureIT {
   @Test
   void shouldHaltWithOneNodeDownWhenBrokerConfigIsInvalid() throws Exception {
     try (var harness = RollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
-      harness.configure(RollTestHarness.POLICY.replace("returnBudget: 90s", "returnBudget: 20s"));
+      harness.configure(
+          RollTestHarness.POLICY.replace(
+              "restartProgressTimeout: 90s", "restartProgressTimeout: 20s"));
       for (var node : harness.kafka().nodes()) {
         node.updateProperties(Map.of("log.segment.bytes", "1"));
       }
@@ -177,7 +179,7 @@ class RollFailureIT {
       harness.kafka().node(3).pause();
       awaitIsrSize(admin, "thin", 2);
 
-      harness.configure(RollTestHarness.POLICY + "  startGrace: 10s\n");
+      harness.configure(RollTestHarness.POLICY + "  startupTimeout: 10s\n");
       var plan = harness.plan("--reason", "a test");
       var blocked = plan.path("blocked").toString();
       assertThat(blocked).contains("thin-0", "in sync {1, 2}", "missing: 3");

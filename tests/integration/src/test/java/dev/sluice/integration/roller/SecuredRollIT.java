@@ -69,8 +69,8 @@ class SecuredRollIT {
 
       cluster.allow(USER, CLUSTER, ALTER);
       cluster.kafka().node(3).start();
-      roller.policy(RollTestHarness.POLICY + "  exemptions: [ { server: 1, rule: visibility } ]");
-      try (var roll = roller.start("run", "--server", "1", "--reason", "exempt")) {
+      roller.policy(RollTestHarness.POLICY + "  exemptions: [ { node: 1, rule: visibility } ]");
+      try (var roll = roller.start("run", "--node", "1", "--reason", "exempt")) {
         assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
         assertThat(roll.output()).contains("may host partitions that cannot be checked");
       }
@@ -121,7 +121,7 @@ class SecuredRollIT {
 
   private static void assertHalts(SecuredRoller roller, String subcommand, String... expected)
       throws Exception {
-    try (var roll = roller.start(subcommand, "--server", "1", "--reason", "test")) {
+    try (var roll = roller.start(subcommand, "--node", "1", "--reason", "test")) {
       assertThat(roll.awaitExit()).as(roll.output()).isEqualTo(3);
       assertThat(roll.stdout()).contains(expected);
       assertThat(roll.output()).doesNotContain(SecuredCluster.PASSWORD);

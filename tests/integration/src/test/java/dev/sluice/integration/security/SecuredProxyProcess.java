@@ -75,7 +75,8 @@ final class SecuredProxyProcess implements AutoCloseable {
   String command(String... args) throws Exception {
     return RollTestHarness.runSluice(
         Stream.concat(
-                Stream.of(args), Stream.of("--management", "http://127.0.0.1:" + managementPort))
+                Stream.of(args),
+                Stream.of("--management-url", "http://127.0.0.1:" + managementPort))
             .toList());
   }
 

@@ -24,7 +24,7 @@ record QuiesceScenario(
     ThrottleBehavior assumedBehavior,
     Duration latency,
     int maxClientDelayMs,
-    int maxInFlight,
+    int maxInFlightRequests,
     Duration requestInterval,
     int maxBrokerTimeMs,
     List<RequestType> requestTypes,

@@ -94,7 +94,7 @@ final class SimClient {
       return;
     }
     while (!sendQueue.isEmpty()
-        && inFlight.size() < scenario.maxInFlight()
+        && inFlight.size() < scenario.maxInFlightRequests()
         && isHandshakeComplete()) {
       send(sendQueue.remove());
     }

@@ -130,7 +130,7 @@ public record LifecycleScenario(
                 "status",
                 "--token-file",
                 tokenFile().toString(),
-                "--management",
+                "--management-url",
                 "http://127.0.0.1:" + managementPort));
     long startNanos = System.nanoTime();
     var process =
@@ -149,9 +149,11 @@ public record LifecycleScenario(
   /**
    * Builds a configuration of virtual clusters that target the stub.
    *
-   * @param maxInFlight the last cluster's in-flight request limit, which each reload changes
+   * @param maxInFlightRequests the last cluster's in-flight request limit, which each reload
+   *     changes
    */
-  private String proxyConfig(int managementPort, int firstPort, int clusters, int maxInFlight) {
+  private String proxyConfig(
+      int managementPort, int firstPort, int clusters, int maxInFlightRequests) {
     return """
         management: { port: %d, tokenFile: token }
         network: { proxy: { workerThreadCount: 1 } }
@@ -163,7 +165,7 @@ public record LifecycleScenario(
                 index ->
                     """
                       - name: c%d
-                        limits: { maxConnections: 20000, maxInFlight: %d }
+                        limits: { maxConnections: 20000, maxInFlightRequests: %d }
                         targetCluster: { bootstrapServers: "%s" }
                         gateways:
                           - name: local
@@ -174,7 +176,7 @@ public record LifecycleScenario(
                     """
                         .formatted(
                             index,
-                            index == clusters - 1 ? maxInFlight : 1_000,
+                            index == clusters - 1 ? maxInFlightRequests : 1_000,
                             stubAddress,
                             firstPort + PORTS_PER_CLUSTER * index,
                             firstPort + PORTS_PER_CLUSTER * index + 1))
