@@ -13,9 +13,7 @@ import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.ProxyConfig;
-import dev.sluice.proxy.listener.PortOwnerLookup;
-import dev.sluice.proxy.listener.RetiredListenerRegistry;
-import dev.sluice.proxy.listener.SniPortRegistry;
+import dev.sluice.proxy.listener.ListenerContext;
 import dev.sluice.proxy.metrics.ProxyMetrics;
 import dev.sluice.proxy.net.ControlDispatcher;
 import dev.sluice.proxy.net.ControlExecutor;
@@ -49,6 +47,7 @@ public final class Proxy {
   private static final Duration EVENT_LOOP_SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
   private final NetworkContext network;
+  private final ListenerContext listenerContext;
   private final EventLoopGroup workerGroup;
   private final ControlExecutor controlExecutor;
   private final ControlDispatcher dispatcher;
@@ -72,17 +71,16 @@ public final class Proxy {
             transport,
             workerGroup,
             task -> Thread.ofVirtual().name("tls-task").start(task),
-            new SniPortRegistry(controlExecutor),
-            new RetiredListenerRegistry(controlExecutor),
             controlExecutor,
             config.network(),
             config.closePortsFirst(),
-            new PortOwnerLookup(),
             registry,
             new ProxyMetrics(registry, config.network()),
             clock);
     this.dispatcher = new ControlDispatcher(network.controlExecutor());
-    this.clusterManager = new VirtualClusterManager(config, network, listener, this::terminate);
+    this.listenerContext = new ListenerContext(controlExecutor);
+    this.clusterManager =
+        new VirtualClusterManager(config, network, listenerContext, listener, this::terminate);
     this.reconfiguration = new Reconfiguration(clusterManager, dispatcher);
     LOG.atDebug().addKeyValue("transport", transport.name()).log("Proxy made");
   }
@@ -111,7 +109,7 @@ public final class Proxy {
         .clusters()
         .values()
         .forEach(cluster -> ControlExecutor.runGuarded(cluster::runPeriodicChecks));
-    network.sniPorts().logSuppressed();
+    listenerContext.sniPorts().logSuppressed();
   }
 
   public VirtualClusterManager clusterManager() {

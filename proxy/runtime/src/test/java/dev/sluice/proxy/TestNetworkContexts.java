@@ -1,9 +1,6 @@
 package dev.sluice.proxy;
 
 import dev.sluice.proxy.config.NetworkConfig;
-import dev.sluice.proxy.listener.PortOwnerLookup;
-import dev.sluice.proxy.listener.RetiredListenerRegistry;
-import dev.sluice.proxy.listener.SniPortRegistry;
 import dev.sluice.proxy.metrics.ProxyMetrics;
 import dev.sluice.proxy.net.NetworkContext;
 import dev.sluice.proxy.net.Transport;
@@ -23,12 +20,9 @@ public final class TestNetworkContexts {
         transport,
         eventLoopGroup,
         Runnable::run,
-        new SniPortRegistry(ImmediateEventExecutor.INSTANCE),
-        new RetiredListenerRegistry(ImmediateEventExecutor.INSTANCE),
         ImmediateEventExecutor.INSTANCE,
         NetworkConfig.DEFAULT,
         false,
-        new PortOwnerLookup(),
         registry,
         new ProxyMetrics(registry, NetworkConfig.DEFAULT),
         Clock.systemUTC());

@@ -28,14 +28,12 @@ import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -165,8 +163,8 @@ public final class Generation {
     this.listenerKeys = Set.copyOf(listenerKeys);
   }
 
-  public SortedMap<ListenerKey, String> gatewayNames() {
-    return endpoints == null ? Collections.emptySortedMap() : endpoints.gatewayNames();
+  GatewayEndpoints endpoints() {
+    return Objects.requireNonNull(endpoints);
   }
 
   /**

@@ -190,9 +190,8 @@ final class GenerationFactory {
   }
 
   private void failWithPortOwners(PortBindException bindFailure) {
-    network
-        .portOwners()
-        .findOwners(bindFailure.portsInUse())
+    listenerManager
+        .findPortOwners(bindFailure.portsInUse())
         .thenAccept(owners -> promise.setFailure(bindFailure.toInitializationException(owners)));
   }
 }

@@ -74,7 +74,7 @@ public final class GenerationManager {
     config.gateways().stream()
         .map(NodeAddressMapping::new)
         .flatMap(gateway -> gateway.sniHosts().stream())
-        .forEach(network.sniPorts()::addKnownHosts);
+        .forEach(listenerManager::addKnownHosts);
   }
 
   /** Discards a rejected configuration. */

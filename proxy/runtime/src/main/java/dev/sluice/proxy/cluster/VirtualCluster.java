@@ -14,6 +14,7 @@ import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.drain.DrainManager;
 import dev.sluice.proxy.drain.DrainOperation;
+import dev.sluice.proxy.listener.ListenerContext;
 import dev.sluice.proxy.listener.ListenerManager;
 import dev.sluice.proxy.metrics.CertificateMetrics;
 import dev.sluice.proxy.metrics.ClusterMetrics;
@@ -75,6 +76,7 @@ public final class VirtualCluster {
       VirtualClusterConfig config,
       LifecycleSnapshot.Update initial,
       NetworkContext network,
+      ListenerContext listenerContext,
       InitializationEventAdapter.RetryDecider retryDecider,
       Listener listener) {
     this.network = network;
@@ -86,7 +88,7 @@ public final class VirtualCluster {
         new LogRateLimiter<>(
             DisconnectCause.class, network.config().logRateLimitInterval(), System::nanoTime);
     this.certificateMetrics = new CertificateMetrics(network.meterRegistry(), config.name());
-    this.listenerManager = new ListenerManager(config.name(), network);
+    this.listenerManager = new ListenerManager(config.name(), network, listenerContext);
     this.generations =
         new GenerationManager(
             network,
@@ -268,13 +270,13 @@ public final class VirtualCluster {
     drainManager.complete();
     var admitted = generations.get(generation);
     admitted.connections().setDrainListener(null);
-    listenerManager.admit(admitted);
+    listenerManager.admit(admitted.endpoints(), admitted.connections()::tryAccept);
     certificateMetrics.update(admitted.tlsContexts().certificateExpiries());
   }
 
   private void takeOver(LifecycleAction.TakeOver takeOver) {
     var next = generations.get(takeOver.to());
-    listenerManager.admit(next);
+    listenerManager.admit(next.endpoints(), next.connections()::tryAccept);
     certificateMetrics.update(next.tlsContexts().certificateExpiries());
     drainManager.start(
         new DrainOperation.Scope(

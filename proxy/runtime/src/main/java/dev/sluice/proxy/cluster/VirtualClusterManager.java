@@ -14,6 +14,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.listener.ListenerContext;
 import dev.sluice.proxy.net.NetworkContext;
 import dev.sluice.proxy.reload.ReloadCoordinator;
 import io.netty.util.concurrent.Future;
@@ -49,6 +50,7 @@ public final class VirtualClusterManager {
 
   private final ProxyConfig config;
   private final NetworkContext network;
+  private final ListenerContext listenerContext;
   private final Runnable onShutdownComplete;
   private final List<LifecycleListener> listeners = new CopyOnWriteArrayList<>();
   private final ReloadCoordinator reloads;
@@ -72,10 +74,12 @@ public final class VirtualClusterManager {
   public VirtualClusterManager(
       ProxyConfig config,
       NetworkContext network,
+      ListenerContext listenerContext,
       LifecycleListener listener,
       Runnable onShutdownComplete) {
     this.config = config;
     this.network = network;
+    this.listenerContext = listenerContext;
     this.onShutdownComplete = onShutdownComplete;
     this.removalFuture = network.controlExecutor().newSucceededFuture(null);
     this.reloads = new ReloadCoordinator(this, network);
@@ -130,7 +134,7 @@ public final class VirtualClusterManager {
             ? LifecycleSnapshot.start(clusterConfig.name(), barrier, now)
             : previous.restart(barrier, now);
     return new VirtualCluster(
-        clusterConfig, initial, network, this::decideRetry, new ClusterListener());
+        clusterConfig, initial, network, listenerContext, this::decideRetry, new ClusterListener());
   }
 
   private Barrier currentBarrier() {

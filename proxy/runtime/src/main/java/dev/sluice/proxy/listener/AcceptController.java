@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * it since. This handler therefore hides failures from the bootstrap, and suppresses the read that
  * follows a failure of the bootstrap's own handler.
  */
-public final class AcceptController extends ChannelDuplexHandler {
+final class AcceptController extends ChannelDuplexHandler {
 
   static final long PAUSE_MS = 250;
 
@@ -49,7 +49,7 @@ public final class AcceptController extends ChannelDuplexHandler {
    *
    * @param onAccepted called on the server socket's event loop for each accepted connection
    */
-  public AcceptController(
+  AcceptController(
       ServerSocketChannel socket, NetworkContext network, Consumer<Object> onAccepted) {
     this.socket = socket;
     this.metrics = network.metrics();

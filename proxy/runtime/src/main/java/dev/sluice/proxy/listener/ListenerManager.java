@@ -3,12 +3,11 @@ package dev.sluice.proxy.listener;
 import dev.sluice.lifecycle.listener.ListenerKey;
 import dev.sluice.lifecycle.listener.ListenerSet;
 import dev.sluice.lifecycle.reload.BindAddress;
-import dev.sluice.proxy.cluster.Generation;
 import dev.sluice.proxy.config.ListFormat;
+import dev.sluice.proxy.config.SniHostPattern;
 import dev.sluice.proxy.net.AcceptedConnection;
 import dev.sluice.proxy.net.ClusterTimers;
 import dev.sluice.proxy.net.NetworkContext;
-import dev.sluice.proxy.net.SocketDefaults;
 import io.netty.channel.ChannelFuture;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -24,6 +23,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,20 +42,30 @@ public final class ListenerManager {
 
   private static final Logger LOG = LoggerFactory.getLogger(ListenerManager.class);
 
+  private record Target(GatewayEndpoints endpoints, ConnectionAcceptor acceptor) {
+
+    void startAccepting(PortListener listener) {
+      var endpoint = endpoints.replacementFor(listener.endpoint());
+      listener.startAccepting(endpoint, client -> acceptor.tryAccept(client, endpoint));
+    }
+  }
+
   private final String virtualCluster;
   private final NetworkContext network;
+  private final ListenerContext context;
   private final ClusterTimers timers;
   private final NavigableMap<ListenerKey, PortListener> listeners = new TreeMap<>();
   private volatile ListenerSet listenerSet = ListenerSet.EMPTY;
 
-  /** The generation that receives new connections, or null while accepting is paused. */
-  private @Nullable Generation servingGeneration;
+  /** The recipient of new connections, or null while accepting is paused. */
+  private @Nullable Target target;
 
   private Future<?> closeFuture;
 
-  public ListenerManager(String virtualCluster, NetworkContext network) {
+  public ListenerManager(String virtualCluster, NetworkContext network, ListenerContext context) {
     this.virtualCluster = virtualCluster;
     this.network = network;
+    this.context = context;
     this.timers = new ClusterTimers(network);
     this.closeFuture = network.controlExecutor().newSucceededFuture(null);
   }
@@ -85,7 +95,7 @@ public final class ListenerManager {
         endpoints.stream().map(endpoint -> endpoint.listenerKey().bindAddress()).toList();
     apply(listenerSet.yieldToOwnGeneration(addresses, network.clock().instant()));
     // A port stays in use until its close completes.
-    network
+    context
         .retiredListeners()
         .closeRetired(addresses, this)
         .addListener(_ -> whenClosed(() -> bindAll(endpoints, promise)));
@@ -154,6 +164,16 @@ public final class ListenerManager {
     return release(owned.keySet());
   }
 
+  /** Remembers SNI host names, so that their clients retry while they have no listener. */
+  public void addKnownHosts(SniHostPattern pattern) {
+    context.sniPorts().addKnownHosts(pattern);
+  }
+
+  /** Describes the known owners of ports that could not be bound. Completes on another thread. */
+  public CompletionStage<SortedMap<Integer, String>> findPortOwners(Collection<Integer> ports) {
+    return context.portOwners().findOwners(ports);
+  }
+
   /** Releases one reference to each listener. */
   public Future<?> release(Collection<ListenerKey> keys) {
     apply(listenerSet.release(keys, network.clock().instant()));
@@ -181,7 +201,7 @@ public final class ListenerManager {
         "Listens no more, even for clients that know no other address",
         transition.toClose().stream().filter(previouslyRetired::contains).toList());
     var nextExpiry = listenerSet.nextExpiry();
-    network.retiredListeners().update(this, nextExpiry.isPresent());
+    context.retiredListeners().update(this, nextExpiry.isPresent());
     nextExpiry.ifPresentOrElse(
         expiry ->
             timers.schedule(
@@ -210,7 +230,7 @@ public final class ListenerManager {
   private Future<?> close(ListenerKey key) {
     var listener = listener(key);
     listeners.remove(key);
-    network.portOwners().unregister(listener.endpoint().localAddress(), virtualCluster);
+    context.portOwners().unregister(listener.endpoint().localAddress(), virtualCluster);
     return listener.close();
   }
 
@@ -241,7 +261,7 @@ public final class ListenerManager {
     var reusePort = network.transport().reusePortOption();
     overlapping.forEach(other -> other.retainReusePort(reusePort));
     var bootstrap =
-        SocketDefaults.serverBootstrap(
+        ServerBootstrapFactory.create(
             network,
             _ -> listener.onAccepted(),
             client -> listener.dispatch(AcceptedConnection.of(client)));
@@ -274,13 +294,13 @@ public final class ListenerManager {
   }
 
   private void registerWithSniPort(GatewayEndpoint endpoint, PortListener listener) {
-    network
+    context
         .sniPorts()
         .register(endpoint, listener, network)
         .addListener(
             (Future<ListenerSocket> future) -> {
               if (future.isSuccess()) {
-                network.portOwners().register(endpoint.localAddress(), virtualCluster);
+                context.portOwners().register(endpoint.localAddress(), virtualCluster);
                 listener.onBound(future.getNow());
               } else {
                 listener.onBindFailed(future.cause());
@@ -298,33 +318,29 @@ public final class ListenerManager {
     if (!overlapping.isEmpty()) {
       future.channel().config().setOption(network.transport().reusePortOption(), false);
     }
-    network.portOwners().register(address, virtualCluster);
+    context.portOwners().register(address, virtualCluster);
     // This runs callbacks synchronously, and they may release the listener again.
     listener.onBound(ListenerSocket.dedicated(future.channel()));
-    var generation = servingGeneration;
-    if (generation != null
+    if (target != null
         && listener.equals(listeners.get(listener.endpoint().listenerKey()))
         && overlapping.stream().anyMatch(other -> other.isShadowedBy(address))) {
-      startAccepting(listener, generation);
+      target.startAccepting(listener);
     }
   }
 
-  /** Routes queued and new connections on all listeners to the given generation. */
-  public void admit(Generation generation) {
-    servingGeneration = generation;
-    listeners.values().forEach(listener -> startAccepting(listener, generation));
-    apply(listenerSet.activate(generation.gatewayNames(), network.clock().instant()));
-  }
-
-  private static void startAccepting(PortListener listener, Generation generation) {
-    var endpoint = generation.endpointFor(listener.endpoint());
-    listener.startAccepting(
-        endpoint, client -> generation.connections().tryAccept(client, endpoint));
+  /**
+   * Passes queued and new connections on all listeners to the acceptor. Each listener's endpoint is
+   * mapped to one of the given endpoints.
+   */
+  public void admit(GatewayEndpoints endpoints, ConnectionAcceptor acceptor) {
+    target = new Target(endpoints, acceptor);
+    listeners.values().forEach(target::startAccepting);
+    apply(listenerSet.activate(endpoints.gatewayNames(), network.clock().instant()));
   }
 
   /** Queues new connections until the next {@link #admit}. */
   public void pauseAccepting() {
-    servingGeneration = null;
+    target = null;
     listenerSet = listenerSet.suspend();
     listeners.values().forEach(PortListener::pauseAccepting);
   }
@@ -336,7 +352,7 @@ public final class ListenerManager {
 
   /** Closes all listeners, even those still referenced, so that clients connect elsewhere. */
   public void closeAll() {
-    servingGeneration = null;
+    target = null;
     apply(listenerSet.closeAll());
   }
 }

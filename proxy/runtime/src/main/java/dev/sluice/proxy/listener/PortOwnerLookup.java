@@ -38,7 +38,7 @@ public final class PortOwnerLookup {
   }
 
   /** Returns descriptions of the owners that can be determined. Completes on another thread. */
-  public CompletionStage<SortedMap<Integer, String>> findOwners(Collection<Integer> ports) {
+  CompletionStage<SortedMap<Integer, String>> findOwners(Collection<Integer> ports) {
     var query = new Query(List.copyOf(ports), new CompletableFuture<>());
     synchronized (this) {
       pendingQueries.add(query);

@@ -19,7 +19,7 @@ public final class RetiredListenerRegistry {
   private final EventExecutor controlExecutor;
   private final Set<ListenerManager> managers = new LinkedHashSet<>();
 
-  public RetiredListenerRegistry(EventExecutor controlExecutor) {
+  RetiredListenerRegistry(EventExecutor controlExecutor) {
     this.controlExecutor = controlExecutor;
   }
 

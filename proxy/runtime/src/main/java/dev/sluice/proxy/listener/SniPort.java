@@ -4,7 +4,6 @@ import dev.sluice.proxy.config.SniHostPattern;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.SniRejectReason;
 import dev.sluice.proxy.net.NetworkContext;
-import dev.sluice.proxy.net.SocketDefaults;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.EventLoop;
@@ -57,7 +56,7 @@ final class SniPort {
     this.logLimiter =
         new LogRateLimiter<>(
             SniRejectReason.class, network.config().logRateLimitInterval(), System::nanoTime);
-    SocketDefaults.serverBootstrap(network, _ -> {}, this::initClientChannel)
+    ServerBootstrapFactory.create(network, _ -> {}, this::initClientChannel)
         .bind(localAddress)
         .addListener(
             (ChannelFuture future) ->

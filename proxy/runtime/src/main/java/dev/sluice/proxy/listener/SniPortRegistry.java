@@ -27,7 +27,7 @@ public final class SniPortRegistry {
   private final Deque<SniHostPattern> evictionQueue = new ArrayDeque<>();
   private final Set<SniHostPattern> knownPatterns = ConcurrentHashMap.newKeySet();
 
-  public SniPortRegistry(EventExecutor controlExecutor) {
+  SniPortRegistry(EventExecutor controlExecutor) {
     this.controlExecutor = controlExecutor;
   }
 
@@ -80,7 +80,7 @@ public final class SniPortRegistry {
    * Remembers configured host names. While they have no listener, their clients get a plain close,
    * which they retry, instead of a fatal TLS alert.
    */
-  public void addKnownHosts(SniHostPattern pattern) {
+  void addKnownHosts(SniHostPattern pattern) {
     if (knownPatterns.add(pattern)) {
       evictionQueue.add(pattern);
       if (evictionQueue.size() > MAX_KNOWN_PATTERNS) {

@@ -1,9 +1,6 @@
 package dev.sluice.proxy.net;
 
 import dev.sluice.proxy.config.NetworkConfig;
-import dev.sluice.proxy.listener.PortOwnerLookup;
-import dev.sluice.proxy.listener.RetiredListenerRegistry;
-import dev.sluice.proxy.listener.SniPortRegistry;
 import dev.sluice.proxy.metrics.ProxyMetrics;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
@@ -23,12 +20,9 @@ public record NetworkContext(
     Transport transport,
     EventLoopGroup workerGroup,
     Executor tlsExecutor,
-    SniPortRegistry sniPorts,
-    RetiredListenerRegistry retiredListeners,
     EventExecutor controlExecutor,
     NetworkConfig config,
     boolean closePortsFirst,
-    PortOwnerLookup portOwners,
     MeterRegistry meterRegistry,
     ProxyMetrics metrics,
     Clock clock) {}

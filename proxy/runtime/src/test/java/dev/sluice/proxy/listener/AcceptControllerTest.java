@@ -9,7 +9,6 @@ import dev.sluice.proxy.ProxyLogCapture;
 import dev.sluice.proxy.TestNetworkContexts;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.net.AcceptedConnection;
-import dev.sluice.proxy.net.SocketDefaults;
 import dev.sluice.proxy.net.Transport;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.Channel;
@@ -55,7 +54,7 @@ class AcceptControllerTest {
     var network = TestNetworkContexts.create(transport, eventLoopGroup, registry);
     socket =
         (ServerSocketChannel)
-            SocketDefaults.serverBootstrap(network, _ -> {}, acceptedClients::add)
+            ServerBootstrapFactory.create(network, _ -> {}, acceptedClients::add)
                 .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .sync()
                 .channel();
@@ -172,7 +171,7 @@ class AcceptControllerTest {
   private Channel bind(PortListener listener, InetSocketAddress bindAddress)
       throws InterruptedException {
     var serverChannel =
-        SocketDefaults.serverBootstrap(
+        ServerBootstrapFactory.create(
                 TestNetworkContexts.create(transport, eventLoopGroup, registry),
                 _ -> listener.onAccepted(),
                 client -> listener.dispatch(AcceptedConnection.of(client)))

@@ -1,0 +1,55 @@
+package dev.sluice.proxy.listener;
+
+import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.SocketDefaults;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.socket.ServerSocketChannel;
+import io.netty.channel.socket.SocketChannel;
+import java.util.function.Consumer;
+
+/** Configures the server sockets that accept client connections. */
+final class ServerBootstrapFactory {
+
+  private static final int BACKLOG = 1024;
+
+  private ServerBootstrapFactory() {}
+
+  /**
+   * Creates a bootstrap for a server socket with accepting initially disabled.
+   *
+   * @param onAccepted called for each connection on the accepting event loop
+   * @param childInitializer called for each connection on its own event loop
+   */
+  static ServerBootstrap create(
+      NetworkContext network,
+      Consumer<Object> onAccepted,
+      Consumer<SocketChannel> childInitializer) {
+    return new ServerBootstrap()
+        .group(network.workerGroup())
+        .channel(network.transport().serverChannelClass())
+        .option(ChannelOption.SO_REUSEADDR, true)
+        .option(ChannelOption.SO_BACKLOG, BACKLOG)
+        .option(ChannelOption.AUTO_READ, false)
+        .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
+        .childOption(ChannelOption.SO_KEEPALIVE, true)
+        .childOption(ChannelOption.TCP_NODELAY, true)
+        .childOption(ChannelOption.RECVBUF_ALLOCATOR, SocketDefaults.newRecvAllocator())
+        .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, SocketDefaults.waterMark())
+        .handler(
+            new ChannelInitializer<ServerSocketChannel>() {
+              @Override
+              protected void initChannel(ServerSocketChannel socket) {
+                socket.pipeline().addLast(new AcceptController(socket, network, onAccepted));
+              }
+            })
+        .childHandler(
+            new ChannelInitializer<SocketChannel>() {
+              @Override
+              protected void initChannel(SocketChannel client) {
+                childInitializer.accept(client);
+              }
+            });
+  }
+}
