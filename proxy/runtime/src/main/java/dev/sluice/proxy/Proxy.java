@@ -15,10 +15,10 @@ import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.listener.ListenerContext;
 import dev.sluice.proxy.metrics.ProxyMetrics;
-import dev.sluice.proxy.net.ControlDispatcher;
 import dev.sluice.proxy.net.ControlExecutor;
 import dev.sluice.proxy.net.NetworkContext;
 import dev.sluice.proxy.net.Transport;
+import dev.sluice.proxy.reload.ReloadCoordinator;
 import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadRequest;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -50,8 +50,8 @@ public final class Proxy {
   private final ListenerContext listenerContext;
   private final EventLoopGroup workerGroup;
   private final ControlExecutor controlExecutor;
-  private final ControlDispatcher dispatcher;
   private final VirtualClusterManager clusterManager;
+  private final ReloadCoordinator reloadCoordinator;
   private final Reconfiguration reconfiguration;
   private final CompletableFuture<ShutdownResult> terminationFuture = new CompletableFuture<>();
 
@@ -77,11 +77,12 @@ public final class Proxy {
             registry,
             new ProxyMetrics(registry, config.network()),
             clock);
-    this.dispatcher = new ControlDispatcher(network.controlExecutor());
     this.listenerContext = new ListenerContext(controlExecutor);
     this.clusterManager =
         new VirtualClusterManager(config, network, listenerContext, listener, this::terminate);
-    this.reconfiguration = new Reconfiguration(clusterManager, dispatcher);
+    this.reloadCoordinator = new ReloadCoordinator(clusterManager, network);
+    clusterManager.registerReloadHooks(reloadCoordinator);
+    this.reconfiguration = new Reconfiguration(clusterManager, controlExecutor);
     LOG.atDebug().addKeyValue("transport", transport.name()).log("Proxy made");
   }
 
@@ -94,7 +95,7 @@ public final class Proxy {
   public static Proxy start(
       ProxyConfig config, MeterRegistry registry, Clock clock, LifecycleListener listener) {
     var proxy = new Proxy(config, registry, clock, listener);
-    var executor = proxy.network.controlExecutor();
+    var executor = proxy.controlExecutor;
     executor.execute(proxy.clusterManager::start);
     executor.scheduleAtFixedRate(
         () -> ControlExecutor.runGuarded(proxy::runPeriodicChecks),
@@ -151,7 +152,8 @@ public final class Proxy {
   public Optional<CompletionStage<TransitionResult>> retry(String name) {
     return submitCommand(
         name,
-        cluster -> dispatcher.supply(() -> cluster.handle(new LifecycleEvent.RetryRequested())));
+        cluster ->
+            controlExecutor.supply(() -> cluster.handle(new LifecycleEvent.RetryRequested())));
   }
 
   /**
@@ -163,7 +165,7 @@ public final class Proxy {
     return submitCommand(
         name,
         cluster ->
-            dispatcher.supply(
+            controlExecutor.supply(
                 () ->
                     cluster.handle(
                         new LifecycleEvent.DrainRequested(clusterManager.drainDeadline(cluster)))));
@@ -176,7 +178,7 @@ public final class Proxy {
    */
   public Optional<CompletionStage<TransitionResult>> start(String name) {
     return submitCommand(
-        name, cluster -> dispatcher.supply(() -> clusterManager.add(cluster.config())));
+        name, cluster -> controlExecutor.supply(() -> clusterManager.add(cluster.config())));
   }
 
   /**
@@ -191,7 +193,8 @@ public final class Proxy {
     return submitCommand(
         name,
         cluster ->
-            dispatcher.compose(() -> new RestartOperation(cluster, mode, network.clock()).start()));
+            controlExecutor.compose(
+                () -> new RestartOperation(cluster, mode, network.clock()).start()));
   }
 
   /** Runs an operator command, or rejects it if a reload is changing the cluster. */
@@ -201,9 +204,9 @@ public final class Proxy {
         .cluster(name)
         .map(
             cluster ->
-                dispatcher.compose(
+                controlExecutor.compose(
                     () ->
-                        clusterManager.reloads().isReloading(name)
+                        reloadCoordinator.isReloading(name)
                             ? CompletableFuture.completedFuture(
                                 CommandRejections.reloadInProgress())
                             : command.apply(cluster)));
@@ -216,15 +219,13 @@ public final class Proxy {
    * @return the report, completed on the control thread; fails if the proxy has shut down
    */
   public CompletionStage<ReloadReport> reload(ReloadRequest request) {
-    return dispatcher.compose(() -> clusterManager.reloads().reload(request));
+    return controlExecutor.compose(() -> reloadCoordinator.reload(request));
   }
 
   /** Returns what {@link #reload} would do, without making changes. */
   public CompletionStage<ReloadReport> planReload(ReloadRequest request) {
-    return dispatcher.supply(
-        () ->
-            ReloadReport.planned(
-                clusterManager.reloads().plan(request), request.policy().strategy()));
+    return controlExecutor.supply(
+        () -> ReloadReport.planned(reloadCoordinator.plan(request), request.policy().strategy()));
   }
 
   /** Returns low-level access to the individual steps of a reload. */
@@ -239,9 +240,7 @@ public final class Proxy {
    */
   public CompletionStage<ShutdownResult> stop(String reason) {
     try {
-      network
-          .controlExecutor()
-          .execute(() -> clusterManager.shutdown(new ShutdownResult(false, reason)));
+      controlExecutor.execute(() -> clusterManager.shutdown(new ShutdownResult(false, reason)));
     } catch (RejectedExecutionException _) {
       // The proxy has already shut down.
     }

@@ -9,7 +9,7 @@ import dev.sluice.proxy.cluster.ConfigSubmission;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.net.ControlDispatcher;
+import dev.sluice.proxy.net.ControlExecutor;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
@@ -30,11 +30,11 @@ import java.util.function.Predicate;
 public final class Reconfiguration {
 
   private final VirtualClusterManager clusterManager;
-  private final ControlDispatcher dispatcher;
+  private final ControlExecutor controlExecutor;
 
-  Reconfiguration(VirtualClusterManager clusterManager, ControlDispatcher dispatcher) {
+  Reconfiguration(VirtualClusterManager clusterManager, ControlExecutor controlExecutor) {
     this.clusterManager = clusterManager;
-    this.dispatcher = dispatcher;
+    this.controlExecutor = controlExecutor;
   }
 
   /**
@@ -44,7 +44,7 @@ public final class Reconfiguration {
   public Optional<CompletionStage<ConfigSubmission>> submit(VirtualClusterConfig config) {
     return clusterManager
         .cluster(config.name())
-        .map(cluster -> dispatcher.supply(() -> cluster.submit(config)));
+        .map(cluster -> controlExecutor.supply(() -> cluster.submit(config)));
   }
 
   /** Discards a submitted generation that has not taken over. */
@@ -53,7 +53,7 @@ public final class Reconfiguration {
         .cluster(name)
         .map(
             cluster ->
-                dispatcher.supply(
+                controlExecutor.supply(
                     () -> cluster.handle(new LifecycleEvent.ReloadCancelled(generation))));
   }
 
@@ -68,7 +68,7 @@ public final class Reconfiguration {
         .cluster(name)
         .map(
             cluster ->
-                dispatcher.supply(
+                controlExecutor.supply(
                     () ->
                         cluster.handle(
                             new LifecycleEvent.SwitchRequested(
@@ -84,14 +84,14 @@ public final class Reconfiguration {
    * @return a rejection if the cluster exists and is not stopped
    */
   public CompletionStage<TransitionResult> add(VirtualClusterConfig config) {
-    return dispatcher.supply(() -> clusterManager.add(config));
+    return controlExecutor.supply(() -> clusterManager.add(config));
   }
 
   /** Drains a virtual cluster and removes it once it has stopped. */
   public Optional<CompletionStage<TransitionResult>> remove(String name) {
     return clusterManager
         .cluster(name)
-        .map(cluster -> dispatcher.supply(() -> clusterManager.remove(cluster)));
+        .map(cluster -> controlExecutor.supply(() -> clusterManager.remove(cluster)));
   }
 
   /**
@@ -104,7 +104,7 @@ public final class Reconfiguration {
       String name, Predicate<LifecycleSnapshot> condition) {
     return clusterManager
         .cluster(name)
-        .map(cluster -> dispatcher.compose(() -> cluster.awaitState(condition)));
+        .map(cluster -> controlExecutor.compose(() -> cluster.awaitState(condition)));
   }
 
   /**

@@ -4,15 +4,13 @@ import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterState;
-import dev.sluice.proxy.Proxy;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Logs each lifecycle transition of a virtual cluster with its reason. */
 final class TransitionLogger implements LifecycleListener {
 
-  /** Uses the logger name that operators know. */
-  private static final Logger LOG = LoggerFactory.getLogger(Proxy.class);
+  private static final Logger LOG = LoggerFactory.getLogger(TransitionLogger.class);
 
   @Override
   public void onTransition(

@@ -11,12 +11,10 @@ import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
-import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.listener.ListenerContext;
 import dev.sluice.proxy.net.NetworkContext;
-import dev.sluice.proxy.reload.ReloadCoordinator;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.PromiseCombiner;
@@ -26,6 +24,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -43,7 +42,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class VirtualClusterManager {
 
-  private static final Logger LOG = LoggerFactory.getLogger(Proxy.class);
+  private static final Logger LOG = LoggerFactory.getLogger(VirtualClusterManager.class);
 
   /** The number of removed virtual clusters whose history is kept in case they are added again. */
   private static final int MAX_REMOVED_LIFECYCLES = 1_000;
@@ -53,7 +52,6 @@ public final class VirtualClusterManager {
   private final ListenerContext listenerContext;
   private final Runnable onShutdownComplete;
   private final List<LifecycleListener> listeners = new CopyOnWriteArrayList<>();
-  private final ReloadCoordinator reloads;
   private final Map<String, LifecycleSnapshot> removedLifecycles = new LinkedHashMap<>();
 
   /** Copy-on-write. */
@@ -62,6 +60,7 @@ public final class VirtualClusterManager {
   /** Succeeds once all removed virtual clusters have released their resources. */
   private Future<?> removalFuture;
 
+  private @Nullable ReloadHooks reloadHooks;
   private boolean barrierOpened;
   private volatile @Nullable ShutdownResult shutdownResult;
 
@@ -82,10 +81,8 @@ public final class VirtualClusterManager {
     this.listenerContext = listenerContext;
     this.onShutdownComplete = onShutdownComplete;
     this.removalFuture = network.controlExecutor().newSucceededFuture(null);
-    this.reloads = new ReloadCoordinator(this, network);
     listeners.add(new TransitionLogger());
     listeners.add(listener);
-    listeners.add(reloads);
     var initialClusters = new LinkedHashMap<String, VirtualCluster>();
     for (var clusterConfig : config.virtualClusters()) {
       initialClusters.put(clusterConfig.name(), createCluster(clusterConfig, currentBarrier()));
@@ -106,8 +103,14 @@ public final class VirtualClusterManager {
     return listeners;
   }
 
-  public ReloadCoordinator reloads() {
-    return reloads;
+  /** Registers the reload hooks. Call once, from the constructing thread, before {@link #start}. */
+  public void registerReloadHooks(ReloadHooks hooks) {
+    reloadHooks = hooks;
+    listeners.add(hooks);
+  }
+
+  private ReloadHooks reloadHooks() {
+    return Objects.requireNonNull(reloadHooks, "reloadHooks");
   }
 
   /** Returns the cause of the shutdown, if one has started. */
@@ -233,7 +236,7 @@ public final class VirtualClusterManager {
 
     @Override
     public void onRetryDue(VirtualCluster cluster, Instant dueAt) {
-      reloads.onRetryDue(cluster, dueAt);
+      reloadHooks().onRetryDue(cluster, dueAt);
     }
   }
 
@@ -257,7 +260,7 @@ public final class VirtualClusterManager {
           .filter(cluster -> cluster.lifecycle().equals(after))
           .ifPresent(this::deregister);
     }
-    if (reloads.isRollingBack(after.name())) {
+    if (reloadHooks().isRollingBack(after.name())) {
       maybeCompleteStartupOrShutdown();
       return;
     }
@@ -292,7 +295,7 @@ public final class VirtualClusterManager {
         .addKeyValue("reason", result.reason())
         .addKeyValue("shutdownTimeout", config.network().shutdownTimeout())
         .log("Shutting down");
-    reloads.onShutdown();
+    reloadHooks().onShutdown();
     var now = network.clock().instant();
     for (var cluster : clusters.values()) {
       var timeout = min(cluster.config().drainTimeout(), config.network().shutdownTimeout());

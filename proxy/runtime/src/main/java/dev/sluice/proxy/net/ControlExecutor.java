@@ -1,7 +1,12 @@
 package dev.sluice.proxy.net;
 
 import io.netty.util.concurrent.SingleThreadEventExecutor;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,6 +22,21 @@ public final class ControlExecutor extends SingleThreadEventExecutor {
 
   public ControlExecutor(ThreadFactory threadFactory) {
     super(null, threadFactory, true);
+  }
+
+  /** Runs a task on the control thread. The stage fails if the proxy has shut down. */
+  public <T> CompletionStage<T> supply(Supplier<T> task) {
+    try {
+      return CompletableFuture.supplyAsync(task, this);
+    } catch (RejectedExecutionException e) {
+      return CompletableFuture.failedFuture(
+          new IllegalStateException("expected a running proxy, found it ended; start it again", e));
+    }
+  }
+
+  /** Like {@link #supply}, for an asynchronous task. */
+  public <T> CompletionStage<T> compose(Supplier<CompletionStage<T>> task) {
+    return supply(task).thenCompose(Function.identity());
   }
 
   @Override

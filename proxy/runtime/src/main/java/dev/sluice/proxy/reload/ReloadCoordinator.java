@@ -10,7 +10,7 @@ import dev.sluice.lifecycle.reload.ReloadPlan;
 import dev.sluice.lifecycle.reload.ReloadPlanner;
 import dev.sluice.lifecycle.reload.ReloadQueue;
 import dev.sluice.lifecycle.reload.RunningCluster;
-import dev.sluice.proxy.cluster.LifecycleListener;
+import dev.sluice.proxy.cluster.ReloadHooks;
 import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.config.ConfigFingerprinter;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Queues reloads, runs them one at a time, and passes lifecycle events to the active one. Use only
  * on the control thread unless noted otherwise.
  */
-public final class ReloadCoordinator implements LifecycleListener {
+public final class ReloadCoordinator implements ReloadHooks {
 
   private record QueuedReload(ReloadRequest request, CompletableFuture<ReloadReport> future) {}
 
@@ -80,16 +80,13 @@ public final class ReloadCoordinator implements LifecycleListener {
     return operation != null && operation.affects(name);
   }
 
-  /**
-   * Returns whether the reload is removing a cluster that it added; the failure policy then does
-   * not apply.
-   */
+  @Override
   public boolean isRollingBack(String name) {
     var operation = activeReload;
     return operation != null && operation.isRollingBack(name);
   }
 
-  /** Triggers an automatic retry, or lets the active reload decide when to run it. */
+  @Override
   public void onRetryDue(VirtualCluster cluster, Instant dueAt) {
     var operation = activeReload;
     if (operation == null) {
@@ -137,12 +134,13 @@ public final class ReloadCoordinator implements LifecycleListener {
     }
   }
 
-  private void completeWithoutRunning(long reloadId, Outcome verdict) {
+  private void completeWithoutRunning(long reloadId, Outcome outcome) {
     Objects.requireNonNull(queuedReloads.remove(reloadId))
         .future()
-        .complete(ReloadReport.notRun(verdict));
+        .complete(ReloadReport.notRun(outcome));
   }
 
+  @Override
   public void onShutdown() {
     var operation = activeReload;
     if (operation != null) {
