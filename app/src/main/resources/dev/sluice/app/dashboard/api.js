@@ -1,17 +1,17 @@
-// Talks to the management API. What goes wrong is an Error whose message can be shown to a person.
+// Client for the management API. Error messages are suitable for display.
 
-import { askForToken } from "./dialog.js";
-import { say } from "./page.js";
+import { showTokenDialog } from "./dialog.js";
+import { showToast } from "./page.js";
 
 const RECONNECT_MS = 3000;
-const TOKEN = "sluice-token";
+const TOKEN_KEY = "sluice-token";
 
-/** A call that was refused, with the status of the answer and all that it told. */
-export class Refused extends Error {
-  constructor(status, message, told = {}) {
+/** A failed request, with the response's status and body. */
+export class ApiError extends Error {
+  constructor(status, message, body = {}) {
     super(message);
     this.status = status;
-    this.told = told;
+    this.body = body;
   }
 }
 
@@ -21,14 +21,14 @@ let prompt;
 let declined = false;
 
 async function promptForToken(reason) {
-  const token = await askForToken(reason);
+  const token = await showTokenDialog(reason);
   declined = token === undefined;
   if (declined) {
-    say("A token is required. Reload the page to enter it.");
+    showToast("A token is required. Reload the page to enter it.");
   }
   // fetch() would reject a header with other characters, on every later request too.
   if (token && /^[ -~]+$/.test(token)) {
-    sessionStorage.setItem(TOKEN, token);
+    sessionStorage.setItem(TOKEN_KEY, token);
   }
   prompt = undefined;
 }
@@ -36,38 +36,38 @@ async function promptForToken(reason) {
 /** Sends a request, prompting for the token until the server accepts it or the user cancels. */
 async function send(method, path) {
   for (;;) {
-    const token = sessionStorage.getItem(TOKEN);
+    const token = sessionStorage.getItem(TOKEN_KEY);
     let response;
     try {
       response = await fetch(path, { method, headers: token ? { Authorization: `Bearer ${token}` } : {} });
     } catch {
-      throw new Refused(0, "The proxy does not answer. Is it still running?");
+      throw new ApiError(0, "The proxy does not answer. Is it still running?");
     }
     if (response.status !== 401 || declined) {
       return response;
     }
     const { detail } = await response.json();
-    if (token === sessionStorage.getItem(TOKEN)) {
+    if (token === sessionStorage.getItem(TOKEN_KEY)) {
       await (prompt ??= promptForToken(detail));
     }
   }
 }
 
-async function call(method, path) {
-  const answer = await send(method, path);
-  const text = await answer.text();
-  const told = text && answer.headers.get("content-type")?.includes("json") ? JSON.parse(text) : {};
-  if (!answer.ok) {
-    throw new Refused(answer.status, told.detail ?? `${method} ${path} was answered ${answer.status}.`, told);
+async function request(method, path) {
+  const response = await send(method, path);
+  const text = await response.text();
+  const body = text && response.headers.get("content-type")?.includes("json") ? JSON.parse(text) : {};
+  if (!response.ok) {
+    throw new ApiError(response.status, body.detail ?? `${method} ${path} was answered ${response.status}.`, body);
   }
-  return told;
+  return body;
 }
 
-export const get = (path) => call("GET", path);
+export const get = (path) => request("GET", path);
 
 export function post(path) {
   declined = false;
-  return call("POST", path);
+  return request("POST", path);
 }
 
 /** Replaces EventSource, which cannot send an Authorization header. Reconnects when the stream ends. */
@@ -101,15 +101,15 @@ async function readEvents(path, target) {
   }
 }
 
-/** Like get, where "there is none" is an answer, too. */
-export async function getIfAny(path) {
+/** Like get, but returns undefined for a 404 response. */
+export async function getOptional(path) {
   try {
     return await get(path);
-  } catch (refused) {
-    if (refused.status === 404) {
+  } catch (error) {
+    if (error.status === 404) {
       return undefined;
     }
-    throw refused;
+    throw error;
   }
 }
 

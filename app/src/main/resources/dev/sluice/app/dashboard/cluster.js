@@ -1,9 +1,9 @@
-// One virtual cluster: as a card among others, and in full.
+// Renders a virtual cluster as a card or in the details dialog.
 
-import { badge, clock, element, many, numbers, since, span } from "./page.js";
-import { diagram } from "./diagram.js";
+import { badge, definitionList, element, formatAge, formatDuration, pluralize, timeElement } from "./page.js";
+import { renderDiagram } from "./diagram.js";
 
-/** What can be asked for in each state. */
+/** The actions available in each state. */
 const ACTIONS = {
   serving: ["restart", "drain"],
   failed: ["retry"],
@@ -12,30 +12,30 @@ const ACTIONS = {
   initializing: [],
 };
 
-const CONSEQUENCES = {
+const ACTION_DESCRIPTIONS = {
   restart: "Everything behind its clients is made anew; they keep their connections.",
   drain: "What is in flight is answered, then it is stopped until it is started again.",
   retry: "It is set up again, now.",
   start: "It is set up again, as configured.",
 };
 
-/** How many of those that a drain waits for a card has room for. */
-const MOST_WAITED_FOR = 2;
+/** The maximum number of connections that a card lists as blocking a drain. */
+const MAX_CARD_BLOCKERS = 2;
 
-const PURPOSES = {
+const DRAIN_PURPOSE_LABELS = {
   person: "Drains, as asked",
   reload: "Drains for a reload",
   removal: "Drains, as it is configured no more",
   shutdown: "Drains, as the proxy shuts down",
 };
 
-export const consequence = (action) => CONSEQUENCES[action];
+export const describeAction = (action) => ACTION_DESCRIPTIONS[action];
 
 /**
- * @param ask is told which action the person wants
- * @param open is told that the person wants to see all of it
+ * @param onAction called with the action that the user selected
+ * @param onOpen called when the user opens the details
  */
-export function card(cluster, ask, open) {
+export function renderCard(cluster, onAction, onOpen) {
   const { name, state } = cluster;
   return element(
     "li",
@@ -43,27 +43,27 @@ export function card(cluster, ask, open) {
     element(
       "div",
       { class: "top" },
-      element("h3", {}, element("button", { type: "button", onclick: () => open(name) }, name)),
+      element("h3", {}, element("button", { type: "button", onclick: () => onOpen(name) }, name)),
       badge(state),
     ),
     element(
       "p",
-      { class: "why" },
-      state === "failed" ? since(cluster.since) : `${since(cluster.since)} · ${cluster.reason.message}`,
+      { class: "reason" },
+      state === "failed" ? formatAge(cluster.since) : `${formatAge(cluster.since)} · ${cluster.reason.message}`,
     ),
-    numbers([
+    definitionList([
       ["generation", cluster.generation],
       ["connections", cluster.connections],
       ["in flight", cluster.requestsInFlight],
     ]),
-    cluster.drain && drain(cluster, MOST_WAITED_FOR),
-    leftOut(cluster),
-    cluster.state === "failed" && failure(cluster),
-    buttons(cluster, ask),
+    cluster.drain && renderDrain(cluster, MAX_CARD_BLOCKERS),
+    renderUnmappedNodes(cluster),
+    cluster.state === "failed" && renderFailure(cluster),
+    renderActions(cluster, onAction),
   );
 }
 
-function buttons(cluster, ask) {
+function renderActions(cluster, onAction) {
   const actions = ACTIONS[cluster.state] ?? [];
   return (
     actions.length > 0 &&
@@ -77,8 +77,8 @@ function buttons(cluster, ask) {
             type: "button",
             "data-action": action,
             "aria-label": `${action} ${cluster.name}`,
-            title: consequence(action),
-            onclick: () => ask(action, cluster),
+            title: describeAction(action),
+            onclick: () => onAction(action, cluster),
           },
           action,
         ),
@@ -87,55 +87,55 @@ function buttons(cluster, ask) {
   );
 }
 
-/** Brokers that clients are not told of. */
-const leftOut = ({ nodesLeftOut = [] }) =>
+/** Warns about brokers that are not advertised to clients. */
+const renderUnmappedNodes = ({ nodesLeftOut = [] }) =>
   nodesLeftOut.length > 0 &&
   element("p", { class: "warning" }, `Clients wait in vain for what broker ${nodesLeftOut.join(", ")} leads: no nodeIdRanges include it.`);
 
-/** A drain, or the leaving of a former generation, as it goes on. */
-function drain(cluster, room = Infinity) {
+/** Renders the progress of draining the virtual cluster or its previous generation. */
+function renderDrain(cluster, limit = Infinity) {
   const { purpose, way, deadline, connectionsAtFirst = 0, connectionsLeft = cluster.connections, waitsFor = [] } =
     cluster.drain;
   const seconds = Math.max(0, Math.round((Date.parse(deadline) - Date.now()) / 1000));
-  const what = purpose ? PURPOSES[purpose] : `Leaves the former generation (${way})`;
+  const label = purpose ? DRAIN_PURPOSE_LABELS[purpose] : `Leaves the former generation (${way})`;
   return element(
     "div",
     { class: "drain" },
-    element("p", {}, `${what}: ${many(connectionsLeft, "connection")} left, ${seconds} s at most.`),
+    element("p", {}, `${label}: ${pluralize(connectionsLeft, "connection")} left, ${seconds} s at most.`),
     connectionsAtFirst > 0 &&
       element("progress", {
         max: connectionsAtFirst,
         value: Math.max(0, connectionsAtFirst - connectionsLeft),
         "aria-label": "connections that are quiet",
       }),
-    waitsFor.length > 0 && waits(waitsFor.map(({ sentence }) => sentence), room),
+    waitsFor.length > 0 && renderBlockers(waitsFor.map(({ sentence }) => sentence), limit),
   );
 }
 
-function waits(sentences, room) {
-  const left = sentences.length - room;
+function renderBlockers(messages, limit) {
+  const omitted = messages.length - limit;
   return element(
     "div",
     {},
     "Waits for",
-    element("ul", { class: "waits" }, ...sentences.slice(0, room).map((each) => element("li", {}, each))),
-    left > 0 && `and ${left} more.`,
+    element("ul", { class: "blockers" }, ...messages.slice(0, limit).map((message) => element("li", {}, message))),
+    omitted > 0 && `and ${omitted} more.`,
   );
 }
 
-function lastDrain({ way, since, tookMillis, connections, outcomes }) {
-  const how = Object.entries(outcomes)
+function renderLastDrain({ way, since, tookMillis, connections, outcomes }) {
+  const summary = Object.entries(outcomes)
     .map(([outcome, count]) => `${count} ${outcome}`)
     .join(", ");
   return element(
     "section",
     {},
     element("h3", {}, "Last drain"),
-    element("p", {}, clock(since), ` ${way} · ${many(connections, "connection")} in ${span(tookMillis)}${how && `: ${how}`}`),
+    element("p", {}, timeElement(since), ` ${way} · ${pluralize(connections, "connection")} in ${formatDuration(tookMillis)}${summary && `: ${summary}`}`),
   );
 }
 
-function failure(cluster) {
+function renderFailure(cluster) {
   const retry = cluster.retry ?? {};
   const next = retry.at
     ? `Tried again at ${new Date(retry.at).toLocaleTimeString()}.`
@@ -148,18 +148,18 @@ function failure(cluster) {
   );
 }
 
-/** All that is known about it. */
-export function details(cluster, ask) {
-  const failed = cluster.lastFailure;
+/** Renders the content of the details dialog. */
+export function renderDetails(cluster, onAction) {
+  const failure = cluster.lastFailure;
   return [
     element(
       "div",
       { class: "top" },
       badge(cluster.state),
-      ` for ${since(cluster.since)}: ${cluster.reason.message}`,
+      ` for ${formatAge(cluster.since)}: ${cluster.reason.message}`,
     ),
-    buttons(cluster, ask),
-    numbers([
+    renderActions(cluster, onAction),
+    definitionList([
       ["generation", cluster.generation],
       ["connections", cluster.connections],
       ["in flight", cluster.requestsInFlight],
@@ -167,29 +167,29 @@ export function details(cluster, ask) {
       ["leads to", cluster.targetBootstrapServers?.join(", ")],
       ["ports left and still open", cluster.lingeringPorts?.map(({ port }) => port).join(", ")],
     ]),
-    cluster.drain && drain(cluster),
-    leftOut(cluster),
-    failed &&
+    cluster.drain && renderDrain(cluster),
+    renderUnmappedNodes(cluster),
+    failure &&
       element(
         "section",
         {},
         element("h3", {}, "Last failure"),
-        element("p", { class: "failure" }, failed.message),
-        element("p", {}, clock(failed.at), ` · generation ${failed.generation}, attempt ${failed.attempt} · `, element("code", {}, failed.code)),
+        element("p", { class: "failure" }, failure.message),
+        element("p", {}, timeElement(failure.at), ` · generation ${failure.generation}, attempt ${failure.attempt} · `, element("code", {}, failure.code)),
       ),
-    cluster.lastDrain && lastDrain(cluster.lastDrain),
-    diagram(cluster.state),
+    cluster.lastDrain && renderLastDrain(cluster.lastDrain),
+    renderDiagram(cluster.state),
     element("h3", {}, "History"),
-    element("ol", { class: "timeline" }, ...[...cluster.history].reverse().map(entry)),
+    element("ol", { class: "timeline" }, ...[...cluster.history].reverse().map(renderTransition)),
   ].filter(Boolean);
 }
 
-function entry(transition) {
+function renderTransition(transition) {
   const { from, to, at, generation, reason } = transition;
   return element(
     "li",
     { "data-state": to },
-    clock(at),
+    timeElement(at),
     element("strong", {}, from === to ? to : `${from} → ${to}`),
     ` · generation ${generation} · ${reason.message} `,
     element("code", {}, reason.code),

@@ -1,8 +1,8 @@
-// The five states and the ways between them, the present one lit.
+// Draws the lifecycle state diagram and highlights the current state.
 
-import { shape } from "./page.js";
+import { svgElement } from "./page.js";
 
-const BOXES = {
+const STATE_POSITIONS = {
   initializing: [20, 20],
   serving: [220, 20],
   draining: [220, 110],
@@ -11,7 +11,7 @@ const BOXES = {
 };
 const WIDTH = 120;
 const HEIGHT = 40;
-const WAYS = {
+const TRANSITION_PATHS = {
   "initializing serving": "M140 34 H216",
   "serving draining": "M280 60 V106",
   "draining initializing": "M220 118 L144 58",
@@ -23,27 +23,27 @@ const WAYS = {
   "serving serving": "M340 30 C372 30 372 50 344 50",
 };
 
-export function diagram(state) {
-  const arrow = shape(
+export function renderDiagram(state) {
+  const arrow = svgElement(
     "marker",
     { id: "arrow", viewBox: "0 0 8 8", refX: 6, refY: 4, markerWidth: 7, markerHeight: 7, orient: "auto-start-reverse" },
-    shape("path", { d: "M0 0 L8 4 L0 8 z" }),
+    svgElement("path", { d: "M0 0 L8 4 L0 8 z" }),
   );
-  const boxes = Object.entries(BOXES).map(([name, [x, y]]) => {
-    const label = shape("text", { x: x + WIDTH / 2, y: y + HEIGHT / 2 });
+  const boxes = Object.entries(STATE_POSITIONS).map(([name, [x, y]]) => {
+    const label = svgElement("text", { x: x + WIDTH / 2, y: y + HEIGHT / 2 });
     label.textContent = name;
-    return shape(
+    return svgElement(
       "g",
-      { "data-state": name, class: name === state ? "now" : "" },
-      shape("rect", { x, y, width: WIDTH, height: HEIGHT, rx: 8 }),
+      { "data-state": name, class: name === state ? "current" : "" },
+      svgElement("rect", { x, y, width: WIDTH, height: HEIGHT, rx: 8 }),
       label,
     );
   });
-  return shape(
+  return svgElement(
     "svg",
     { class: "diagram", viewBox: "0 0 380 250", role: "img", "aria-label": `The states; it is ${state}.` },
-    shape("defs", {}, arrow),
-    ...Object.entries(WAYS).map(([way, d]) => shape("path", { d, "data-way": way })),
+    svgElement("defs", {}, arrow),
+    ...Object.entries(TRANSITION_PATHS).map(([transition, d]) => svgElement("path", { d, "data-transition": transition })),
     ...boxes,
   );
 }

@@ -1,68 +1,64 @@
-// Questions to the person, and the way back: whoever closes a dialog is where they were before it.
+// Modal dialogs that restore keyboard focus when they close.
 
 import { element } from "./page.js";
 
 const byId = (id) => document.getElementById(id);
-byId("ask-no").addEventListener("click", () => byId("ask").close("no"));
+byId("prompt-cancel").addEventListener("click", () => byId("prompt").close("no"));
 
 /**
- * Opens a dialog; once it is closed the focus is where it was, or on what stands there by then.
+ * Opens a dialog. On close, focus returns to the opener or to the element that replaced it.
  *
- * @param about the virtual cluster whose card is meant where nothing had the focus, if one is
+ * @param fallbackCluster the virtual cluster whose card gets focus if the opener is not in a card
  */
-export function openOver(dialog, about) {
-  const from = document.activeElement;
-  const inside = from.closest("dialog");
-  const cluster = from.closest("[data-cluster]")?.dataset.cluster ?? about;
-  const { action } = from.dataset;
+export function openModal(dialog, fallbackCluster) {
+  const opener = document.activeElement;
+  const parentDialog = opener.closest("dialog");
+  const cluster = opener.closest("[data-cluster]")?.dataset.cluster ?? fallbackCluster;
+  const { action } = opener.dataset;
   dialog.showModal();
   dialog.addEventListener(
     "close",
     () => {
-      if (from.isConnected && from !== document.body) {
-        from.focus();
+      if (opener.isConnected && opener !== document.body) {
+        opener.focus();
         return;
       }
-      const place = inside?.open ? inside : cardOf(cluster);
-      const again = [...(place?.querySelectorAll("[data-action]") ?? [])].find((each) => each.dataset.action === action);
-      (again ?? place?.querySelector("button") ?? byId("main")).focus();
+      const container = parentDialog?.open ? parentDialog : findCard(cluster);
+      const replacement = [...(container?.querySelectorAll("[data-action]") ?? [])].find((node) => node.dataset.action === action);
+      (replacement ?? container?.querySelector("button") ?? byId("main")).focus();
     },
     { once: true },
   );
 }
 
-const cardOf = (cluster) => [...document.querySelectorAll("[data-cluster]")].find((each) => each.dataset.cluster === cluster);
+const findCard = (cluster) => [...document.querySelectorAll("[data-cluster]")].find((node) => node.dataset.cluster === cluster);
 
-/** Tells the person something that only can be taken notice of. */
-export const show = (title, ...body) => dialogue(title, body, false);
+/** Shows a dialog that has only a Close button. */
+export const showMessage = (title, ...body) => openPrompt(title, body, false);
 
-/**
- * Whether the person wants it.
- *
- * @param yes what is done then, in a word or two
- */
-export const confirm = (title, yes, ...body) => dialogue(title, body, yes);
+/** Resolves to true if the user confirms. */
+export const confirm = (title, confirmLabel, ...body) => openPrompt(title, body, confirmLabel);
 
-function dialogue(title, body, yes) {
-  const dialog = byId("ask");
+function openPrompt(title, body, confirmLabel) {
+  const dialog = byId("prompt");
   if (dialog.open) {
-    return Promise.resolve(false); // One question at a time: its answer is to be its own.
+    return Promise.resolve(false); // The open prompt's result must not confirm a second action.
   }
-  byId("ask-title").textContent = title;
-  byId("ask-body").replaceChildren(...body);
-  byId("ask-yes").hidden = !yes;
-  byId("ask-yes").textContent = yes || "";
-  byId("ask-no").textContent = yes ? "Cancel" : "Close";
+  byId("prompt-title").textContent = title;
+  byId("prompt-body").replaceChildren(...body);
+  byId("prompt-confirm").hidden = !confirmLabel;
+  byId("prompt-confirm").textContent = confirmLabel || "";
+  byId("prompt-cancel").textContent = confirmLabel ? "Cancel" : "Close";
   dialog.returnValue = "no";
-  openOver(dialog);
+  openModal(dialog);
   return new Promise((resolve) =>
     dialog.addEventListener("close", () => resolve(dialog.returnValue === "yes"), { once: true }),
   );
 }
 
-/** A token, which Enter sends as well. */
-export async function askForToken(why) {
-  const input = element("input", { type: "password", "aria-label": "token", autocomplete: "off", form: "ask-form", autofocus: true });
-  const agreed = await confirm("A token is needed", "Send it", element("p", {}, why), input);
-  return agreed ? input.value : undefined;
+/** Resolves to the token entered, or to undefined if the user cancels. */
+export async function showTokenDialog(reason) {
+  const input = element("input", { type: "password", "aria-label": "token", autocomplete: "off", form: "prompt-form", autofocus: true });
+  const confirmed = await confirm("A token is needed", "Send it", element("p", {}, reason), input);
+  return confirmed ? input.value : undefined;
 }

@@ -1,79 +1,81 @@
-// What happens, as it happens: server-sent events tell of steps; counts are asked for, often only
-// while something is on its way.
+// Keeps the page up to date. Server-sent events report transitions. Counters are polled, more
+// often while a virtual cluster is initializing or draining.
 
-import { getIfAny, openEventStream } from "./api.js";
+import { getOptional, openEventStream } from "./api.js";
 
-const CALM_MILLIS = 3000;
-const BUSY_MILLIS = 500;
-const MOVING = new Set(["initializing", "draining"]);
+const IDLE_POLL_MS = 3000;
+const BUSY_POLL_MS = 500;
+const TRANSIENT_STATES = new Set(["initializing", "draining"]);
 
 /**
- * @param heard is told of each full view of the proxy; of none where the process has no virtual
- *     clusters: it only rolls, and how a roll ended is told at once, since the process may end with it
- * @param reloaded is told that a reload may have ended
- * @param live is told whether it is heard as it happens, and whether that is so since all is over
+ * Starts receiving updates and returns a function that polls immediately.
+ *
+ * @param onUpdate called with the proxy status, or with undefined in a roller process. A roll's
+ *     final status is passed as the second argument because the process may exit before the next poll.
+ * @param onReload called when a reload may have completed
+ * @param onConnectionChange called with whether the stream is connected and whether the roll has ended
  */
-export function follow({ heard, reloaded, live }) {
+export function subscribe({ onUpdate, onReload, onConnectionChange }) {
   let timer;
-  let asking = false;
-  let again = false;
-  let rolls = false;
+  let polling = false;
+  let pollAgain = false;
+  let rollerOnly = false;
 
-  const look = async () => {
+  const poll = async () => {
     clearTimeout(timer);
-    if (asking) {
-      again = true; // What has just been told may not be in the answer that is on its way.
+    if (polling) {
+      pollAgain = true; // The response in flight may predate the latest event.
       return;
     }
-    asking = true;
-    again = false;
-    const view = rolls ? undefined : await getIfAny("api/v1/virtual-clusters").catch(() => null);
-    asking = false;
-    rolls = view === undefined;
-    const busy = view?.virtualClusters.some((each) => MOVING.has(each.state) || each.drain);
+    polling = true;
+    pollAgain = false;
+    const status = rollerOnly ? undefined : await getOptional("api/v1/virtual-clusters").catch(() => null);
+    polling = false;
+    rollerOnly = status === undefined;
+    const busy = status?.virtualClusters.some((cluster) => TRANSIENT_STATES.has(cluster.state) || cluster.drain);
     if (!document.hidden) {
-      timer = setTimeout(look, again ? 0 : busy ? BUSY_MILLIS : CALM_MILLIS);
+      timer = setTimeout(poll, pollAgain ? 0 : busy ? BUSY_POLL_MS : IDLE_POLL_MS);
     }
-    if (view === null) {
-      live(false, over);
+    if (status === null) {
+      onConnectionChange(false, finished);
       return;
     }
-    heard(view);
-    listen();
+    onUpdate(status);
+    maybeOpenStream();
   };
 
-  let over = false;
+  let finished = false;
   let events;
-  const listen = () => {
+  const maybeOpenStream = () => {
     if (events) {
       return;
     }
     events = openEventStream("api/v1/events");
     events.addEventListener("open", () => {
-      over = false;
-      live(true);
+      finished = false;
+      onConnectionChange(true);
     });
-    events.addEventListener("error", () => live(false, over));
+    events.addEventListener("error", () => onConnectionChange(false, finished));
     events.addEventListener("snapshot", (event) => {
-      const told = JSON.parse(event.data);
-      heard(told.virtualClusters ? told : undefined);
-      reloaded();
+      const data = JSON.parse(event.data);
+      onUpdate(data.virtualClusters ? data : undefined);
+      onReload();
     });
-    events.addEventListener("reload", reloaded);
+    events.addEventListener("reload", onReload);
     events.addEventListener("roll", (event) => {
-      const told = JSON.parse(event.data);
-      over = Boolean(told.outcome);
-      if (over) {
-        heard(undefined, told);
+      const data = JSON.parse(event.data);
+      finished = Boolean(data.outcome);
+      if (finished) {
+        onUpdate(undefined, data);
       } else {
-        look();
+        poll();
       }
     });
     for (const kind of ["transition", "note", "drain", "drained", "reload"]) {
-      events.addEventListener(kind, look);
+      events.addEventListener(kind, poll);
     }
   };
-  document.addEventListener("visibilitychange", look);
-  look();
-  return look;
+  document.addEventListener("visibilitychange", poll);
+  poll();
+  return poll;
 }

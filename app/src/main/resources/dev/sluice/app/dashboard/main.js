@@ -1,85 +1,85 @@
 import { clusterPath, get, post } from "./api.js";
-import { card, consequence, details } from "./cluster.js";
-import { confirm, openOver, show } from "./dialog.js";
-import { follow } from "./live.js";
-import { announce, element, renew, say } from "./page.js";
-import { reload, showReloads } from "./reload.js";
+import { describeAction, renderCard, renderDetails } from "./cluster.js";
+import { confirm, openModal, showMessage } from "./dialog.js";
+import { subscribe } from "./live.js";
+import { announce, element, showToast, updateChildren } from "./page.js";
+import { planAndReload, showReloads } from "./reload.js";
 import { showRoll } from "./roll.js";
 
 const STATES = ["failed", "draining", "initializing", "serving", "stopped"];
-const MOST_REASONS = 3;
-const MOST_TOLD = 3;
+const MAX_REASONS = 3;
+const MAX_ANNOUNCED_CHANGES = 3;
 const byId = (id) => document.getElementById(id);
 
-let view;
-let only;
-let opened;
-/** The cards on the page by name, and what each was made from. */
-const shown = new Map();
-/** In which state each was when it was heard of last. */
-let states = new Map();
+let proxyStatus;
+let stateFilter;
+let selectedCluster;
+/** The element and render key of each visible card, by cluster name. */
+const renderedCards = new Map();
+/** The state of each virtual cluster at the previous update. */
+let previousStates = new Map();
 
-const look = follow({
-  heard,
-  reloaded: () => view && showReloads(byId("reloads"), byId("reload-body")),
-  live: (live, over) => {
-    if (!live && !over && byId("live").dataset.live === "yes") {
-      say(`Nothing is heard any more: what is shown is how it was at ${new Date().toLocaleTimeString()}.`);
+const refresh = subscribe({
+  onUpdate,
+  onReload: () => proxyStatus && showReloads(byId("reloads"), byId("reload-body")),
+  onConnectionChange: (connected, finished) => {
+    if (!connected && !finished && byId("live").dataset.live === "yes") {
+      showToast(`Nothing is heard any more: what is shown is how it was at ${new Date().toLocaleTimeString()}.`);
     }
-    byId("live").dataset.live = over ? "over" : live ? "yes" : "no";
-    byId("live").textContent = over ? "over: nothing changes here any more" : live ? "live" : "not live, connecting again";
+    byId("live").dataset.live = finished ? "finished" : connected ? "yes" : "no";
+    byId("live").textContent = finished ? "over: nothing changes here any more" : connected ? "live" : "not live, connecting again";
   },
 });
 
-function heard(told, roll) {
-  byId("clusters").hidden = !told;
-  byId("proxy").hidden = !told;
-  if (!told) {
+function onUpdate(status, roll) {
+  byId("clusters").hidden = !status;
+  byId("proxy").hidden = !status;
+  if (!status) {
     showRoll(byId("roll"), byId("roll-body"), roll);
     return;
   }
-  view = told;
+  proxyStatus = status;
   const proxy = byId("proxy");
-  proxy.dataset.state = view.state;
-  proxy.textContent = view.state;
-  document.title = `${view.state} · Sluice`;
-  byId("readiness").textContent = view.ready ? "ready" : `not ready: ${brief(view.reasons)}`;
+  proxy.dataset.state = proxyStatus.state;
+  proxy.textContent = proxyStatus.state;
+  document.title = `${proxyStatus.state} · Sluice`;
+  byId("readiness").textContent = proxyStatus.ready ? "ready" : `not ready: ${summarizeReasons(proxyStatus.reasons)}`;
   showCounts();
   showCards();
-  tellChanges();
-  if (opened) {
-    open(opened);
+  announceChanges();
+  if (selectedCluster) {
+    showDetails(selectedCluster);
   }
 }
 
-/** For those who do not see it. */
-function tellChanges() {
-  const changed = view.virtualClusters.filter(({ name, state }) => states.has(name) && states.get(name) !== state);
-  states = new Map(view.virtualClusters.map(({ name, state }) => [name, state]));
-  if (changed.length > MOST_TOLD) {
+/** Announces state changes to screen readers. */
+function announceChanges() {
+  const changed = proxyStatus.virtualClusters.filter(({ name, state }) => previousStates.has(name) && previousStates.get(name) !== state);
+  previousStates = new Map(proxyStatus.virtualClusters.map(({ name, state }) => [name, state]));
+  if (changed.length > MAX_ANNOUNCED_CHANGES) {
     announce(`${changed.length} virtual clusters have changed: ${byId("counts").innerText.replaceAll("\n", ", ")}.`);
   } else if (changed.length > 0) {
     announce(changed.map(({ name, state }) => `${name} is ${state}.`).join(" "));
   }
 }
 
-/** The cards tell the rest. */
-const brief = (reasons) =>
-  reasons.length > MOST_REASONS
+/** Omits the details, which the cards show. */
+const summarizeReasons = (reasons) =>
+  reasons.length > MAX_REASONS
     ? `${reasons.length} reasons`
     : reasons.map((reason) => reason.split(":")[0]).join(", ");
 
 function showCounts() {
   const counts = new Map(STATES.map((state) => [state, 0]));
-  view.virtualClusters.forEach(({ state }) => counts.set(state, counts.get(state) + 1));
-  const text = JSON.stringify([...counts, only]);
-  if (byId("counts").dataset.made === text) {
-    return; // Who tabs through them keeps the focus.
+  proxyStatus.virtualClusters.forEach(({ state }) => counts.set(state, counts.get(state) + 1));
+  const renderKey = JSON.stringify([...counts, stateFilter]);
+  if (byId("counts").dataset.renderKey === renderKey) {
+    return; // Rendering again would lose keyboard focus.
   }
-  byId("counts").dataset.made = text;
+  byId("counts").dataset.renderKey = renderKey;
   byId("counts").replaceChildren(
     ...[...counts]
-      .filter(([state, count]) => count > 0 || state === only)
+      .filter(([state, count]) => count > 0 || state === stateFilter)
       .map(([state, count]) =>
         element(
           "button",
@@ -87,9 +87,9 @@ function showCounts() {
             type: "button",
             "data-state": state,
             class: "badge",
-            "aria-pressed": String(only === state),
+            "aria-pressed": String(stateFilter === state),
             onclick: () => {
-              only = only === state ? undefined : state;
+              stateFilter = stateFilter === state ? undefined : state;
               showCounts();
               showCards();
             },
@@ -100,125 +100,125 @@ function showCounts() {
   );
 }
 
-/** What is in trouble first; each card is made anew only if something of it has changed. */
+/** Shows unhealthy clusters first. A card is rendered again only if its content changed. */
 function showCards() {
-  const words = byId("filter").value.trim().toLowerCase();
-  const wanted = view.virtualClusters
-    .filter(({ name, state }) => name.toLowerCase().includes(words) && (!only || only === state))
+  const query = byId("filter").value.trim().toLowerCase();
+  const matching = proxyStatus.virtualClusters
+    .filter(({ name, state }) => name.toLowerCase().includes(query) && (!stateFilter || stateFilter === state))
     .sort(
-      (one, other) =>
-        STATES.indexOf(one.state) - STATES.indexOf(other.state) || one.name.localeCompare(other.name),
+      (a, b) =>
+        STATES.indexOf(a.state) - STATES.indexOf(b.state) || a.name.localeCompare(b.name),
     );
-  const names = new Set(wanted.map(({ name }) => name));
-  for (const [name, { node }] of shown) {
+  const names = new Set(matching.map(({ name }) => name));
+  for (const [name, { node }] of renderedCards) {
     if (!names.has(name)) {
       node.remove();
-      shown.delete(name);
+      renderedCards.delete(name);
     }
   }
-  const nodes = wanted.map(cardOf);
-  let before = byId("cards").firstElementChild;
+  const nodes = matching.map(updateCard);
+  let cursor = byId("cards").firstElementChild;
   for (const node of nodes) {
-    if (node === before) {
-      before = before.nextElementSibling;
+    if (node === cursor) {
+      cursor = cursor.nextElementSibling;
     } else {
-      byId("cards").insertBefore(node, before);
+      byId("cards").insertBefore(node, cursor);
     }
   }
-  byId("none").hidden = wanted.length > 0;
-  byId("none").textContent =
-    view.virtualClusters.length > 0 ? "No virtual cluster matches." : "No virtual cluster is configured.";
+  byId("empty-message").hidden = matching.length > 0;
+  byId("empty-message").textContent =
+    proxyStatus.virtualClusters.length > 0 ? "No virtual cluster matches." : "No virtual cluster is configured.";
 }
 
-function cardOf(cluster) {
-  const had = shown.get(cluster.name);
-  // Time in a state is part of what a card says: made anew every ten seconds.
-  const text = JSON.stringify([cluster, Math.floor(Date.now() / 10_000)]);
-  if (had?.text === text) {
-    return had.node;
+function updateCard(cluster) {
+  const previous = renderedCards.get(cluster.name);
+  // A card shows the time spent in its state, so the key changes every ten seconds.
+  const renderKey = JSON.stringify([cluster, Math.floor(Date.now() / 10_000)]);
+  if (previous?.renderKey === renderKey) {
+    return previous.node;
   }
-  const node = card(cluster, ask, open);
-  if (had) {
-    const focused = had.node.contains(document.activeElement) && document.activeElement.dataset.action;
-    const inside = had.node.contains(document.activeElement);
-    had.node.replaceWith(node);
-    if (inside) {
-      (node.querySelector(`[data-action="${focused}"]`) ?? node.querySelector("h3 button")).focus();
+  const node = renderCard(cluster, confirmAndRun, showDetails);
+  if (previous) {
+    const focusedAction = previous.node.contains(document.activeElement) && document.activeElement.dataset.action;
+    const hadFocus = previous.node.contains(document.activeElement);
+    previous.node.replaceWith(node);
+    if (hadFocus) {
+      (node.querySelector(`[data-action="${focusedAction}"]`) ?? node.querySelector("h3 button")).focus();
     }
   }
-  shown.set(cluster.name, { node, text });
+  renderedCards.set(cluster.name, { node, renderKey });
   return node;
 }
 
-/** Shows all of one, and again whenever something is heard, for as long as it is wanted. */
-async function open(name) {
-  opened = name;
+/** Opens or refreshes the details dialog. */
+async function showDetails(name) {
+  selectedCluster = name;
   const dialog = byId("details");
   let cluster;
   try {
     cluster = await get(clusterPath(name));
-  } catch (refused) {
-    notRenewed(name, refused);
+  } catch (error) {
+    onDetailsError(name, error);
     return;
   }
-  if (opened !== name) {
-    return; // It was closed, or another one opened, before the answer came.
+  if (selectedCluster !== name) {
+    return; // The selection changed while the request was in flight.
   }
   byId("details-title").textContent = name;
-  renew(byId("details-body"), details(cluster, ask));
+  updateChildren(byId("details-body"), renderDetails(cluster, confirmAndRun));
   if (!dialog.open) {
-    openOver(dialog, name);
+    openModal(dialog, name);
   }
 }
 
-/** What is shown already stays, unless it is of something that is gone. */
-function notRenewed(name, refused) {
-  if (opened !== name) {
+/** Keeps the stale details visible unless the virtual cluster was removed. */
+function onDetailsError(name, error) {
+  if (selectedCluster !== name) {
     return;
   }
   const dialog = byId("details");
-  const gone = refused.status === 404;
-  if (gone && dialog.open) {
+  const removed = error.status === 404;
+  if (removed && dialog.open) {
     dialog.close();
   }
   if (!dialog.open) {
-    opened = undefined;
+    selectedCluster = undefined;
   }
-  say(gone ? `There is no virtual cluster ${name} any more.` : dialog.open ? `Not renewed: ${refused.message}` : refused.message);
+  showToast(removed ? `There is no virtual cluster ${name} any more.` : dialog.open ? `Not renewed: ${error.message}` : error.message);
 }
 
 byId("details").addEventListener("close", () => {
-  opened = undefined;
+  selectedCluster = undefined;
 });
 
-/** Asks the person, then the proxy. */
-async function ask(action, cluster) {
-  const agreed = await confirm(`${action} ${cluster.name}?`, action, element("p", {}, consequence(action)));
-  if (!agreed) {
+/** Sends the action to the proxy after the user confirms it. */
+async function confirmAndRun(action, cluster) {
+  const confirmed = await confirm(`${action} ${cluster.name}?`, action, element("p", {}, describeAction(action)));
+  if (!confirmed) {
     return;
   }
   try {
     await post(`${clusterPath(cluster.name)}/${action}`);
-    say(`${cluster.name}: ${action} asked.`);
-  } catch (refused) {
-    say(refused.message);
+    showToast(`${cluster.name}: ${action} asked.`);
+  } catch (error) {
+    showToast(error.message);
   }
-  look();
+  refresh();
 }
 
 byId("reload-plan").addEventListener("click", async () => {
   try {
-    const came = await reload(confirm, show);
-    if (came) {
-      say(came);
+    const message = await planAndReload(confirm, showMessage);
+    if (message) {
+      showToast(message);
     }
-  } catch (refused) {
-    say(refused.message);
+  } catch (error) {
+    showToast(error.message);
   }
-  look();
+  refresh();
 });
 
 byId("filter").addEventListener("input", () => {
   showCards();
-  announce(`${shown.size} shown.`);
+  announce(`${renderedCards.size} shown.`);
 });

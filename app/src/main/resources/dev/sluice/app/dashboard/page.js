@@ -1,74 +1,74 @@
-// Small pieces that everything on the page is made of. Text is always set as text, never as markup.
+// DOM and formatting helpers. Strings are always inserted as text, never as markup.
 
-/** An element with attributes and children; children that are undefined or false are left out. */
+/** Creates an element. Children that are undefined or false are omitted. */
 export function element(name, attributes = {}, ...children) {
-  const made = document.createElement(name);
+  const node = document.createElement(name);
   for (const [key, value] of Object.entries(attributes)) {
     if (key.startsWith("on")) {
-      made.addEventListener(key.slice(2), value);
+      node.addEventListener(key.slice(2), value);
     } else if (value !== undefined && value !== false) {
-      made.setAttribute(key, value === true ? "" : value);
+      node.setAttribute(key, value === true ? "" : value);
     }
   }
-  made.append(...children.filter((child) => child !== undefined && child !== false));
-  return made;
+  node.append(...children.filter((child) => child !== undefined && child !== false));
+  return node;
 }
 
-const SHAPES = "http://www.w3.org/2000/svg";
+const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
 
-export function shape(name, attributes = {}, ...children) {
-  const made = document.createElementNS(SHAPES, name);
+export function svgElement(name, attributes = {}, ...children) {
+  const node = document.createElementNS(SVG_NAMESPACE, name);
   for (const [key, value] of Object.entries(attributes)) {
-    made.setAttribute(key, value);
+    node.setAttribute(key, value);
   }
-  made.append(...children);
-  return made;
+  node.append(...children);
+  return node;
 }
 
-export const badge = (state, word = state) =>
-  element("span", { class: "badge", "data-state": state }, word);
+export const badge = (state, label = state) =>
+  element("span", { class: "badge", "data-state": state }, label);
 
-/** How long ago, as people say it. */
-export function since(at, now = Date.now()) {
-  const millis = now - Date.parse(at);
-  return millis < 1000 ? "less than 1 s" : span(Math.floor(millis / 1000) * 1000);
+/** Formats the time elapsed since an ISO 8601 timestamp. */
+export function formatAge(at, now = Date.now()) {
+  const durationMs = now - Date.parse(at);
+  return durationMs < 1000 ? "less than 1 s" : formatDuration(Math.floor(durationMs / 1000) * 1000);
 }
 
-export function span(millis) {
-  if (millis < 1000) {
-    return `${Math.round(millis)} ms`;
+export function formatDuration(durationMs) {
+  if (durationMs < 1000) {
+    return `${Math.round(durationMs)} ms`;
   }
-  if (millis < 10_000 && millis % 1000 !== 0) {
-    return `${(millis / 1000).toFixed(1)} s`;
+  if (durationMs < 10_000 && durationMs % 1000 !== 0) {
+    return `${(durationMs / 1000).toFixed(1)} s`;
   }
-  const seconds = Math.floor(millis / 1000);
+  const seconds = Math.floor(durationMs / 1000);
   const parts = [
     [Math.floor(seconds / 86400), "d"],
     [Math.floor(seconds / 3600) % 24, "h"],
     [Math.floor(seconds / 60) % 60, "min"],
     [seconds % 60, "s"],
-  ].filter(([many]) => many > 0);
+  ].filter(([count]) => count > 0);
   return parts
     .slice(0, 2)
-    .map(([many, unit]) => `${many} ${unit}`)
+    .map(([count, unit]) => `${count} ${unit}`)
     .join(" ");
 }
 
-/** So many of a thing. */
-export const many = (count, thing) => `${count} ${thing}${count === 1 ? "" : "s"}`;
+/** Formats a count with its noun, such as "2 connections". */
+export const pluralize = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
 
-/** Times within a sentence, as this person's clock shows them. */
-export const local = (sentence) =>
-  sentence.replace(/\d{4}-\d\d-\d\dT[\d:]+(\.\d+)?Z/g, (at) => new Date(at).toLocaleTimeString());
+/** Converts the ISO 8601 timestamps in a message to local time. */
+export const localizeTimestamps = (message) =>
+  message.replace(/\d{4}-\d\d-\d\dT[\d:]+(\.\d+)?Z/g, (at) => new Date(at).toLocaleTimeString());
 
-export const clock = (at) =>
+export const timeElement = (at) =>
   element("time", { datetime: at, title: at }, new Date(at).toLocaleTimeString());
 
-/** A list of terms and what they are. */
-export function numbers(pairs) {
+/** Renders [term, value] pairs, omitting undefined values. */
+export function definitionList(pairs) {
   return element(
     "dl",
-    { class: "numbers" },
+    { class: "stats" },
     ...pairs
       .filter(([, value]) => value !== undefined)
       .map(([term, value]) =>
@@ -77,99 +77,100 @@ export function numbers(pairs) {
   );
 }
 
-const LONG = 20;
+const MIN_WRAP_LENGTH = 20;
 
 /**
- * Columns that say nothing are left out.
+ * Renders a table that can be scrolled with the keyboard. Empty columns are omitted.
  *
- * @param name what it is read aloud as: it can be scrolled with the keyboard
+ * @param name the accessible name
  */
 export function table(name, titles, rows) {
-  const telling = titles.map((_, at) => rows.some((cells) => (cells[at] ?? "") !== ""));
-  const told = (cells) => cells.filter((_, at) => telling[at]);
+  const hasContent = titles.map((_, index) => rows.some((cells) => (cells[index] ?? "") !== ""));
+  const visibleCells = (cells) => cells.filter((_, index) => hasContent[index]);
   const cell = (content = "") =>
-    element("td", { class: typeof content === "string" && content.length < LONG && "short" }, content);
+    element("td", { class: typeof content === "string" && content.length < MIN_WRAP_LENGTH && "nowrap" }, content);
   return element(
     "div",
-    { class: "wide", role: "region", tabindex: "0", "aria-label": name },
+    { class: "table-scroll", role: "region", tabindex: "0", "aria-label": name },
     element(
       "table",
       {},
-      element("thead", {}, element("tr", {}, ...told(titles).map((title) => element("th", { scope: "col" }, title)))),
+      element("thead", {}, element("tr", {}, ...visibleCells(titles).map((title) => element("th", { scope: "col" }, title)))),
       element(
         "tbody",
         {},
-        ...rows.map((cells) => element("tr", {}, ...told(cells).map(cell))),
+        ...rows.map((cells) => element("tr", {}, ...visibleCells(cells).map(cell))),
       ),
     ),
   );
 }
 
-const KEPT = "[tabindex], button, summary, details";
+const STATEFUL_SELECTOR = "[tabindex], button, summary, details";
 
-/** What tells one from the others around it, also when they are made anew. */
-const nameOf = (each) => each.dataset.action ?? each.getAttribute("aria-label") ?? each.querySelector("summary")?.textContent ?? each.textContent;
+/** Identifies an element across renders. */
+const elementKey = (node) => node.dataset.action ?? node.getAttribute("aria-label") ?? node.querySelector("summary")?.textContent ?? node.textContent;
 
-/** Puts other children into a place; what was focused, scrolled or opened in it stays so. */
-export function renew(place, children) {
-  const before = [...place.querySelectorAll(KEPT)].map((each, at) => ({
-    name: nameOf(each),
-    kind: each.tagName,
-    at,
-    focused: each === document.activeElement,
-    scrolled: each.scrollLeft,
-    open: each.open,
+/** Replaces a container's children, preserving focus, scroll positions and expanded sections. */
+export function updateChildren(container, children) {
+  const before = [...container.querySelectorAll(STATEFUL_SELECTOR)].map((node, index) => ({
+    name: elementKey(node),
+    tagName: node.tagName,
+    index,
+    focused: node === document.activeElement,
+    scrollLeft: node.scrollLeft,
+    open: node.open,
   }));
-  place.replaceChildren(...children);
-  const after = [...place.querySelectorAll(KEPT)];
-  for (const { name, kind, at, focused, scrolled, open } of before) {
-    const same = after.find((each) => each.tagName === kind && nameOf(each) === name);
-    const each = same ?? (after[at]?.tagName === kind && kind !== "DETAILS" ? after[at] : undefined);
-    if (each) {
-      each.scrollLeft = scrolled;
-      if (kind === "DETAILS") {
-        each.open = open;
+  container.replaceChildren(...children);
+  const after = [...container.querySelectorAll(STATEFUL_SELECTOR)];
+  for (const { name, tagName, index, focused, scrollLeft, open } of before) {
+    const same = after.find((node) => node.tagName === tagName && elementKey(node) === name);
+    const node = same ?? (after[index]?.tagName === tagName && tagName !== "DETAILS" ? after[index] : undefined);
+    if (node) {
+      node.scrollLeft = scrollLeft;
+      if (tagName === "DETAILS") {
+        node.open = open;
       }
     }
     if (focused) {
-      (each ?? place.closest("dialog")?.querySelector("button"))?.focus({ preventScroll: true });
+      (node ?? container.closest("dialog")?.querySelector("button"))?.focus({ preventScroll: true });
     }
   }
 }
 
 /**
- * For what is asked for again and again: an answer that has been overtaken by a later one is dropped.
+ * Guards a repeated request against out-of-order responses.
  *
- * @returns asks, and answers what came; undefined where it came too late
+ * @returns a function that runs a loader and resolves to its result, or to undefined if a later call
+ *     completed first
  */
-export function newest() {
-  let asked = 0;
-  let answered = 0;
-  return async (ask) => {
-    const mine = ++asked;
-    const came = await ask();
-    if (mine < answered) {
+export function latestOnly() {
+  let lastStarted = 0;
+  let lastCompleted = 0;
+  return async (load) => {
+    const sequence = ++lastStarted;
+    const result = await load();
+    if (sequence < lastCompleted) {
       return undefined;
     }
-    answered = mine;
-    return came;
+    lastCompleted = sequence;
+    return result;
   };
 }
 
-/** What lies under an open dialog is not read aloud: the dialog has places of its own. */
-const placeFor = (id) => document.querySelector(`dialog[open] .${id}`) ?? document.getElementById(id);
+/** Screen readers ignore content behind a modal dialog, so the dialog has its own live regions. */
+const liveRegion = (id) => document.querySelector(`dialog[open] .${id}`) ?? document.getElementById(id);
 
-let hush;
+let toastTimer;
 
-/** Says something to the person, for a while. */
-export function say(sentence) {
-  const where = placeFor("said");
-  if (where.textContent !== sentence) {
-    where.replaceChildren(element("p", {}, sentence));
+/** Shows a message for a few seconds. */
+export function showToast(message) {
+  const region = liveRegion("toast");
+  if (region.textContent !== message) {
+    region.replaceChildren(element("p", {}, message));
   }
-  clearTimeout(hush);
-  hush = setTimeout(() => document.querySelectorAll("#said, .said").forEach((each) => each.replaceChildren()), 8000);
+  clearTimeout(toastTimer);
+  toastTimer = setTimeout(() => document.querySelectorAll("#toast, .toast").forEach((node) => node.replaceChildren()), 8000);
 }
 
-/** Tells what can be seen to those who do not see it, when they have heard what is said already. */
-export const announce = (sentence) => placeFor("heard").replaceChildren(element("p", {}, sentence));
+/** Announces a message to screen readers without interrupting them. */
+export const announce = (message) => liveRegion("announcer").replaceChildren(element("p", {}, message));

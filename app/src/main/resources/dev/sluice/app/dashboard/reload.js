@@ -1,63 +1,63 @@
-// What the last reloads did to each virtual cluster, and a reload from the page: its plan first.
+// Shows recent reloads and lets the user plan and apply a new one.
 
-import { getIfAny, post } from "./api.js";
-import { clock, element, newest, renew, span, table } from "./page.js";
+import { getOptional, post } from "./api.js";
+import { element, formatDuration, latestOnly, table, timeElement, updateChildren } from "./page.js";
 
-const RELOADS = "api/v1/reloads/";
-const EARLIER = 5;
-const GOOD = new Set(["applied", "unchanged", "planned"]);
+const RELOADS_PATH = "api/v1/reloads/";
+const HISTORY_SIZE = 5;
+const SUCCESS_OUTCOMES = new Set(["applied", "unchanged", "planned"]);
 
-/** Earlier ones by number: what has ended does not change. */
-const ended = new Map();
+/** Completed reloads never change, so they are cached by number. */
+const completedReloads = new Map();
 
-const inOrder = newest();
+const loadLatest = latestOnly();
 
-/** Shows the last one, and those before it in short. */
+/** Shows the latest reload in full and earlier ones collapsed. */
 export async function showReloads(section, body) {
-  const children = await inOrder(async () => {
-    const last = await getIfAny(`${RELOADS}last`).catch(() => undefined);
+  const children = await loadLatest(async () => {
+    const last = await getOptional(`${RELOADS_PATH}last`).catch(() => undefined);
     return last
-      ? [...told(last), ...(await earlier(last.number)).map(folded)]
+      ? [...renderReload(last), ...(await loadHistory(last.number)).map(renderCollapsed)]
       : [element("p", {}, "None since this proxy was started.")];
   });
   if (children) {
     section.hidden = false;
-    renew(body, children);
+    updateChildren(body, children);
   }
 }
 
-async function earlier(last) {
-  const found = [];
-  for (let number = last - 1; number > 0 && number >= last - EARLIER; number--) {
-    const reload = ended.get(number) ?? (await getIfAny(RELOADS + number).catch(() => undefined));
+async function loadHistory(last) {
+  const history = [];
+  for (let number = last - 1; number > 0 && number >= last - HISTORY_SIZE; number--) {
+    const reload = completedReloads.get(number) ?? (await getOptional(RELOADS_PATH + number).catch(() => undefined));
     if (reload && reload.outcome !== "running") {
-      ended.set(number, reload);
-      found.push(reload);
+      completedReloads.set(number, reload);
+      history.push(reload);
     }
   }
-  [...ended.keys()].filter((number) => number < last - EARLIER).forEach((number) => ended.delete(number));
-  return found;
+  [...completedReloads.keys()].filter((number) => number < last - HISTORY_SIZE).forEach((number) => completedReloads.delete(number));
+  return history;
 }
 
-const folded = (reload) =>
-  element("details", {}, element("summary", {}, ...headline(reload)), element("div", {}, ...happened(reload)));
+const renderCollapsed = (reload) =>
+  element("details", {}, element("summary", {}, ...renderHeadline(reload)), element("div", {}, ...renderChanges(reload)));
 
 /**
- * Shows what a reload would do, then does it if the person agrees.
+ * Shows the reload plan and applies it if the user confirms.
  *
- * @param confirm asks the person
- * @param show tells the person, who can only take notice
- * @returns a sentence of what came of it; undefined where the person did not want it
+ * @param confirm shows a confirmation dialog
+ * @param showMessage shows an informational dialog
+ * @returns a result message, or undefined if the plan was rejected or the user canceled
  */
-export async function reload(confirm, show) {
+export async function planAndReload(confirm, showMessage) {
   let plan;
   try {
     plan = await post("api/v1/reload?dryRun=true");
-  } catch (refused) {
-    if (!refused.told?.outcome) {
-      throw refused;
+  } catch (error) {
+    if (!error.body?.outcome) {
+      throw error;
     }
-    await show("This would not be taken", element("p", {}, refused.message), ...told(refused.told));
+    await showMessage("This would not be taken", element("p", {}, error.message), ...renderReload(error.body));
     return undefined;
   }
   const changed = (plan.virtualClusters ?? []).filter(({ change }) => change !== "unchanged");
@@ -65,26 +65,26 @@ export async function reload(confirm, show) {
     return "The configuration file says what runs already: nothing to do.";
   }
   const intent = element("p", {}, `This is what ${plan.source} would change. Nothing is done yet.`);
-  if (!(await confirm("Reload the configuration?", "Reload", intent, ...happened(plan)))) {
+  if (!(await confirm("Reload the configuration?", "Reload", intent, ...renderChanges(plan)))) {
     return undefined;
   }
   const result = await post("api/v1/reload");
   return `The reload is ${result.outcome}.`;
 }
 
-const told = (reload) => [element("p", {}, ...headline(reload)), ...happened(reload)];
+const renderReload = (reload) => [element("p", {}, ...renderHeadline(reload)), ...renderChanges(reload)];
 
-const headline = ({ outcome, at, askedBy, source, millis }) => [
-  element("strong", { "data-outcome": outcome, class: GOOD.has(outcome) ? "good" : "failure" }, outcome),
+const renderHeadline = ({ outcome, at, askedBy, source, millis }) => [
+  element("strong", { "data-outcome": outcome, class: SUCCESS_OUTCOMES.has(outcome) ? "success" : "failure" }, outcome),
   " · ",
-  clock(at),
-  ` · asked by ${askedBy} · from ${source} · ${span(millis)}`,
+  timeElement(at),
+  ` · asked by ${askedBy} · from ${source} · ${formatDuration(millis)}`,
 ];
 
-function happened(reload) {
+function renderChanges(reload) {
   const clusters = reload.virtualClusters ?? [];
-  const touched = clusters.filter(({ change }) => change !== "unchanged");
-  const untouched = clusters.length - touched.length;
+  const changed = clusters.filter(({ change }) => change !== "unchanged");
+  const unchangedCount = clusters.length - changed.length;
   return [
     ...(reload.warnings ?? []).map((warning) => element("p", { class: "warning" }, warning)),
     reload.findings?.length > 0 &&
@@ -99,27 +99,27 @@ function happened(reload) {
       ),
     reload.sections?.length > 0 &&
       element("p", { class: "failure" }, `Holds for as long as the process runs: ${reload.sections.join(", ")}.`),
-    touched.length > 0 &&
+    changed.length > 0 &&
       table(
         "what became of each virtual cluster",
         ["virtual cluster", "change", "why", "way", "outcome", "took", "connections"],
-        touched.map(row),
+        changed.map(clusterRow),
       ),
-    untouched > 0 && element("p", {}, untouched === 1 ? "One is left as it is." : `${untouched} are left as they are.`),
+    unchangedCount > 0 && element("p", {}, unchangedCount === 1 ? "One is left as it is." : `${unchangedCount} are left as they are.`),
   ].filter(Boolean);
 }
 
-function row({ name, change, aspects = [], message, why, way, ways = [], outcome, asAsked, millis, connections = {} }) {
+function clusterRow({ name, change, aspects = [], message, why, way, ways = [], outcome, asAsked, millis, connections = {} }) {
   return [
     name,
     [change, aspects.join(", ")].filter(Boolean).join(": "),
     element("span", { class: asAsked === false ? "failure" : "" }, message ?? why),
     way ?? ways.join(" or "),
     outcome,
-    millis === undefined ? "" : span(millis),
+    millis === undefined ? "" : formatDuration(millis),
     Object.entries(connections)
       .filter(([, count]) => count > 0)
-      .map(([how, count]) => `${count} ${how}`)
+      .map(([label, count]) => `${count} ${label}`)
       .join(", "),
   ];
 }

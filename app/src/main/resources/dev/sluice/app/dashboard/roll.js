@@ -1,13 +1,13 @@
-// The roll of the servers behind: a row for each, what is done together, and what waits on what.
+// Renders a roll: its batches, its nodes and the reasons why nodes are blocked.
 
-import { getIfAny } from "./api.js";
-import { announce, badge, clock, element, local, newest, numbers, renew, span, table } from "./page.js";
+import { getOptional } from "./api.js";
+import { announce, badge, definitionList, element, formatDuration, latestOnly, localizeTimestamps, table, timeElement, updateChildren } from "./page.js";
 
-const NOTHING = "needs nothing";
-const CURRENT = "api/v1/rolls/current";
+const NO_ACTION = "needs nothing";
+const CURRENT_ROLL_PATH = "api/v1/rolls/current";
 
-/** In which colour a condition is shown; the word stands there, too. */
-const COLOURS = {
+/** Maps each node state to the virtual cluster state whose badge color it uses. */
+const NODE_STATE_COLORS = {
   Steady: "serving",
   Starting: "initializing",
   CatchingUp: "initializing",
@@ -17,179 +17,179 @@ const COLOURS = {
   Unknown: "draining",
 };
 
-const inOrder = newest();
-let toldOf;
+const loadLatest = latestOnly();
+let lastAnnounced;
 
-/** Shows the roll that this process is at; once that has ended, what was heard last stays. */
-export async function showRoll(section, body, heard) {
-  const children = await inOrder(async () => {
-    let roll = heard;
+/** Shows the current roll. The last status stays visible after the process exits. */
+export async function showRoll(section, body, finalStatus) {
+  const children = await loadLatest(async () => {
+    let roll = finalStatus;
     try {
-      roll ??= await getIfAny(CURRENT);
+      roll ??= await getOptional(CURRENT_ROLL_PATH);
     } catch {
       return undefined;
     }
-    return roll ? told(roll) : [element("p", {}, "It has not looked at the servers yet.")];
+    return roll ? renderRoll(roll) : [element("p", {}, "It has not looked at the servers yet.")];
   });
   if (children) {
     section.hidden = false;
-    renew(body, children);
+    updateChildren(body, children);
   }
 }
 
-/** Each batch, and how it ended, for those who do not see it. */
-function tell({ report, state, plan, outcome }) {
-  const now = outcome?.how ?? `${state} ${report.batches.length}`;
-  if (toldOf !== undefined && toldOf !== now) {
-    announce(local(outcome?.sentence ?? plan));
+/** Announces each batch and the outcome to screen readers. */
+function announceProgress({ report, state, plan, outcome }) {
+  const current = outcome?.how ?? `${state} ${report.batches.length}`;
+  if (lastAnnounced !== undefined && lastAnnounced !== current) {
+    announce(localizeTimestamps(outcome?.sentence ?? plan));
   }
-  toldOf = now;
+  lastAnnounced = current;
   document.title = `${outcome?.how ?? state} · roll · Sluice`;
 }
 
-function told(roll) {
-  tell(roll);
+function renderRoll(roll) {
+  announceProgress(roll);
   const { report, servers, blocked, outcome, forecast } = roll;
-  const now = outcome ? [] : underWay(report.batches.at(-1));
-  const ahead = outcome ? [] : left(forecast?.steps ?? [], now);
-  const seconds = ahead.reduce((sum, step) => sum + step.estimateSeconds, 0);
+  const restarting = outcome ? [] : restartingNodes(report.batches.at(-1));
+  const upcoming = outcome ? [] : upcomingSteps(forecast?.steps ?? [], restarting);
+  const seconds = upcoming.reduce((sum, step) => sum + step.estimateSeconds, 0);
   return [
     element(
       "p",
       { class: "top" },
       element("strong", { class: "badge", "data-roll": outcome?.how ?? roll.state }, outcome?.how ?? roll.state),
-      element("span", { class: outcome && outcome.how !== "finished" ? "failure" : "" }, local(outcome?.sentence ?? roll.plan)),
+      element("span", { class: outcome && outcome.how !== "finished" ? "failure" : "" }, localizeTimestamps(outcome?.sentence ?? roll.plan)),
     ),
-    words(outcome?.lastWords),
-    numbers([
+    renderLogTails(outcome?.lastWords),
+    definitionList([
       ["began", new Date(report.began).toLocaleTimeString()],
-      ["lasting", span(report.seconds * 1000)],
-      ["batches done", report.batches.length - (now.length > 0 ? 1 : 0)],
-      ["to come", outcome ? undefined : ahead.length],
-      ["these take about", seconds > 0 ? span(seconds * 1000) : undefined],
+      ["lasting", formatDuration(report.seconds * 1000)],
+      ["batches done", report.batches.length - (restarting.length > 0 ? 1 : 0)],
+      ["to come", outcome ? undefined : upcoming.length],
+      ["these take about", seconds > 0 ? formatDuration(seconds * 1000) : undefined],
       ["partitions seen below their minimum", report.belowMinimum.length],
     ]),
-    progress(servers),
+    renderProgress(servers),
     element("h3", {}, "Batches"),
     element(
       "ol",
       { class: "batches" },
-      ...report.batches.map((each, at) => done(each, at + 1, at + 1 === report.batches.length && now.length > 0)),
-      ...ahead.map((step, at) => planned(step, report.batches.length + at + 1)),
+      ...report.batches.map((item, index) => renderStartedBatch(item, index + 1, index + 1 === report.batches.length && restarting.length > 0)),
+      ...upcoming.map((step, index) => renderPlannedBatch(step, report.batches.length + index + 1)),
     ),
-    ...waits(blocked, now, ahead),
-    ...small(ahead, report.batches.length),
+    ...renderBlockers(blocked, restarting, upcoming),
+    ...renderBatchLimits(upcoming, report.batches.length),
     element("h3", {}, "Servers"),
     table(
       "servers",
       ["server", "roles", "condition", "needs", "why"],
-      servers.map((each) => [
-        String(each.server),
-        each.roles.join(", "),
-        badge(COLOURS[each.condition], each.condition),
-        each.need === NOTHING ? "nothing" : local(each.need),
-        each.why === each.condition.toLowerCase() ? "" : local(each.why),
+      servers.map((item) => [
+        String(item.server),
+        item.roles.join(", "),
+        badge(NODE_STATE_COLORS[item.condition], item.condition),
+        item.need === NO_ACTION ? "nothing" : localizeTimestamps(item.need),
+        item.why === item.condition.toLowerCase() ? "" : localizeTimestamps(item.why),
       ]),
     ),
-    waited(report.waitedSeconds),
+    renderWaitTimes(report.waitedSeconds),
   ].filter(Boolean);
 }
 
-/** Servers that were acted upon last and are not back yet; what is only reconfigured is not away. */
-const underWay = (batch) =>
+/** Returns the nodes of a batch that are still restarting. Reconfigured nodes stay up. */
+const restartingNodes = (batch) =>
   (batch?.servers ?? [])
     .filter(({ what, tookSeconds, failure }) => tookSeconds === undefined && !failure && !what.startsWith("reconfigure"))
     .map(({ server }) => String(server));
 
-/** A step that was begun by the look of the forecast is not ahead any more. */
-const left = (steps, now) => steps.filter(({ targets }) => !Object.keys(targets).some((id) => now.includes(id)));
+/** Omits steps that have started since the plan was computed. */
+const upcomingSteps = (steps, restarting) => steps.filter(({ targets }) => !Object.keys(targets).some((id) => restarting.includes(id)));
 
-function progress(servers) {
-  const done = servers.filter(({ need, condition }) => need === NOTHING && condition === "Steady").length;
-  const words = `${done} of ${servers.length} servers are steady and need nothing more`;
+function renderProgress(servers) {
+  const readyCount = servers.filter(({ need, condition }) => need === NO_ACTION && condition === "Steady").length;
+  const label = `${readyCount} of ${servers.length} servers are steady and need nothing more`;
   return element(
     "label",
     { class: "progress" },
-    element("progress", { max: servers.length, value: done, "aria-label": words }),
-    words,
+    element("progress", { max: servers.length, value: readyCount, "aria-label": label }),
+    label,
   );
 }
 
-const chip = (server, is, more) =>
-  element("li", { class: "chip", "data-is": is }, element("b", {}, `server ${server}`), ` ${more}`);
+const renderNodeChip = (nodeId, status, detail) =>
+  element("li", { class: "chip", "data-status": status }, element("b", {}, `server ${nodeId}`), ` ${detail}`);
 
-function box(is, head, when, chips) {
+function renderBatch(status, title, timing, chips) {
   return element(
     "li",
-    { class: "batch", "data-is": is },
-    element("div", { class: "head" }, head),
+    { class: "batch", "data-status": status },
+    element("div", { class: "head" }, title),
     element("ul", {}, ...chips),
-    element("div", { class: "when" }, ...when),
+    element("div", { class: "timing" }, ...timing),
   );
 }
 
-function done({ at, stage, servers }, number, now) {
+function renderStartedBatch({ at, stage, servers }, number, active) {
   const chips = servers.map(({ server, what, tookSeconds, failure }) => {
     if (failure) {
-      return chip(server, "failed", `failed: ${failure}`);
+      return renderNodeChip(server, "failed", `failed: ${failure}`);
     }
-    const back = tookSeconds === undefined ? "" : `back after ${span(tookSeconds * 1000)}`;
-    return chip(server, back || !now ? "done" : "now", back || (now ? "under way" : what));
+    const restartTime = tookSeconds === undefined ? "" : `back after ${formatDuration(tookSeconds * 1000)}`;
+    return renderNodeChip(server, restartTime || !active ? "done" : "active", restartTime || (active ? "under way" : what));
   });
-  return box(now ? "now" : "done", `${number} · ${stage}`, [now ? "since " : "at ", clock(at)], chips);
+  return renderBatch(active ? "active" : "done", `${number} · ${stage}`, [active ? "since " : "at ", timeElement(at)], chips);
 }
 
-const planned = ({ stage, targets, estimateSeconds }, number) =>
-  box(
-    "next",
+const renderPlannedBatch = ({ stage, targets, estimateSeconds }, number) =>
+  renderBatch(
+    "planned",
     `${number} · ${stage}`,
-    [`about ${span(estimateSeconds * 1000)}`],
-    Object.keys(targets).map((server) => chip(server, "next", "to come")),
+    [`about ${formatDuration(estimateSeconds * 1000)}`],
+    Object.keys(targets).map((nodeId) => renderNodeChip(nodeId, "planned", "to come")),
   );
 
-/** Why nobody else is acted upon now. */
-function waits(blocked, now, ahead) {
-  const order =
-    now.length > 0 && ahead.length > 0
-      ? `${ahead.length === 1 ? "One batch waits" : `${ahead.length} batches wait`} until ${now.length === 1 ? "server" : "servers"} ${now.join(", ")} ${now.length === 1 ? "is" : "are"} steady again.`
+/** Explains why no other node can be restarted now. */
+function renderBlockers(blocked, restarting, upcoming) {
+  const waitMessage =
+    restarting.length > 0 && upcoming.length > 0
+      ? `${upcoming.length === 1 ? "One batch waits" : `${upcoming.length} batches wait`} until ${restarting.length === 1 ? "server" : "servers"} ${restarting.join(", ")} ${restarting.length === 1 ? "is" : "are"} steady again.`
       : undefined;
-  return order || blocked.length > 0
+  return waitMessage || blocked.length > 0
     ? [
         element("h3", {}, "What waits on what"),
-        order && element("p", {}, order),
+        waitMessage && element("p", {}, waitMessage),
         blocked.length > 0 &&
-          table("what is blocked", ["server", "rule", "why"], blocked.map((each) => [String(each.server), each.rule, each.why])),
+          table("what is blocked", ["server", "rule", "why"], blocked.map((item) => [String(item.server), item.rule, item.why])),
       ]
     : [];
 }
 
-function small(ahead, before) {
-  const rows = ahead.flatMap(({ limiting }, at) => limiting.map((sentence) => [String(before + at + 1), sentence]));
+function renderBatchLimits(upcoming, startedCount) {
+  const rows = upcoming.flatMap(({ limiting }, index) => limiting.map((message) => [String(startedCount + index + 1), message]));
   return rows.length > 0
     ? [element("h3", {}, "What keeps batches small"), table("partitions that keep batches small", ["batch", "why"], rows)]
     : [];
 }
 
-/** What servers said last that a roll has halted for. */
-function words(last) {
-  const all = Object.entries(last ?? {});
+/** Renders the last log lines of the nodes that halted the roll. */
+function renderLogTails(logTails) {
+  const entries = Object.entries(logTails ?? {});
   return (
-    all.length > 0 &&
+    entries.length > 0 &&
     element(
       "div",
       {},
-      ...all.flatMap(([server, lines]) => [
-        element("h3", {}, `The last that server ${server} said`),
-        element("pre", { class: "words", tabindex: "0" }, lines.join("\n")),
+      ...entries.flatMap(([nodeId, lines]) => [
+        element("h3", {}, `The last that server ${nodeId} said`),
+        element("pre", { class: "log-tail", tabindex: "0" }, lines.join("\n")),
       ]),
     )
   );
 }
 
-function waited(seconds) {
-  const all = Object.entries(seconds);
+function renderWaitTimes(seconds) {
+  const entries = Object.entries(seconds);
   return (
-    all.length > 0 &&
-    element("p", {}, `Waited: ${all.map(([what, time]) => `${what} (${span(time * 1000)})`).join("; ")}.`)
+    entries.length > 0 &&
+    element("p", {}, `Waited: ${entries.map(([reason, time]) => `${reason} (${formatDuration(time * 1000)})`).join("; ")}.`)
   );
 }

@@ -29,26 +29,26 @@ class DashboardAccessibilityTest {
   /** Makes GET requests for {@code orders} fail with a given status. */
   private static final String STUB_STATUS_SCRIPT =
       """
-      window.asked ??= window.fetch;
-      window.fetch = (path, how) => how.method === 'GET' && String(path).includes('/orders')
+      window.originalFetch ??= window.fetch;
+      window.fetch = (path, init) => init.method === 'GET' && String(path).includes('/orders')
           ? Promise.resolve(new Response('{"detail":"It is busy."}',
               { status: %d, headers: { 'content-type': 'application/problem+json' } }))
-          : window.asked.call(window, path, how);
+          : window.originalFetch.call(window, path, init);
       """;
 
   /** Rejects POST requests that carry no token. */
   private static final String REQUIRE_TOKEN_SCRIPT =
       """
       const plain = window.fetch;
-      window.fetch = (path, how) => {
-        if (how.method === 'POST') {
-          window.shown = how.headers.Authorization;
-          if (!window.shown) {
+      window.fetch = (path, init) => {
+        if (init.method === 'POST') {
+          window.sentAuthorization = init.headers.Authorization;
+          if (!window.sentAuthorization) {
             return Promise.resolve(new Response('{"detail":"It wants a token."}',
                 { status: 401, headers: { 'content-type': 'application/problem+json' } }));
           }
         }
-        return plain.call(window, path, { ...how, headers: {} });
+        return plain.call(window, path, { ...init, headers: {} });
       };
       """;
 
@@ -89,7 +89,7 @@ class DashboardAccessibilityTest {
     awaitFocus("drain");
     browser.press(HeadlessBrowser.Key.ENTER);
     browser.awaitText("[data-cluster=orders] .badge", "stopped");
-    browser.awaitText("#heard", "orders is stopped.");
+    browser.awaitText("#announcer", "orders is stopped.");
     awaitFocus("orders");
 
     browser.press(HeadlessBrowser.Key.ENTER);
@@ -103,7 +103,7 @@ class DashboardAccessibilityTest {
     tabTo("start");
     browser.press(HeadlessBrowser.Key.ENTER);
     browser.awaitText("#details-body .badge", "serving");
-    browser.awaitText("#details .heard", "orders is serving.");
+    browser.awaitText("#details .announcer", "orders is serving.");
     assertThat(browser.evaluate("document.activeElement.closest('dialog').id").asText())
         .isEqualTo("details");
     browser.press(HeadlessBrowser.Key.ESCAPE);
@@ -117,15 +117,15 @@ class DashboardAccessibilityTest {
     fixture.writeConfig("7s", fixture.basePort());
     tabTo("Plan a reload…");
     browser.press(HeadlessBrowser.Key.ENTER);
-    browser.awaitText("#ask[open]", "It wants a token.");
+    browser.awaitText("#prompt[open]", "It wants a token.");
     awaitFocus("token");
     browser.type("let me in");
     browser.press(HeadlessBrowser.Key.ENTER);
-    browser.awaitText("#ask[open]", "Nothing is done yet.");
+    browser.awaitText("#prompt[open]", "Nothing is done yet.");
     tabTo("Reload");
     browser.press(HeadlessBrowser.Key.ENTER);
     browser.awaitText("#reload-body strong", "applied");
-    assertThat(browser.evaluate("window.shown").asText()).isEqualTo("Bearer let me in");
+    assertThat(browser.evaluate("window.sentAuthorization").asText()).isEqualTo("Bearer let me in");
     awaitFocus("Plan a reload…");
   }
 
@@ -135,10 +135,10 @@ class DashboardAccessibilityTest {
     browser.click("[data-cluster=orders] h3 button");
     browser.awaitText("#details[open] #details-body", "History");
     browser.evaluate(STUB_STATUS_SCRIPT.formatted(503));
-    browser.awaitText("#details[open] .said", "Not renewed: It is busy.");
+    browser.awaitText("#details[open] .toast", "Not renewed: It is busy.");
     assertThat(browser.text("#details-body")).contains("History");
     browser.evaluate(STUB_STATUS_SCRIPT.formatted(404));
-    browser.awaitText("#said", "There is no virtual cluster orders any more.");
+    browser.awaitText("#toast", "There is no virtual cluster orders any more.");
     assertThat(browser.evaluate("document.getElementById('details').open").asBoolean()).isFalse();
     awaitFocus("orders");
   }
@@ -161,12 +161,12 @@ class DashboardAccessibilityTest {
         .noneMatch(node -> node.matches("(button|searchbox|link|textbox|summary) "));
 
     browser.click("[data-cluster=orders] [data-action=drain]");
-    browser.awaitText("#ask[open] #ask-title", "drain orders?");
+    browser.awaitText("#prompt[open] #prompt-title", "drain orders?");
     assertThat(accessibleNodes())
         .contains("dialog drain orders?", "button Cancel", "button drain")
         .as("what lies beneath is out of reach")
         .doesNotContain("button restart payments");
-    browser.click("#ask-no");
+    browser.click("#prompt-cancel");
 
     browser.click("[data-cluster=orders] h3 button");
     browser.awaitText("#details[open] #details-title", "orders");

@@ -37,25 +37,27 @@ class DashboardReloadTest {
     browser.awaitText("#reload-body", "None since this proxy was started.");
     fixture.writeConfig("7s", fixture.basePort());
     planReload("Reload the configuration?");
-    assertThat(browser.text("#ask-body tbody")).contains("orders", "drainTimeout", "in-place");
-    assertThat(browser.text("#ask-body")).contains("One is left as it is.");
+    assertThat(browser.text("#prompt-body tbody")).contains("orders", "drainTimeout", "in-place");
+    assertThat(browser.text("#prompt-body")).contains("One is left as it is.");
     assertThat(generation()).as("nothing is done yet").isEqualTo("1");
     browser.screenshot(SCREENSHOT_DIR.resolve("reload-plan.png"));
-    browser.click("#ask-yes");
+    browser.click("#prompt-confirm");
     browser.awaitText("#reload-body strong", "applied");
-    browser.awaitText("[data-cluster=orders] .numbers dd", "2");
+    browser.awaitText("[data-cluster=orders] .stats dd", "2");
 
     fixture.writeConfig("soon", fixture.basePort());
     planReload("This would not be taken");
-    assertThat(browser.text("#ask-body tbody")).contains("virtualClusters[0].drainTimeout", "4:");
-    assertThat(browser.evaluate("document.getElementById('ask-yes').hidden").asBoolean()).isTrue();
+    assertThat(browser.text("#prompt-body tbody"))
+        .contains("virtualClusters[0].drainTimeout", "4:");
+    assertThat(browser.evaluate("document.getElementById('prompt-confirm').hidden").asBoolean())
+        .isTrue();
     browser.screenshot(SCREENSHOT_DIR.resolve("reload-refused.png"));
-    browser.click("#ask-no");
+    browser.click("#prompt-cancel");
 
     try (var _ = LoopbackPorts.occupy(fixture.basePort() + 4)) {
       fixture.writeConfig("7s", fixture.basePort() + 4);
       planReload("Reload the configuration?");
-      browser.click("#ask-yes");
+      browser.click("#prompt-confirm");
       browser.awaitText("#reload-body strong", "failed");
     }
     assertThat(browser.text("#reload-body tbody")).contains("kept", "" + (fixture.basePort() + 4));
@@ -70,10 +72,10 @@ class DashboardReloadTest {
 
   private void planReload(String title) throws Exception {
     browser.click("#reload-plan");
-    browser.awaitText("#ask[open] #ask-title", title);
+    browser.awaitText("#prompt[open] #prompt-title", title);
   }
 
   private String generation() throws Exception {
-    return browser.text("[data-cluster=orders] .numbers dd");
+    return browser.text("[data-cluster=orders] .stats dd");
   }
 }

@@ -65,14 +65,15 @@ class DashboardRollTest {
       browser.awaitText("#live[data-live=yes]", "live");
 
       runNextBatch(server);
-      browser.awaitText(".batch[data-is=now]", "under way");
+      browser.awaitText(".batch[data-status=active]", "under way");
       var secondBatch = runNextBatch(server);
       now = now.plus(POLL_INTERVAL);
       decide(server, observe(Set.copyOf(secondBatch)));
 
-      browser.awaitText(".batch[data-is=done]", "back after");
-      browser.awaitText(".batch[data-is=now]", secondBatch.getFirst() + " under way");
-      assertThat(browser.text(".batch[data-is=next]")).contains("3 · broker", "to come", "about");
+      browser.awaitText(".batch[data-status=done]", "back after");
+      browser.awaitText(".batch[data-status=active]", secondBatch.getFirst() + " under way");
+      assertThat(browser.text(".batch[data-status=planned]"))
+          .contains("3 · broker", "to come", "about");
       assertThat(browser.text("#roll-body")).contains("What waits on what", "are steady again");
       assertThat(browser.text("[aria-label='partitions that keep batches small']"))
           .contains("cannot join because of", "orders");

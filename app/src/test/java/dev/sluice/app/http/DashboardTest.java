@@ -82,14 +82,14 @@ class DashboardTest {
 
     conflictingSocket.close();
     browser.click("[data-cluster=payments] [data-action=retry]");
-    browser.awaitText("#ask-title", "retry payments?");
-    browser.click("#ask button[value=yes]");
+    browser.awaitText("#prompt-title", "retry payments?");
+    browser.click("#prompt button[value=yes]");
 
     browser.awaitText("[data-cluster=payments] .badge", "serving");
     browser.awaitText("#proxy", "serving");
     browser.click("[data-cluster=payments] h3 button");
     browser.awaitText("#details-body .timeline", "failed → initializing");
-    assertThat(browser.text(".diagram .now")).isEqualTo("serving");
+    assertThat(browser.text(".diagram .current")).isEqualTo("serving");
     assertThat(diagramTransitions()).containsExactlyInAnyOrderElementsOf(documentedTransitions());
     assertThat(browser.text("#live")).isEqualTo("live");
     browser.screenshot(SCREENSHOT_DIR.resolve("details.png"));
@@ -147,7 +147,8 @@ class DashboardTest {
   private List<String> diagramTransitions() throws Exception {
     var transitions = new ArrayList<String>();
     browser
-        .evaluate("[...document.querySelectorAll('[data-way]')].map(each => each.dataset.way)")
+        .evaluate(
+            "[...document.querySelectorAll('[data-transition]')].map(each => each.dataset.transition)")
         .forEach(transition -> transitions.add(transition.asText()));
     transitions.remove("serving serving");
     return transitions;

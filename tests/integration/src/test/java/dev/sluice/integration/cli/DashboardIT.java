@@ -90,7 +90,7 @@ class DashboardIT {
       browser.awaitText("[data-cluster=orders] .drain", "Waits for");
       browser.screenshot(SCREENSHOTS_DIR.resolve("draining.png"));
       browser.click("[data-cluster=orders] h3 button");
-      browser.awaitText("#details-body .diagram .now", "draining");
+      browser.awaitText("#details-body .diagram .current", "draining");
       browser.screenshot(SCREENSHOTS_DIR.resolve("draining-details.png"));
       browser.click("#details .close");
     } finally {
@@ -121,7 +121,7 @@ class DashboardIT {
     writeConfig(harness, "15s", port + PAYMENTS_PORT_OFFSET);
     planAndApplyReload("drainTimeout", "applied");
     assertThat(browser.text("#reload-body tbody")).contains("in-place", "switched");
-    browser.awaitText("[data-cluster=payments] .numbers dd", "1");
+    browser.awaitText("[data-cluster=payments] .stats dd", "1");
     try (var _ = new ServerSocket(port + 4, 1, InetAddress.getLoopbackAddress())) {
       writeConfig(harness, "15s", port + 4);
       planAndApplyReload("gateways", "failed");
@@ -138,15 +138,17 @@ class DashboardIT {
       var matcher = DASHBOARD_URL.matcher(roll.output());
       assertThat(matcher.find()).as(roll.output()).isTrue();
       browser.awaitPage(matcher.group(1));
-      browser.awaitText(".batch[data-is=now]", "under way");
-      browser.awaitText(".batch[data-is=next]", "to come");
+      browser.awaitText(".batch[data-status=active]", "under way");
+      browser.awaitText(".batch[data-status=planned]", "to come");
       browser.awaitText("#roll-body table", "new certificates");
       browser.screenshot(SCREENSHOTS_DIR.resolve("rolling.png"));
       assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
       browser.awaitText("[data-roll]", "finished");
       assertThat(browser.text(".progress")).contains("3 of 3 servers");
       assertThat(
-              browser.evaluate("document.querySelectorAll('.batch[data-is=done]').length").asInt())
+              browser
+                  .evaluate("document.querySelectorAll('.batch[data-status=done]').length")
+                  .asInt())
           .isEqualTo(3);
       browser.screenshot(SCREENSHOTS_DIR.resolve("rolled.png"));
     }
@@ -188,15 +190,15 @@ class DashboardIT {
   private void clickAndConfirm(String cluster, String action) throws Exception {
     browser.awaitText("[data-cluster=%s] [data-action=%s]".formatted(cluster, action), action);
     browser.click("[data-cluster=%s] [data-action=%s]".formatted(cluster, action));
-    browser.awaitText("#ask[open] #ask-title", action + " " + cluster);
-    browser.click("#ask-yes");
+    browser.awaitText("#prompt[open] #prompt-title", action + " " + cluster);
+    browser.click("#prompt-confirm");
   }
 
   private void planAndApplyReload(String section, String outcome) throws Exception {
     browser.click("#reload-plan");
-    browser.awaitText("#ask[open] tbody", section);
+    browser.awaitText("#prompt[open] tbody", section);
     browser.screenshot(SCREENSHOTS_DIR.resolve("planned-" + section + ".png"));
-    browser.click("#ask-yes");
+    browser.click("#prompt-confirm");
     browser.awaitText("#reload-body strong", outcome);
   }
 
