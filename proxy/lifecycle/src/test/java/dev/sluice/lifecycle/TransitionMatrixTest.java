@@ -109,7 +109,8 @@ class TransitionMatrixTest {
   }
 
   private static List<String> expectedResults() throws IOException {
-    try (InputStream file = TransitionMatrixTest.class.getResourceAsStream("agreed-answers.txt")) {
+    try (InputStream file =
+        TransitionMatrixTest.class.getResourceAsStream("expected-transitions.txt")) {
       return new String(Objects.requireNonNull(file).readAllBytes(), StandardCharsets.UTF_8)
           .lines()
           .toList();
