@@ -3,6 +3,7 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import java.io.File;
 import java.io.IOException;
@@ -37,7 +38,7 @@ public final class ForkedProxy implements AutoCloseable {
    */
   public static ForkedProxy start(StubBroker broker, String shellCommand, String... jvmOptions)
       throws IOException {
-    int port = FreePorts.consecutive(ProxyFixture.NODES + 1);
+    int port = FreePorts.allocateRange(ProxyFixture.NODES + 1);
     var child =
         new ForkedProxy(
             new Endpoint("127.0.0.1", port),
@@ -49,7 +50,7 @@ public final class ForkedProxy implements AutoCloseable {
 
   /** Starts the proxy with all output redirected to a file. */
   static ForkedProxy startWithLogFile(File file, StubBroker broker) throws IOException {
-    int port = FreePorts.consecutive(ProxyFixture.NODES + 1);
+    int port = FreePorts.allocateRange(ProxyFixture.NODES + 1);
     var command = processBuilder(broker, port, ":").redirectOutput(Redirect.to(file));
     var child = new ForkedProxy(new Endpoint("127.0.0.1", port), command.start());
     await()

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.cluster.ShutdownResult;
@@ -87,7 +88,7 @@ public final class ProxyFixture implements AutoCloseable {
 
   /** Starts a proxy with the given filters and waits until it is serving. */
   public static ProxyFixture serving(StubBroker broker, ScriptedFilter... filters) {
-    var cluster = clusterConfig(NAME, broker.endpoint(), FreePorts.consecutive(NODES + 1));
+    var cluster = clusterConfig(NAME, broker.endpoint(), FreePorts.allocateRange(NODES + 1));
     var fixture =
         start(
             NetworkConfig.DEFAULT,
@@ -110,7 +111,7 @@ public final class ProxyFixture implements AutoCloseable {
                 clusterConfig(
                     NAME,
                     bootstrapServers,
-                    FreePorts.consecutive(NODES + 1),
+                    FreePorts.allocateRange(NODES + 1),
                     options.limits,
                     options.drainTimeout)));
     fixture.awaitState(NAME, VirtualClusterState.Serving.class);
@@ -132,7 +133,7 @@ public final class ProxyFixture implements AutoCloseable {
 
   /** Starts a proxy that closes its ports before it drains on shutdown. */
   public static ProxyFixture servingWithClosePortsFirst(StubBroker broker) {
-    var cluster = clusterConfig(NAME, broker.endpoint(), FreePorts.consecutive(NODES + 1));
+    var cluster = clusterConfig(NAME, broker.endpoint(), FreePorts.allocateRange(NODES + 1));
     var fixture =
         new ProxyFixture(
             new ProxyConfig(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, true, List.of(cluster)),
@@ -143,7 +144,7 @@ public final class ProxyFixture implements AutoCloseable {
 
   /** Starts a proxy with the given drain configuration. */
   public static ProxyFixture servingWithDrain(StubBroker broker, DrainConfig drain) {
-    var cluster = clusterConfig(NAME, broker.endpoint(), FreePorts.consecutive(NODES + 1));
+    var cluster = clusterConfig(NAME, broker.endpoint(), FreePorts.allocateRange(NODES + 1));
     var fixture =
         start(
             NetworkConfig.DEFAULT,

@@ -10,7 +10,7 @@ import ch.qos.logback.core.AppenderBase;
 import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterState;
-import dev.sluice.proxy.FreePorts;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
@@ -140,7 +140,9 @@ class ExceptionIsolationTest {
           proxy
               .proxy()
               .reconfiguration()
-              .add(ProxyFixture.clusterConfig("two", broker.endpoint(), FreePorts.consecutive(3))));
+              .add(
+                  ProxyFixture.clusterConfig(
+                      "two", broker.endpoint(), FreePorts.allocateRange(3))));
       proxy.awaitState("two", VirtualClusterState.Serving.class);
       ProxyOperations.awaitResult(proxy.proxy().reconfiguration().remove("two"));
       await("both listeners receive both events").until(() -> calls.get() == 4);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.proxy.FreePorts;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -41,7 +41,7 @@ class GenerationLeakTest {
     try (var broker = StubBroker.echo();
         var proxy = ProxyFixture.serving(broker)) {
       int initialPort = proxy.bootstrap().port();
-      int otherPort = FreePorts.consecutive(ProxyFixture.NODES + 1);
+      int otherPort = FreePorts.allocateRange(ProxyFixture.NODES + 1);
       handOver(proxy, broker, otherPort);
       handOver(proxy, broker, initialPort);
       var meterIds = meterIds(proxy);

@@ -9,8 +9,8 @@ import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.lifecycle.quiesce.QuiesceLimits;
 import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -142,7 +142,7 @@ class HandoverTest {
 
   @Test
   void shouldKeepPreviousGenerationWhenNewPortIsInUse() throws Exception {
-    int newPort = FreePorts.consecutive(ProxyFixture.NODES + 1);
+    int newPort = FreePorts.allocateRange(ProxyFixture.NODES + 1);
     try (var broker = StubBroker.echo();
         var occupiedSocket = ProxyFixture.occupyPort(newPort + 1);
         var proxy = ProxyFixture.serving(broker);
@@ -169,7 +169,7 @@ class HandoverTest {
 
   @Test
   void shouldReleaseOnlyNewPortsWhenReloadIsCancelled() throws Exception {
-    int newPort = FreePorts.consecutive(ProxyFixture.NODES + 1);
+    int newPort = FreePorts.allocateRange(ProxyFixture.NODES + 1);
     try (var broker = StubBroker.echo();
         var proxy = ProxyFixture.serving(broker)) {
       var next = ProxyFixture.clusterConfig(ProxyFixture.NAME, broker.endpoint(), newPort);
@@ -190,7 +190,7 @@ class HandoverTest {
 
   @Test
   void shouldServeRetiredPortFromNewGeneration() throws Exception {
-    int newPort = FreePorts.consecutive(ProxyFixture.NODES + 1);
+    int newPort = FreePorts.allocateRange(ProxyFixture.NODES + 1);
     var mayRespond = new CountDownLatch(1);
     var requestCount = new AtomicInteger();
     try (var broker =

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -48,7 +48,7 @@ class InPlaceSwitchFallbackTest {
         var proxy = ProxyFixture.serving(oldBroker);
         var client = proxy.connect()) {
       InPlaceSwitchTest.assertRoundTrip(client, 1);
-      int closedPort = FreePorts.consecutive(1);
+      int closedPort = FreePorts.allocate();
       var config =
           InPlaceSwitchTest.configWithUpstream(proxy, new Endpoint("127.0.0.1", closedPort));
       ProxyOperations.switchTo(proxy, config, SwitchMode.IN_PLACE);

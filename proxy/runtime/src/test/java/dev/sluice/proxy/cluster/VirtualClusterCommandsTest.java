@@ -9,7 +9,7 @@ import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterState.Draining;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
-import dev.sluice.proxy.FreePorts;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -97,7 +97,7 @@ class VirtualClusterCommandsTest {
     try (var broker = StubBroker.echo();
         var proxy = start(broker, "one")) {
       var newCluster =
-          ProxyFixture.clusterConfig("two", broker.endpoint(), FreePorts.consecutive(3));
+          ProxyFixture.clusterConfig("two", broker.endpoint(), FreePorts.allocateRange(3));
       ProxyOperations.awaitResult(proxy.proxy().reconfiguration().add(newCluster));
       proxy.awaitState("two", Serving.class);
       assertThat(ProxyOperations.awaitResult(proxy.proxy().reconfiguration().add(newCluster)))
@@ -138,7 +138,7 @@ class VirtualClusterCommandsTest {
             .map(
                 name ->
                     ProxyFixture.clusterConfig(
-                        name, broker.endpoint(), FreePorts.consecutive(ProxyFixture.NODES + 1)))
+                        name, broker.endpoint(), FreePorts.allocateRange(ProxyFixture.NODES + 1)))
             .toList();
     var proxy =
         ProxyFixture.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.copyOf(clusters));

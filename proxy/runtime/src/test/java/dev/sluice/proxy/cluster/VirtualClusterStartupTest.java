@@ -12,8 +12,8 @@ import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
@@ -39,8 +39,8 @@ class VirtualClusterStartupTest {
 
   @Test
   void shouldFailOnlyClusterWhosePortIsInUse() throws IOException {
-    int badPort = FreePorts.consecutive(3);
-    int goodPort = FreePorts.consecutive(3);
+    int badPort = FreePorts.allocateRange(3);
+    int goodPort = FreePorts.allocateRange(3);
     try (var occupiedSocket = ProxyFixture.occupyPort(badPort + 2);
         var broker = StubBroker.echo();
         var proxy =
@@ -76,7 +76,7 @@ class VirtualClusterStartupTest {
 
   @Test
   void shouldStayFailedWithoutRetryPolicy() throws IOException {
-    int port = FreePorts.consecutive(3);
+    int port = FreePorts.allocateRange(3);
     try (var _ = ProxyFixture.occupyPort(port);
         var proxy = start(SERVE_REMAINING, ProxyFixture.clusterConfig("bad", UNREACHABLE, port))) {
       proxy.awaitState("bad", Failed.class);
@@ -89,8 +89,8 @@ class VirtualClusterStartupTest {
 
   @Test
   void shouldStopProxyOnFailureWhenServeIsNone() throws Exception {
-    int badPort = FreePorts.consecutive(3);
-    int goodPort = FreePorts.consecutive(3);
+    int badPort = FreePorts.allocateRange(3);
+    int goodPort = FreePorts.allocateRange(3);
     try (var _ = ProxyFixture.occupyPort(badPort);
         var broker = StubBroker.echo();
         var proxy =
@@ -112,7 +112,7 @@ class VirtualClusterStartupTest {
 
   @Test
   void shouldRetryUntilPortIsFree() throws Exception {
-    int port = FreePorts.consecutive(3);
+    int port = FreePorts.allocateRange(3);
     var policy =
         new FailurePolicy(
             FailurePolicy.Serve.NONE,
@@ -137,7 +137,7 @@ class VirtualClusterStartupTest {
 
   @Test
   void shouldStopProxyWhenRetriesAreExhausted() throws Exception {
-    int port = FreePorts.consecutive(3);
+    int port = FreePorts.allocateRange(3);
     var policy =
         new FailurePolicy(
             FailurePolicy.Serve.NONE,
@@ -183,7 +183,8 @@ class VirtualClusterStartupTest {
                 NetworkConfig.DEFAULT,
                 SERVE_REMAINING,
                 List.of(
-                    ProxyFixture.clusterConfig("one", broker.endpoint(), FreePorts.consecutive(3))),
+                    ProxyFixture.clusterConfig(
+                        "one", broker.endpoint(), FreePorts.allocateRange(3))),
                 (_, _, _) -> {
                   throw new IllegalStateException("a listener's own trouble");
                 })) {
@@ -197,7 +198,7 @@ class VirtualClusterStartupTest {
         start(
             SERVE_REMAINING,
             ProxyFixture.clusterConfig(
-                "one", new Endpoint("no-such-host.invalid", 9092), FreePorts.consecutive(3)))) {
+                "one", new Endpoint("no-such-host.invalid", 9092), FreePorts.allocateRange(3)))) {
       proxy.awaitState("one", Failed.class);
       assertThat(failure(proxy, "one").code()).isEqualTo("bootstrap-unresolvable");
       assertThat(failure(proxy, "one").cause()).contains("no-such-host.invalid:9092");
@@ -224,7 +225,7 @@ class VirtualClusterStartupTest {
   }
 
   private static ProxyFixture startWithBindAddress(String bindAddress) {
-    int port = FreePorts.consecutive(3);
+    int port = FreePorts.allocateRange(3);
     return start(
         SERVE_REMAINING,
         new VirtualClusterConfig(
@@ -240,15 +241,15 @@ class VirtualClusterStartupTest {
     try (var proxy =
         start(
             FailurePolicy.DEFAULT,
-            ProxyFixture.clusterConfig("one", UNREACHABLE, FreePorts.consecutive(3)))) {
+            ProxyFixture.clusterConfig("one", UNREACHABLE, FreePorts.allocateRange(3)))) {
       proxy.awaitState("one", Serving.class);
     }
   }
 
   @Test
   void shouldAllowStopWhileWaitingForOtherClusters() throws Exception {
-    int waitingPort = FreePorts.consecutive(3);
-    int badPort = FreePorts.consecutive(3);
+    int waitingPort = FreePorts.allocateRange(3);
+    int badPort = FreePorts.allocateRange(3);
     var policy =
         new FailurePolicy(
             FailurePolicy.Serve.NONE,

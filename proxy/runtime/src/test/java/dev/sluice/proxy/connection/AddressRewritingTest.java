@@ -3,8 +3,8 @@ package dev.sluice.proxy.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.MetadataProbe;
-import dev.sluice.proxy.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
@@ -166,7 +166,7 @@ class AddressRewritingTest {
   @Test
   void shouldRediscoverMovedBroker() throws Exception {
     var lookups = new AtomicInteger();
-    var closedPort = FreePorts.consecutive(1);
+    var closedPort = FreePorts.allocate();
     try (var second = StubBroker.echo();
         var first =
             new StubBroker(

@@ -3,8 +3,8 @@ package dev.sluice.proxy.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.BlackholeServer;
-import dev.sluice.proxy.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
@@ -547,7 +547,7 @@ class ConnectionLimitsTest {
 
   @Test
   void shouldLogEveryAddressWhenNoBrokerIsReachable() throws Exception {
-    int closedPort = FreePorts.consecutive(1);
+    int closedPort = FreePorts.allocate();
     try (var blackhole = new BlackholeServer();
         var proxy =
             ProxyFixture.serving(

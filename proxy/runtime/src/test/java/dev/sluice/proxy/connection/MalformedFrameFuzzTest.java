@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.FrameMutator;
 import dev.sluice.protocol.RandomFrames;
-import dev.sluice.proxy.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ScriptedFilter;
@@ -239,7 +239,7 @@ class MalformedFrameFuzzTest {
       otherClusterClient =
           TestSocket.connect(otherCluster.gateways().getFirst().bootstrapAddress());
       assertOtherClientsHealthy(); // Avoids the short idle timeout for clients that have sent
-                                   // nothing.
+      // nothing.
     }
 
     private static VirtualClusterConfig cluster(
@@ -247,7 +247,7 @@ class MalformedFrameFuzzTest {
       return ProxyFixture.clusterConfig(
           name,
           List.of(broker.endpoint()),
-          FreePorts.consecutive(ProxyFixture.NODES + 1),
+          FreePorts.allocateRange(ProxyFixture.NODES + 1),
           limits,
           DrainConfig.DEFAULT_TIMEOUT);
     }

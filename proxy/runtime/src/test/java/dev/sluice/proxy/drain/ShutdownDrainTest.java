@@ -7,8 +7,8 @@ import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Kind;
 import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.BlackholeServer;
-import dev.sluice.proxy.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -286,7 +286,7 @@ class ShutdownDrainTest {
                       ProxyFixture.clusterConfig(
                           name,
                           List.of(broker.endpoint()),
-                          FreePorts.consecutive(3),
+                          FreePorts.allocateRange(3),
                           LimitsConfig.DEFAULT,
                           Duration.ofMillis(800)))
               .toList();

@@ -9,7 +9,7 @@ import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
-import dev.sluice.proxy.FreePorts;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ScriptedFilter;
@@ -163,7 +163,7 @@ class DefaultFilterKafkaClientTest {
                 List.of(
                     ScriptedFilter.addTo(
                         ProxyFixture.clusterConfig(
-                            ProxyFixture.NAME, broker.endpoint(), FreePorts.consecutive(3)),
+                            ProxyFixture.NAME, broker.endpoint(), FreePorts.allocateRange(3)),
                         filter)))) {
       proxy.awaitState(ProxyFixture.NAME, Failed.class);
       return ((Failed) proxy.status().lifecycle().state()).failure().cause();

@@ -12,8 +12,8 @@ import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.lifecycle.reload.ConfigSection;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -396,8 +396,8 @@ class FilterChainTest {
   void shouldFailOnlyClusterWhoseFilterCannotInitialize() throws Exception {
     var healthy = new ScriptedFilter(REQUESTS);
     var failing = new ScriptedFilter(REQUESTS).failOnInitialize("expected a key, found none");
-    int badPort = FreePorts.consecutive(3);
-    int goodPort = FreePorts.consecutive(3);
+    int badPort = FreePorts.allocateRange(3);
+    int goodPort = FreePorts.allocateRange(3);
     try (var broker = StubBroker.echo();
         var proxy =
             ProxyFixture.start(

@@ -11,8 +11,8 @@ import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -172,7 +172,7 @@ class FilterContractTest {
                   correlationIds.add(context.header().correlationId());
                   return RequestFilterResult.forward(body);
                 });
-    int firstPort = FreePorts.consecutive(6);
+    int firstPort = FreePorts.allocateRange(6);
     try (var broker = StubBroker.echo();
         var proxy =
             ProxyFixture.start(
@@ -250,7 +250,7 @@ class FilterContractTest {
                 List.of(
                     ScriptedFilter.addTo(
                         ProxyFixture.clusterConfig(
-                            ProxyFixture.NAME, broker.endpoint(), FreePorts.consecutive(3)),
+                            ProxyFixture.NAME, broker.endpoint(), FreePorts.allocateRange(3)),
                         hanging)))) {
       await()
           .atMost(FilterChainFactory.INIT_TIMEOUT.multipliedBy(2))

@@ -7,8 +7,8 @@ import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ScriptedFilter;
@@ -59,7 +59,7 @@ class FilterExecutionTest {
 
   @Test
   void shouldServeOtherVirtualClusterWhileFiltersAreBusy() throws Exception {
-    int port = FreePorts.consecutive(20);
+    int port = FreePorts.allocateRange(20);
     try (var broker = StubBroker.echo();
         var proxy =
             ProxyFixture.start(

@@ -6,8 +6,8 @@ import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.reload.ClusterOutcome;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -50,7 +50,7 @@ class PortReassignmentTest {
 
   @Test
   void shouldNotRefuseConnectionsWhileBindAddressChanges() throws Exception {
-    int port = FreePorts.consecutive(PORTS_PER_CLUSTER);
+    int port = FreePorts.allocateRange(PORTS_PER_CLUSTER);
     try (var proxy = startProxy(cluster(ProxyFixture.NAME, WILDCARD, port))) {
       var connector = new BackgroundConnector(proxy);
       for (int i = 0; i < 3; i++) {
@@ -65,7 +65,7 @@ class PortReassignmentTest {
 
   @Test
   void shouldBindOnlyNarrowedAddressExclusively() throws Exception {
-    int port = FreePorts.consecutive(PORTS_PER_CLUSTER);
+    int port = FreePorts.allocateRange(PORTS_PER_CLUSTER);
     try (var proxy = startProxy(cluster(ProxyFixture.NAME, WILDCARD, port))) {
       reload(proxy, cluster(ProxyFixture.NAME, LOOPBACK, port));
       assertServedAt(LOOPBACK, port);
@@ -79,7 +79,7 @@ class PortReassignmentTest {
 
   @Test
   void shouldKeepPreviousAddressWhenBindFails() throws Exception {
-    int port = FreePorts.consecutive(PORTS_PER_CLUSTER);
+    int port = FreePorts.allocateRange(PORTS_PER_CLUSTER);
     try (var proxy = startProxy(cluster(ProxyFixture.NAME, LOOPBACK, port));
         var _ = new ServerSocket(port + 1, 1, InetAddress.getByName("127.0.0.2"))) {
       var report = tryReload(proxy, cluster(ProxyFixture.NAME, WILDCARD, port));
@@ -91,7 +91,7 @@ class PortReassignmentTest {
 
   @Test
   void shouldTransferPortsBetweenClustersInOneReload() throws Exception {
-    int firstPort = FreePorts.consecutive(3 * PORTS_PER_CLUSTER);
+    int firstPort = FreePorts.allocateRange(3 * PORTS_PER_CLUSTER);
     int secondPort = firstPort + PORTS_PER_CLUSTER;
     int thirdPort = secondPort + PORTS_PER_CLUSTER;
     try (var proxy =
@@ -111,7 +111,7 @@ class PortReassignmentTest {
 
   @Test
   void shouldRejectPortSwapAndNameBothClusters() throws Exception {
-    int firstPort = FreePorts.consecutive(2 * PORTS_PER_CLUSTER);
+    int firstPort = FreePorts.allocateRange(2 * PORTS_PER_CLUSTER);
     int secondPort = firstPort + PORTS_PER_CLUSTER;
     try (var proxy =
         startProxy(
@@ -133,7 +133,7 @@ class PortReassignmentTest {
 
   @Test
   void shouldRejectPortOwnedByAnotherCluster() throws Exception {
-    int firstPort = FreePorts.consecutive(2 * PORTS_PER_CLUSTER);
+    int firstPort = FreePorts.allocateRange(2 * PORTS_PER_CLUSTER);
     int secondPort = firstPort + PORTS_PER_CLUSTER;
     try (var proxy =
         startProxy(

@@ -7,9 +7,9 @@ import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbe;
-import dev.sluice.proxy.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -38,7 +38,7 @@ class RetiredListenerTest {
   private static final String TWO = "two";
   private static final int PORTS_PER_CLUSTER = ProxyFixture.NODES + 1;
 
-  private final int firstPort = FreePorts.consecutive(3 * PORTS_PER_CLUSTER);
+  private final int firstPort = FreePorts.allocateRange(3 * PORTS_PER_CLUSTER);
   private final int secondPort = firstPort + PORTS_PER_CLUSTER;
   private final int thirdPort = secondPort + PORTS_PER_CLUSTER;
 

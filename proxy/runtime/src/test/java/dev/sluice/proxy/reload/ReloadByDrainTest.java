@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
 import dev.sluice.lifecycle.VirtualClusterState.Draining;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.MetadataProbe;
-import dev.sluice.proxy.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -56,7 +56,7 @@ class ReloadByDrainTest {
 
   @Test
   void shouldServeQueuedAndLaterClientsOnRetiredPort() throws Exception {
-    int newPort = FreePorts.consecutive(ProxyFixture.NODES + 1);
+    int newPort = FreePorts.allocateRange(ProxyFixture.NODES + 1);
     var mayRespond = new CountDownLatch(1);
     try (var oldBroker = delayedBroker(mayRespond);
         var newBroker = StubBroker.echo();

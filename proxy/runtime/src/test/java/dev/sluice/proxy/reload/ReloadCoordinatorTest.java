@@ -11,7 +11,7 @@ import dev.sluice.lifecycle.reload.ClusterOutcome;
 import dev.sluice.lifecycle.reload.ConfigSection;
 import dev.sluice.lifecycle.reload.ReloadMode;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
-import dev.sluice.proxy.FreePorts;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -37,7 +37,7 @@ class ReloadCoordinatorTest {
           ReloadMode.ATOMIC, ReloadPolicy.DEFAULT.strategy(), ReloadPolicy.DEFAULT.onFailure());
   private static final String OTHER = "two";
 
-  private final int firstPort = FreePorts.consecutive(2 * (ProxyFixture.NODES + 1));
+  private final int firstPort = FreePorts.allocateRange(2 * (ProxyFixture.NODES + 1));
   private final StubBroker broker = StubBroker.echo();
   private VirtualClusterConfig otherCluster;
 
@@ -196,7 +196,7 @@ class ReloadCoordinatorTest {
   private ProxyFixture startProxy() {
     var cluster =
         ProxyFixture.clusterConfig(
-            ProxyFixture.NAME, broker.endpoint(), FreePorts.consecutive(ProxyFixture.NODES + 1));
+            ProxyFixture.NAME, broker.endpoint(), FreePorts.allocateRange(ProxyFixture.NODES + 1));
     var proxy =
         ProxyFixture.start(
             NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(cluster, otherCluster));

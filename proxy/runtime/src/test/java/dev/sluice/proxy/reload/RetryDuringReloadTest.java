@@ -11,7 +11,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.reload.ReloadMode;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.lifecycle.reload.ReloadStrategy;
-import dev.sluice.proxy.FreePorts;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -35,7 +35,7 @@ class RetryDuringReloadTest {
   private static final String TWO = "two";
   private static final int PORTS_PER_CLUSTER = ProxyFixture.NODES + 1;
 
-  private final int firstPort = FreePorts.consecutive(3 * PORTS_PER_CLUSTER);
+  private final int firstPort = FreePorts.allocateRange(3 * PORTS_PER_CLUSTER);
   private final int secondPort = firstPort + PORTS_PER_CLUSTER;
   private final int thirdPort = secondPort + PORTS_PER_CLUSTER;
 

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbe;
-import dev.sluice.proxy.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -180,7 +180,7 @@ class BrokerRoutingTest {
 
   @Test
   void shouldFindMovedBrokerForClientThatNeverBootstrapsAgain() throws Exception {
-    advertised.put(2, new Endpoint("127.0.0.1", FreePorts.consecutive(1)));
+    advertised.put(2, new Endpoint("127.0.0.1", FreePorts.allocate()));
     try (var proxy = ProxyFixture.serving(bootstrap)) {
       refreshMetadata(proxy);
       advertised.put(2, other.endpoint());
