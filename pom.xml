@@ -8,7 +8,7 @@
   <packaging>pom</packaging>
 
   <name>Sluice</name>
-  <description>Change what stands between Kafka and its clients without the clients noticing.</description>
+  <description>A Kafka proxy and a rolling restart tool for KRaft clusters.</description>
 
   <licenses>
     <license>
@@ -41,7 +41,7 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
 
-    <!-- What the product stands on. -->
+    <!-- Runtime dependencies -->
     <fabric8.version>8.0.0</fabric8.version>
     <jackson.version>2.23.0</jackson.version>
     <javalin.version>7.2.3</javalin.version>
@@ -57,28 +57,28 @@
     <re2j.version>1.8</re2j.version>
     <slf4j.version>2.0.20</slf4j.version>
 
-    <!-- What its tests stand on. -->
+    <!-- Test dependencies -->
     <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <jmh.version>1.37</jmh.version>
     <junit.version>6.1.3</junit.version>
 
-    <!-- What guards it. -->
+    <!-- Static analysis and formatting -->
     <errorprone.version>2.52.0</errorprone.version>
     <google-java-format.version>1.37.0</google-java-format.version>
     <nullaway.version>0.14.3</nullaway.version>
 
-    <!-- Checks that a module switches off; it says why. -->
+    <!-- Error Prone options that a module can override. -->
     <errorprone.module></errorprone.module>
 
-    <!-- `-Pquick` skips the gates, never the tests. -->
-    <gates.skip>false</gates.skip>
-    <gates.warnings>-Werror</gates.warnings>
-    <gates.errorprone></gates.errorprone>
-    <!-- check: differences fail the build; apply: they are written. -->
+    <!-- -Pquick skips the static checks but still runs the tests. -->
+    <checks.skip>false</checks.skip>
+    <checks.warnings>-Werror</checks.warnings>
+    <checks.errorprone></checks.errorprone>
+    <!-- "check" fails the build on unformatted files; "apply" formats them. -->
     <format>check</format>
-    <!-- Tests of long duration; the `acceptance` profile takes them in. -->
+    <!-- Long-running tests run only in the acceptance profile. -->
     <tests.excluded>acceptance</tests.excluded>
     <tests.jvm>-Xmx1g -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</tests.jvm>
   </properties>
@@ -309,7 +309,8 @@
           <version>3.5.1</version>
           <configuration>
             <excludes>
-              <!-- The descriptor is a fence for the compiler; the archiver would read it with the JDK that runs Maven, which may be 17. -->
+              <!-- The descriptor only restricts dependencies at compile time. The archiver would parse it with Maven's
+                   JDK, which may be 17. -->
               <exclude>module-info.class</exclude>
             </excludes>
           </configuration>
@@ -379,11 +380,11 @@
           </annotationProcessorPaths>
           <compilerArgs>
             <arg>-Xlint:all,-path,-processing,-requires-automatic,-requires-transitive-automatic</arg>
-            <arg>${gates.warnings}</arg>
+            <arg>${checks.warnings}</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
             <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-Xplugin:ErrorProne ${gates.errorprone} -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true ${errorprone.module}</arg>
+            <arg>-Xplugin:ErrorProne ${checks.errorprone} -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true ${errorprone.module}</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
@@ -419,19 +420,19 @@
         <version>3.7.0</version>
         <executions>
           <execution>
-            <id>everywhere</id>
+            <id>enforce-common-rules</id>
             <goals>
               <goal>enforce</goal>
             </goals>
             <configuration>
-              <skip>${gates.skip}</skip>
+              <skip>${checks.skip}</skip>
               <rules>
                 <requireMavenVersion>
                   <version>[3.8,)</version>
                 </requireMavenVersion>
                 <banDuplicatePomDependencyVersions></banDuplicatePomDependencyVersions>
                 <bannedDependencies>
-                  <message>One logging back end (in app), one test library: see docs/dependencies.md.</message>
+                  <message>Use only the project's logging backend and test libraries. See docs/dependencies.md.</message>
                   <excludes>
                     <exclude>commons-logging:commons-logging</exclude>
                     <exclude>log4j:log4j</exclude>
@@ -451,31 +452,31 @@
         <version>3.11.0</version>
         <executions>
           <execution>
-            <id>declared-is-used</id>
+            <id>analyze-dependencies</id>
             <goals>
               <goal>analyze-only</goal>
             </goals>
             <phase>verify</phase>
             <configuration>
-              <skip>${gates.skip}</skip>
+              <skip>${checks.skip}</skip>
               <failOnWarning>true</failOnWarning>
               <ignoreNonCompile>true</ignoreNonCompile>
               <ignoredUsedUndeclaredDependencies>
-                <!-- The aggregates junit-jupiter and archunit-junit6 are declared; their parts need not be. -->
+                <!-- These come from the aggregate artifacts junit-jupiter and archunit-junit6. -->
                 <ignoredUsedUndeclaredDependency>org.junit.jupiter:*</ignoredUsedUndeclaredDependency>
                 <ignoredUsedUndeclaredDependency>com.tngtech.archunit:*</ignoredUsedUndeclaredDependency>
               </ignoredUsedUndeclaredDependencies>
             </configuration>
           </execution>
           <execution>
-            <id>formatter</id>
+            <id>copy-formatter</id>
             <goals>
               <goal>copy</goal>
             </goals>
             <phase>initialize</phase>
             <inherited>false</inherited>
             <configuration>
-              <skip>${gates.skip}</skip>
+              <skip>${checks.skip}</skip>
               <silent>true</silent>
               <outputDirectory>${project.build.directory}/formatter</outputDirectory>
               <artifactItems>
@@ -492,7 +493,8 @@
         </executions>
       </plugin>
 
-      <!-- Spotless cannot format Java 25 where Maven runs on 17: google-java-format needs the parser of a newer JDK. The toolchain lends its own. See docs/adr. -->
+      <!-- Runs google-java-format on the toolchain JDK. Spotless would use Maven's JDK, which may be too old to parse
+           Java 25. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
@@ -506,7 +508,7 @@
             </goals>
             <phase>process-sources</phase>
             <configuration>
-              <skip>${gates.skip}</skip>
+              <skip>${checks.skip}</skip>
               <executable>java</executable>
               <arguments>
                 <argument>--class-path</argument>
@@ -559,7 +561,7 @@
             </goals>
             <phase>process-sources</phase>
             <configuration>
-              <skip>${gates.skip}</skip>
+              <skip>${checks.skip}</skip>
             </configuration>
           </execution>
         </executions>
@@ -571,9 +573,9 @@
     <profile>
       <id>quick</id>
       <properties>
-        <gates.skip>true</gates.skip>
-        <gates.warnings>-nowarn</gates.warnings>
-        <gates.errorprone>-XepDisableAllChecks</gates.errorprone>
+        <checks.skip>true</checks.skip>
+        <checks.warnings>-nowarn</checks.warnings>
+        <checks.errorprone>-XepDisableAllChecks</checks.errorprone>
       </properties>
     </profile>
     <profile>

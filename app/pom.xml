@@ -10,10 +10,10 @@
 
   <artifactId>app</artifactId>
 
-  <description>Command line, configuration, management API, distribution: the wiring.</description>
+  <description>The command line, configuration loading, management API and distribution.</description>
 
   <properties>
-    <archive.skip>${gates.skip}</archive.skip>
+    <archive.skip>${checks.skip}</archive.skip>
   </properties>
 
   <dependencies>
@@ -58,7 +58,7 @@
       <groupId>dev.sluice</groupId>
       <artifactId>local-cluster</artifactId>
       <exclusions>
-        <!-- The servers run from a class path of their own: lib/kafka. -->
+        <!-- Kafka nodes have their own class path, lib/kafka. -->
         <exclusion>
           <groupId>org.apache.kafka</groupId>
           <artifactId>kafka_2.13</artifactId>
@@ -155,7 +155,7 @@
         <artifactId>maven-resources-plugin</artifactId>
         <executions>
           <execution>
-            <id>scripts</id>
+            <id>filter-scripts</id>
             <goals>
               <goal>copy-resources</goal>
             </goals>
@@ -177,7 +177,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- The browser for tests looks at real clusters, too. -->
+        <!-- Shares the browser fixture with the integration tests. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
@@ -210,19 +210,19 @@
         </configuration>
         <executions>
           <execution>
-            <id>folder</id>
+            <id>distribution-directory</id>
             <goals>
               <goal>single</goal>
             </goals>
             <phase>package</phase>
             <configuration>
               <descriptors>
-                <descriptor>src/main/distribution/folder.xml</descriptor>
+                <descriptor>src/main/distribution/directory.xml</descriptor>
               </descriptors>
             </configuration>
           </execution>
           <execution>
-            <id>archive</id>
+            <id>distribution-archive</id>
             <goals>
               <goal>single</goal>
             </goals>
@@ -236,7 +236,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- What is shipped, for who has to know: target/sbom.json. -->
+      <!-- Writes the software bill of materials to target/sbom.json. -->
       <plugin>
         <groupId>org.cyclonedx</groupId>
         <artifactId>cyclonedx-maven-plugin</artifactId>
@@ -249,7 +249,7 @@
             </goals>
             <phase>prepare-package</phase>
             <configuration>
-              <skip>${gates.skip}</skip>
+              <skip>${checks.skip}</skip>
               <outputName>sbom</outputName>
               <outputFormat>json</outputFormat>
               <includeTestScope>false</includeTestScope>
@@ -259,20 +259,20 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Every licence of what is shipped is one of these. See docs/dependencies.md. -->
+      <!-- Fails the build if a shipped dependency has an unlisted license. See docs/dependencies.md. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>license-maven-plugin</artifactId>
         <version>2.7.1</version>
         <executions>
           <execution>
-            <id>licences</id>
+            <id>check-licenses</id>
             <goals>
               <goal>add-third-party</goal>
             </goals>
             <phase>prepare-package</phase>
             <configuration>
-              <skipAddThirdParty>${gates.skip}</skipAddThirdParty>
+              <skipAddThirdParty>${checks.skip}</skipAddThirdParty>
               <excludedScopes>test,provided,system</excludedScopes>
               <excludedGroups>dev\.sluice</excludedGroups>
               <failOnMissing>true</failOnMissing>
@@ -290,7 +290,7 @@
                 <includedLicense>Go License</includedLicense>
                 <includedLicense>MIT</includedLicense>
                 <includedLicense>Public Domain, per Creative Commons CC0</includedLicense>
-                <!-- Only where another one of this list may be chosen: of Logback, and of Jakarta's annotations. -->
+                <!-- Allowed only for dual-licensed dependencies: Logback and Jakarta Annotations. -->
                 <includedLicense>LGPL-2.1-only</includedLicense>
                 <includedLicense>GPL2 w/ CPE</includedLicense>
               </includedLicenses>

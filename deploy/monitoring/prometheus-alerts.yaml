@@ -1,5 +1,5 @@
-# Alerts for Prometheus: `rule_files: [ prometheus-alerts.yaml ]`.
-# `runbook` names a section of docs/guide/troubleshooting.md. A test holds names and labels against what Sluice exposes.
+# Prometheus alerting rules: `rule_files: [ prometheus-alerts.yaml ]`.
+# `runbook` refers to a section of docs/guide/troubleshooting.md. A test checks the metric names and labels.
 groups:
   - name: sluice-proxy
     rules:
@@ -44,7 +44,7 @@ groups:
           runbook: docs/guide/troubleshooting.md#the-proxy-is-not-ready
 
       - alert: SluiceGone
-        # A proxy that ends, as it does under `serve: none` when it cannot serve all, takes its metrics along.
+        # The metrics disappear when the proxy exits, for example after a failure with `serve: none`.
         expr: up == 0 and on (job, instance) last_over_time(sluice_proxy_state{state="serving"}[1d])
         for: 2m
         labels: { severity: critical }
@@ -61,7 +61,7 @@ groups:
           runbook: docs/guide/troubleshooting.md#a-drain-closed-connections-by-force
 
       - alert: SluiceDrainLeftRequestsUnanswered
-        # A series appears with the first that it counts, which is no increase of it.
+        # A series is created by its first event, which increase() does not count.
         expr: >-
           sum by (instance, virtual_cluster) (increase(sluice_drain_unanswered_requests_total[15m])) > 0
           or sum by (instance, virtual_cluster) (sluice_drain_unanswered_requests_total unless sluice_drain_unanswered_requests_total offset 15m) > 0
@@ -124,7 +124,7 @@ groups:
           runbook: docs/guide/troubleshooting.md#clients-connect-and-nothing-follows
 
       - alert: SluiceBufferMemoryExhausted
-        # Not what is held: that is kept to be used again, and stays near its limit after one busy hour.
+        # Ignores pooled memory, which is retained for reuse and stays near the limit after a peak.
         expr: sum by (instance) (increase(sluice_disconnects_total{cause="out_of_memory"}[15m])) > 0
         labels: { severity: warning }
         annotations:

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Has no parent on purpose: copied to anywhere, this folder is a project of its own. -->
+<!-- This POM has no parent, so that the directory can be copied as a standalone project. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
@@ -7,7 +7,7 @@
   <artifactId>topic-limit</artifactId>
   <version>0.1.0-SNAPSHOT</version>
 
-  <description>A filter for Sluice to copy: how many topics a virtual cluster may have.</description>
+  <description>An example filter that limits the number of topics in a virtual cluster.</description>
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -18,7 +18,7 @@
 
   <dependencies>
     <dependency>
-      <!-- With Kafka's message classes. Provided: the proxy has them. -->
+      <!-- Includes Kafka's message classes. The proxy provides both at runtime. -->
       <groupId>dev.sluice</groupId>
       <artifactId>filter-api</artifactId>
       <version>${sluice.version}</version>
@@ -41,7 +41,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Finds a JDK of at least 25 where Maven itself runs on an older one. -->
+        <!-- Selects JDK 25 or later if Maven runs on an older JDK. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-toolchains-plugin</artifactId>
         <version>3.2.0</version>

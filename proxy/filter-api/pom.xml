@@ -11,7 +11,7 @@
 
   <artifactId>filter-api</artifactId>
 
-  <description>What a filter author compiles against: Kafka's message classes, and nothing else.</description>
+  <description>The public API for writing proxy filters.</description>
 
   <dependencies>
     <dependency>
@@ -41,15 +41,15 @@
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
-            <id>fence</id>
+            <id>enforce-module-dependencies</id>
             <goals>
               <goal>enforce</goal>
             </goals>
             <configuration>
-              <skip>${gates.skip}</skip>
+              <skip>${checks.skip}</skip>
               <rules>
                 <bannedDependencies>
-                  <message>filter-api is compiled against by strangers: Kafka's message classes and JSpecify, no more.</message>
+                  <message>filter-api is a public API and may depend only on kafka-clients and JSpecify.</message>
                   <excludes>
                     <exclude>dev.sluice:*</exclude>
                     <exclude>io.netty:*</exclude>

@@ -11,7 +11,7 @@
 
   <artifactId>filters</artifactId>
 
-  <description>The filters that come with the proxy.</description>
+  <description>The built-in proxy filters.</description>
 
   <dependencies>
     <dependency>
@@ -63,15 +63,15 @@
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
-            <id>fence</id>
+            <id>enforce-module-dependencies</id>
             <goals>
               <goal>enforce</goal>
             </goals>
             <configuration>
-              <skip>${gates.skip}</skip>
+              <skip>${checks.skip}</skip>
               <rules>
                 <bannedDependencies>
-                  <message>filters stand on filter-api alone, as a stranger's would.</message>
+                  <message>Like third-party filters, the built-in filters may use no Sluice module other than filter-api.</message>
                   <excludes>
                     <exclude>dev.sluice:*</exclude>
                     <exclude>io.netty:*</exclude>

@@ -11,7 +11,7 @@
 
   <artifactId>lifecycle</artifactId>
 
-  <description>The life of a virtual cluster: states, events, transitions, failure policy. Pure.</description>
+  <description>Pure state machines for the virtual cluster lifecycle, reloads and connection quiescing.</description>
 
   <dependencies>
     <dependency>
@@ -32,13 +32,13 @@
 
   <build>
     <plugins>
-      <!-- The specimens of states and events, from which `architecture` writes the documentation. -->
+      <!-- Shares sample states and events with the documentation generators in tests/architecture. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <id>specimens</id>
+            <id>test-jar</id>
             <goals>
               <goal>test-jar</goal>
             </goals>
@@ -50,15 +50,15 @@
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
-            <id>fence</id>
+            <id>enforce-module-dependencies</id>
             <goals>
               <goal>enforce</goal>
             </goals>
             <configuration>
-              <skip>${gates.skip}</skip>
+              <skip>${checks.skip}</skip>
               <rules>
                 <bannedDependencies>
-                  <message>A pure module stands on the JDK and JSpecify alone.</message>
+                  <message>This module may depend only on the JDK and JSpecify.</message>
                   <excludes>
                     <exclude>*:*:*:*:compile</exclude>
                     <exclude>*:*:*:*:runtime</exclude>

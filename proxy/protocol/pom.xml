@@ -11,7 +11,7 @@
 
   <artifactId>protocol</artifactId>
 
-  <description>The Kafka wire: frames, header peeking, address skimming, refusals. No sockets, no policy.</description>
+  <description>Parses, scans and rewrites Kafka protocol frames, without network I/O.</description>
 
   <dependencies>
     <dependency>
@@ -40,13 +40,13 @@
 
   <build>
     <plugins>
-      <!-- Random messages and their changes, which `proxy` sends through real sockets. -->
+      <!-- Shares the message generators and mutators with the proxy's tests. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <id>messages</id>
+            <id>test-jar</id>
             <goals>
               <goal>test-jar</goal>
             </goals>
@@ -57,7 +57,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- Use after release shows at once; leaks are counted by the tests themselves. -->
+          <!-- Exposes use after release immediately. The tests check for leaks themselves. -->
           <argLine>${tests.jvm} -Dio.netty.leakDetection.level=paranoid</argLine>
         </configuration>
       </plugin>
@@ -66,15 +66,15 @@
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
-            <id>fence</id>
+            <id>enforce-module-dependencies</id>
             <goals>
               <goal>enforce</goal>
             </goals>
             <configuration>
-              <skip>${gates.skip}</skip>
+              <skip>${checks.skip}</skip>
               <rules>
                 <bannedDependencies>
-                  <message>protocol knows bytes and messages: no sockets, no policy.</message>
+                  <message>protocol must not depend on network transports or other Sluice modules.</message>
                   <excludes>
                     <exclude>dev.sluice:*</exclude>
                     <exclude>io.netty:netty-transport*</exclude>

@@ -11,10 +11,10 @@
 
   <artifactId>proxy</artifactId>
 
-  <description>The proxy: gateways, client connections, upstreams; hosts the lifecycle.</description>
+  <description>The proxy runtime: listeners, connections, upstream clusters, drains and reloads.</description>
 
   <properties>
-    <!-- In Netty every write and close returns a future; failures come back as events of the channel. -->
+    <!-- Every Netty write and close returns a future, but failures are handled as channel events. -->
     <errorprone.module>-Xep:FutureReturnValueIgnored:OFF</errorprone.module>
   </properties>
 
@@ -32,7 +32,7 @@
       <artifactId>protocol</artifactId>
     </dependency>
     <dependency>
-      <!-- Random messages, and their changes. -->
+      <!-- Message generators and mutators. -->
       <groupId>dev.sluice</groupId>
       <artifactId>protocol</artifactId>
       <version>${project.version}</version>
@@ -96,7 +96,7 @@
       <artifactId>slf4j-api</artifactId>
     </dependency>
     <dependency>
-      <!-- Makes keys and certificates for tests. -->
+      <!-- Test certificates and port allocation. -->
       <groupId>dev.sluice</groupId>
       <artifactId>local-cluster</artifactId>
       <scope>test</scope>
@@ -135,7 +135,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- Every buffer is watched; LeakRecorder keeps what is reported. -->
+          <!-- Tracks every buffer for leaks. -->
           <argLine>${tests.jvm} -Dio.netty.leakDetection.level=paranoid -Dio.netty.customResourceLeakDetector=dev.sluice.proxy.LeakRecorder</argLine>
         </configuration>
       </plugin>
@@ -144,15 +144,15 @@
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
-            <id>fence</id>
+            <id>enforce-module-dependencies</id>
             <goals>
               <goal>enforce</goal>
             </goals>
             <configuration>
-              <skip>${gates.skip}</skip>
+              <skip>${checks.skip}</skip>
               <rules>
                 <bannedDependencies>
-                  <message>proxy hosts the lifecycle and moves bytes; it plans no rolls and is no Kafka client.</message>
+                  <message>proxy must not depend on the roller or app, and may use local-cluster only in tests.</message>
                   <excludes>
                     <exclude>dev.sluice:planner</exclude>
                     <exclude>dev.sluice:roller</exclude>

@@ -11,7 +11,7 @@
 
   <artifactId>kubernetes</artifactId>
 
-  <description>The roller's platform for servers that are pods.</description>
+  <description>Roller support for Kafka nodes that run in Kubernetes pods.</description>
 
   <dependencies>
     <dependency>
@@ -31,7 +31,7 @@
       <artifactId>kubernetes-client</artifactId>
       <scope>runtime</scope>
       <exclusions>
-        <!-- One network library is enough: the JDK's own serves. -->
+        <!-- Uses the JDK's HTTP client to avoid a second network library. -->
         <exclusion>
           <groupId>io.fabric8</groupId>
           <artifactId>kubernetes-httpclient-vertx-5</artifactId>
@@ -110,7 +110,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The API server for tests is used by those of real servers, too. -->
+        <!-- Shares the test API server with the integration tests. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
@@ -126,15 +126,15 @@
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
-            <id>fence</id>
+            <id>enforce-module-dependencies</id>
             <goals>
               <goal>enforce</goal>
             </goals>
             <configuration>
-              <skip>${gates.skip}</skip>
+              <skip>${checks.skip}</skip>
               <rules>
                 <bannedDependencies>
-                  <message>This platform stands on the roller and the Kubernetes client. It knows neither proxy nor command line.</message>
+                  <message>kubernetes must not depend on the proxy or app.</message>
                   <excludes>
                     <exclude>dev.sluice:*</exclude>
                     <exclude>io.fabric8:kubernetes-httpclient-vertx*</exclude>
@@ -154,7 +154,7 @@
 
   <profiles>
     <profile>
-      <!-- Builds etcd, kube-apiserver and kubectl where there is a Go, so that the tests have them. Takes minutes, once. -->
+      <!-- Builds etcd, kube-apiserver and kubectl for the tests. Requires Go; the first build takes minutes. -->
       <id>control-plane</id>
       <build>
         <plugins>
@@ -173,7 +173,7 @@
                   <executable>${project.basedir}/control-plane/build</executable>
                   <successCodes>
                     <successCode>0</successCode>
-                    <!-- Said by a line; the tests are skipped. -->
+                    <!-- The script could not build the binaries, so the tests that need them are skipped. -->
                     <successCode>3</successCode>
                   </successCodes>
                 </configuration>

@@ -11,7 +11,7 @@
 
   <artifactId>planner</artifactId>
 
-  <description>Readings of servers and partitions in; the next safe batch, with its reasons, out. Pure.</description>
+  <description>Pure planning logic that selects the next safe batch of nodes from a cluster snapshot.</description>
 
   <dependencies>
     <dependency>
@@ -37,15 +37,15 @@
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
-            <id>fence</id>
+            <id>enforce-module-dependencies</id>
             <goals>
               <goal>enforce</goal>
             </goals>
             <configuration>
-              <skip>${gates.skip}</skip>
+              <skip>${checks.skip}</skip>
               <rules>
                 <bannedDependencies>
-                  <message>A pure module stands on the JDK and JSpecify alone.</message>
+                  <message>This module may depend only on the JDK and JSpecify.</message>
                   <excludes>
                     <exclude>*:*:*:*:compile</exclude>
                     <exclude>*:*:*:*:runtime</exclude>

@@ -11,7 +11,7 @@
 
   <artifactId>roller</artifactId>
 
-  <description>Observes real servers, asks the planner, acts on one batch, and looks again.</description>
+  <description>The roller runtime: observes a Kafka cluster and executes the planner's decisions.</description>
 
   <dependencies>
     <dependency>
@@ -62,15 +62,15 @@
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
-            <id>fence</id>
+            <id>enforce-module-dependencies</id>
             <goals>
               <goal>enforce</goal>
             </goals>
             <configuration>
-              <skip>${gates.skip}</skip>
+              <skip>${checks.skip}</skip>
               <rules>
                 <bannedDependencies>
-                  <message>The roller stands on the planner and Kafka's Admin. It knows neither proxy nor Kubernetes nor who started the servers.</message>
+                  <message>roller must not depend on the proxy, Kubernetes or local-cluster.</message>
                   <excludes>
                     <exclude>dev.sluice:*</exclude>
                     <exclude>io.netty:*</exclude>

@@ -11,7 +11,7 @@
 
   <artifactId>architecture</artifactId>
 
-  <description>The fences: ArchUnit over all modules; writes docs/generated.</description>
+  <description>Architecture tests for all modules, and the generators of docs/generated.</description>
 
   <dependencies>
     <dependency>

@@ -11,7 +11,7 @@
 
   <artifactId>integration</artifactId>
 
-  <description>Real servers, real sockets, real clients.</description>
+  <description>Integration tests with real Kafka clusters and clients.</description>
 
   <dependencies>
     <dependency>
@@ -25,7 +25,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Random messages, and their changes. -->
+      <!-- Message generators and mutators. -->
       <groupId>dev.sluice</groupId>
       <artifactId>protocol</artifactId>
       <version>${project.version}</version>
@@ -58,7 +58,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- The distribution runs in processes of its own: this only says that it is built before. -->
+      <!-- Build order only: the distribution runs in separate processes. -->
       <groupId>dev.sluice</groupId>
       <artifactId>app</artifactId>
       <scope>test</scope>
@@ -84,7 +84,7 @@
       </exclusions>
     </dependency>
     <dependency>
-      <!-- A browser for tests. -->
+      <!-- The browser fixture. -->
       <groupId>dev.sluice</groupId>
       <artifactId>app</artifactId>
       <version>${project.version}</version>
@@ -98,7 +98,7 @@
       </exclusions>
     </dependency>
     <dependency>
-      <!-- Its API server for tests, and what acts on the pods there. -->
+      <!-- The test API server and its pod fixtures. -->
       <groupId>dev.sluice</groupId>
       <artifactId>kubernetes</artifactId>
       <version>${project.version}</version>
@@ -136,7 +136,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- As well: a jar to put into the distribution. -->
+      <!-- Build order only: a test installs this JAR in the distribution. -->
       <groupId>com.example</groupId>
       <artifactId>topic-limit</artifactId>
       <version>0.1.0-SNAPSHOT</version>

@@ -11,7 +11,7 @@
 
   <artifactId>simulation</artifactId>
 
-  <description>Deterministic worlds: clock, scheduler, faults, invariants.</description>
+  <description>Deterministic simulation tests with fault injection and invariant checks.</description>
 
   <dependencies>
     <dependency>
@@ -48,15 +48,15 @@
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
-            <id>fence</id>
+            <id>enforce-module-dependencies</id>
             <goals>
               <goal>enforce</goal>
             </goals>
             <configuration>
-              <skip>${gates.skip}</skip>
+              <skip>${checks.skip}</skip>
               <rules>
                 <bannedDependencies>
-                  <message>A simulated world touches nothing real.</message>
+                  <message>The simulations may depend only on modules that perform no I/O.</message>
                   <excludes>
                     <exclude>io.netty:*</exclude>
                     <exclude>org.apache.kafka:*</exclude>

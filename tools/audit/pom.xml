@@ -11,7 +11,7 @@
 
   <artifactId>audit</artifactId>
 
-  <description>Load through any bootstrap address, and the proof of what was lost, duplicated, reordered or noticed.</description>
+  <description>Runs Kafka clients against a bootstrap address and reports lost, duplicated and reordered records and client errors.</description>
 
   <dependencies>
     <dependency>
@@ -26,7 +26,7 @@
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-streams</artifactId>
       <exclusions>
-        <!-- 70 MB for state stores on disk; the copying topology has no state. -->
+        <!-- Saves 70 MB. The audit's topology is stateless. -->
         <exclusion>
           <groupId>org.rocksdb</groupId>
           <artifactId>rocksdbjni</artifactId>
@@ -37,7 +37,7 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
-    <!-- For the one class that taps it; who audits brings it, or another LogSource. -->
+    <!-- Used only by LogbackSource. The caller provides Logback or another LogSource. -->
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
@@ -85,15 +85,15 @@
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
-            <id>fence</id>
+            <id>enforce-module-dependencies</id>
             <goals>
               <goal>enforce</goal>
             </goals>
             <configuration>
-              <skip>${gates.skip}</skip>
+              <skip>${checks.skip}</skip>
               <rules>
                 <bannedDependencies>
-                  <message>The audit is a stranger to what it judges: any bootstrap address, ours or not. Only its tests may start a cluster.</message>
+                  <message>audit must be independent of the code that it verifies, and may use local-cluster only in tests.</message>
                   <excludes>
                     <exclude>dev.sluice:*</exclude>
                   </excludes>

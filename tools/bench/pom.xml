@@ -11,11 +11,11 @@
 
   <artifactId>bench</artifactId>
 
-  <description>What the proxy costs, side by side with its peers, and what its parts cost by themselves; run by tools/bench/run and tools/bench/micro, never by a build.</description>
+  <description>Comparative benchmarks (tools/bench/run) and JMH microbenchmarks (tools/bench/micro).</description>
 
   <properties>
-    <!-- In Netty every write and close returns a future; failures come back as events of the channel. -->
-    <!-- JMH writes sources of its own, without marking them as generated. -->
+    <!-- Every Netty write and close returns a future, but failures are handled as channel events. -->
+    <!-- JMH does not mark its generated sources as generated. -->
     <errorprone.module>-Xep:FutureReturnValueIgnored:OFF -XepExcludedPaths:.*/generated-sources/.*</errorprone.module>
   </properties>
 
@@ -80,7 +80,7 @@
       <classifier>linux-aarch_64</classifier>
       <scope>runtime</scope>
     </dependency>
-    <!-- Only so that the distribution, which is run as a program, is there before the tests. -->
+    <!-- Build order only: the tests run the distribution in a separate process. -->
     <dependency>
       <groupId>dev.sluice</groupId>
       <artifactId>app</artifactId>
@@ -121,13 +121,13 @@
           </annotationProcessorPaths>
         </configuration>
       </plugin>
-      <!-- What tools/bench/run and tools/bench/micro run. -->
+      <!-- Writes the class path for tools/bench/run and tools/bench/micro. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <id>class-path</id>
+            <id>write-class-path</id>
             <goals>
               <goal>build-classpath</goal>
             </goals>

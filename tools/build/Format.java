@@ -9,41 +9,41 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Checks, or applies, google-java-format on every Java file below a folder, in one JVM. */
+/** Checks or applies google-java-format for all Java files in a directory tree. */
 final class Format {
 
   private Format() {}
 
-  public static void main(String[] arguments) throws IOException, FormatterException {
-    boolean apply = arguments[0].equals("apply");
-    Path root = Path.of(arguments[1]);
-    int different = 0;
-    for (Path file : sources(root)) {
-      String before = Files.readString(file);
-      String after = formatted(before);
-      if (after.equals(before)) {
+  public static void main(String[] args) throws IOException, FormatterException {
+    boolean apply = args[0].equals("apply");
+    Path root = Path.of(args[1]);
+    int unformattedCount = 0;
+    for (Path file : findSources(root)) {
+      String original = Files.readString(file);
+      String formatted = format(original);
+      if (formatted.equals(original)) {
         continue;
       }
-      different++;
+      unformattedCount++;
       System.err.println((apply ? "formatted " : "not formatted: ") + root.relativize(file));
       if (apply) {
-        Files.writeString(file, after);
+        Files.writeString(file, formatted);
       }
     }
-    if (different > 0 && !apply) {
+    if (unformattedCount > 0 && !apply) {
       System.err.println("Run tools/build/format, then look at what it changed.");
       System.exit(1);
     }
   }
 
-  private static String formatted(String source) throws FormatterException {
+  private static String format(String source) throws FormatterException {
     var ordered =
         ImportOrderer.reorderImports(
             RemoveUnusedImports.removeUnusedImports(source), JavaFormatterOptions.Style.GOOGLE);
     return new Formatter().formatSource(ordered);
   }
 
-  private static List<Path> sources(Path root) throws IOException {
+  private static List<Path> findSources(Path root) throws IOException {
     try (Stream<Path> files = Files.walk(root)) {
       return files
           .filter(file -> file.toString().endsWith(".java"))

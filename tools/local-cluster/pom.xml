@@ -11,7 +11,7 @@
 
   <artifactId>local-cluster</artifactId>
 
-  <description>A real local KRaft cluster, one JVM per server, from Maven artifacts.</description>
+  <description>Runs a local KRaft cluster from Maven artifacts, with one JVM per node.</description>
 
   <dependencies>
     <dependency>
@@ -23,13 +23,13 @@
       <artifactId>kafka-clients</artifactId>
     </dependency>
 
-    <!-- What the server JVMs run: never on the class path of a class of ours at compile time. -->
+    <!-- Used only by the node JVMs. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka_2.13</artifactId>
       <scope>runtime</scope>
       <exclusions>
-        <!-- jcl-over-slf4j stands in for it. -->
+        <!-- Replaced by jcl-over-slf4j. -->
         <exclusion>
           <groupId>commons-logging</groupId>
           <artifactId>commons-logging</artifactId>
@@ -66,13 +66,13 @@
 
   <build>
     <plugins>
-      <!-- What a server runs, in a folder of its own: for the distribution. -->
+      <!-- Copies the nodes' class path for lib/kafka in the distribution. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <id>kafka</id>
+            <id>copy-kafka-jars</id>
             <goals>
               <goal>copy-dependencies</goal>
             </goals>
@@ -90,12 +90,12 @@
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
-            <id>fence</id>
+            <id>enforce-module-dependencies</id>
             <goals>
               <goal>enforce</goal>
             </goals>
             <configuration>
-              <skip>${gates.skip}</skip>
+              <skip>${checks.skip}</skip>
               <rules>
                 <bannedDependencies>
                   <message>embedded runs Kafka servers; it knows nothing of the proxy or the roller.</message>

@@ -1,4 +1,4 @@
-# Two replicas: the one that holds the lease acts, the other takes over within half a minute.
+# The replica that holds the lease is active. The standby takes over within 30 seconds.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -16,7 +16,7 @@ spec:
         app.kubernetes.io/name: sluice-roll
     spec:
       serviceAccountName: sluice-roll
-      # It stops after the batch under way. What ends earlier is gone on with by the other replica.
+      # Allows the current batch to finish. If the pod is killed earlier, the other replica resumes the roll.
       terminationGracePeriodSeconds: 600
       securityContext:
         runAsNonRoot: true

@@ -1,4 +1,4 @@
-# Everything that `sluice roll serve` needs, in one namespace: that of the Kafka pods. ../example is an overlay that sets
+# The resources for `sluice roll serve`. Deploy them in the namespace of the Kafka pods. The overlay in ../example sets
 # the namespace, the image and roll.yaml.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -1,7 +1,8 @@
-# All that a roll asks for, in its own namespace. What is not needed may be taken away:
-# evictions for `action: delete`, deletion of pods for `action: evict`,
-# Strimzi's kinds without Strimzi, update of owners unless requests to restart are annotations of owners.
-# Desired configuration in Secrets needs the verb get of secrets besides.
+# The permissions that the roller needs in its namespace. You can remove:
+#   - evictions if you use `action: delete`, or pod deletion if you use `action: evict`
+#   - the Strimzi resources if you do not use Strimzi
+#   - updates of pod owners, unless you request restarts by annotating them
+# If the desired configuration is stored in Secrets, also grant `get` on secrets.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

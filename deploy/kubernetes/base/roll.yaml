@@ -1,4 +1,4 @@
-# What is rolled; see docs/guide/roll-kubernetes.md. The namespace is that of our own pod.
+# The cluster to roll; see docs/guide/roll-kubernetes.md. The namespace defaults to that of the roller's pod.
 platform:
   kubernetes:
     pods:

@@ -1,10 +1,10 @@
-# An overlay to begin with: copy this folder to another one beside it, and say what is yours.
+# An example overlay. Copy it to a sibling directory and adapt it to your cluster.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-namespace: kafka # that of the Kafka pods
+namespace: kafka # the namespace of the Kafka pods
 resources:
   - ../base
-  # - ../prometheus # where Prometheus' operator is installed
+  # - ../prometheus # requires the Prometheus Operator
 configMapGenerator:
   - name: sluice-roll
     behavior: replace

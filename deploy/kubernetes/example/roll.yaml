@@ -1,4 +1,4 @@
-# What is rolled; see docs/guide/roll-kubernetes.md. Describe your cluster; the namespace is that of our own pod.
+# Describe your cluster here; see docs/guide/roll-kubernetes.md. The namespace defaults to that of the roller's pod.
 platform:
   kubernetes:
     pods:

@@ -1,4 +1,4 @@
-# Has Prometheus scrape the rollers, where its operator is installed. Without it an API server does not know PodMonitors.
+# Configures Prometheus to scrape the rollers. Requires the Prometheus Operator, which defines PodMonitor.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

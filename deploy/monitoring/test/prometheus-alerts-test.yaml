@@ -1,4 +1,4 @@
-# What makes each alert fire, and what does not: promtool test rules prometheus-alerts-test.yaml
+# Tests for the alerting rules: promtool test rules prometheus-alerts-test.yaml
 rule_files: [ ../prometheus-alerts.yaml ]
 evaluation_interval: 1m
 tests:
@@ -69,7 +69,7 @@ tests:
               summary: "No virtual cluster of a:9190 serves"
               runbook: docs/guide/troubleshooting.md#the-proxy-is-not-ready
 
-  # Its metrics are gone with it; that of a target which never was a proxy says nothing.
+  # The metrics disappear with the proxy. A target that was never a proxy must not fire the alert.
   - name: a proxy ends, and so does something else
     interval: 1m
     input_series:
@@ -108,7 +108,7 @@ tests:
               runbook: docs/guide/troubleshooting.md#clients-connect-and-are-closed-at-once
       - { alertname: SluiceBufferMemoryExhausted, eval_time: 25m, exp_alerts: [] }
 
-  # What was left unanswered is counted by API from the first of them on: a series that appears counts whole.
+  # The series of an API is created by its first unanswered request, so its initial value counts.
   - name: a drain cut connections and left a request unanswered, which is over after a quarter of an hour
     interval: 1m
     input_series:
@@ -212,7 +212,7 @@ tests:
               summary: "A message about a failed virtual cluster never arrived"
               runbook: docs/guide/troubleshooting.md#an-escalation-does-not-arrive
 
-  # Here it is 1970, and a certificate is good until 8 days later.
+  # The test clock starts at the epoch, and the certificate expires 8 days later.
   - name: certificates expire in less than a week
     interval: 1h
     input_series:

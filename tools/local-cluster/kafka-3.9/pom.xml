@@ -54,7 +54,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <id>kafka</id>
+            <id>copy-kafka-jars</id>
             <goals>
               <goal>copy-dependencies</goal>
             </goals>

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Another file takes the place of this one with SLUICE_LOGGING=FILE, or -Dlogback.configurationFile=FILE in JAVA_OPTS. -->
+<!-- To use another file, set SLUICE_LOGGING=FILE or add -Dlogback.configurationFile=FILE to JAVA_OPTS. -->
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">

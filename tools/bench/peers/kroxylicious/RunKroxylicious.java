@@ -4,14 +4,14 @@ import io.kroxylicious.proxy.internal.config.Features;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Runs the peer with a configuration file; its own launcher is not on Maven Central. */
+/** Runs Kroxylicious with a configuration file; its own launcher is not on Maven Central. */
 final class RunKroxylicious {
 
   private RunKroxylicious() {}
 
-  public static void main(String[] arguments) throws Exception {
+  public static void main(String[] args) throws Exception {
     var parser = new ConfigParser();
-    var configuration = parser.parseConfiguration(Files.readString(Path.of(arguments[0])));
+    var configuration = parser.parseConfiguration(Files.readString(Path.of(args[0])));
     try (var proxy = new KafkaProxy(parser, configuration, Features.defaultFeatures())) {
       proxy.startup().block();
     }

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- No module of the build: only says what tools/bench/run fetches of a peer, so that none of it is on our class path. -->
+<!-- Not a module of the build. tools/bench/run uses this POM to download Kroxylicious to a separate class path. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
@@ -9,7 +9,7 @@
   <packaging>pom</packaging>
 
   <dependencies>
-    <!-- The newest whose runtime is on Maven Central. -->
+    <!-- The latest version whose runtime is on Maven Central. -->
     <dependency>
       <groupId>io.kroxylicious</groupId>
       <artifactId>kroxylicious-runtime</artifactId>

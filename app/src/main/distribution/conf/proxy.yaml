@@ -1,5 +1,6 @@
-# A proxy in front of one Kafka cluster: `bin/sluice validate -c conf/proxy.yaml`, then `bin/sluice proxy -c conf/proxy.yaml`.
-# `bin/sluice schema` prints every key, what it means and what holds where it is left out.
+# Example configuration for a proxy in front of one Kafka cluster.
+# Check it with `bin/sluice validate -c conf/proxy.yaml` and run it with `bin/sluice proxy -c conf/proxy.yaml`.
+# `bin/sluice schema` prints every key with its description and default value.
 management:
   bindAddress: 127.0.0.1
   port: 9190

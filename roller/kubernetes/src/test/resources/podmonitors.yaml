@@ -1,5 +1,5 @@
-# The schema of a PodMonitor, as far as its published fields are used or likely to be. Written down from the
-# API reference of Prometheus' operator, so that a field that there is not, or that has another type, is refused.
+# A subset of the PodMonitor schema from the Prometheus Operator API reference. It makes the API server reject unknown
+# fields and wrong types.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

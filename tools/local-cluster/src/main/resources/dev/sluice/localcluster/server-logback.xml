@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The log of one Kafka server: bounded to three files of 10 MB. -->
+<!-- The log of one Kafka node, limited to three files of 10 MB. -->
 <configuration>
   <appender name="FILE" class="ch.qos.logback.core.rolling.RollingFileAppender">
     <file>${sluice.server.log}</file>
