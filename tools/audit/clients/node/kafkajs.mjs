@@ -1,9 +1,9 @@
-// kafkajs: honours the pause of KIP-219, repeats what was cancelled.
+// The audit client for KafkaJS, which honors KIP-219 throttling and retries cancelled requests.
 
 import { Kafka, Partitioners, logLevel } from "kafkajs";
-import { emit, order, record } from "./order.mjs";
+import { emit, readTask, createRecord } from "./harness.mjs";
 
-const told = () => ({ namespace, level, log }) => {
+const eventLogger = () => ({ namespace, level, log }) => {
   if (level <= logLevel.WARN) {
     emit("log", {
       level: level <= logLevel.ERROR ? "ERROR" : "WARN",
@@ -12,38 +12,38 @@ const told = () => ({ namespace, level, log }) => {
   }
 };
 
-function kafka(work) {
+function createClient(task) {
   return new Kafka({
-    clientId: work.client,
-    brokers: work.bootstrap.split(","),
+    clientId: task.client,
+    brokers: task.bootstrap.split(","),
     logLevel: logLevel.WARN,
-    logCreator: told,
+    logCreator: eventLogger,
   });
 }
 
-const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** One batch after the other: what is due since the last one. kafkajs keeps no order of its own. */
-async function produce(work) {
-  const producer = kafka(work).producer({ createPartitioner: Partitioners.DefaultPartitioner });
+/** Sends one batch at a time, because KafkaJS does not order concurrent sends. */
+async function produce(task) {
+  const producer = createClient(task).producer({ createPartitioner: Partitioners.DefaultPartitioner });
   await producer.connect();
   let sequence = 0;
-  let due = performance.now();
-  while (!work.isStopped) {
-    await pause(Math.max(5, due - performance.now()));
+  let nextSendMs = performance.now();
+  while (!task.isStopped) {
+    await sleep(Math.max(5, nextSendMs - performance.now()));
     const now = performance.now();
-    const period = 1000 / work.rate;
-    // What could not be sent in time is left out, except for a moment's worth.
-    due = Math.max(due, now - 100);
+    const intervalMs = 1000 / task.rate;
+    // Catch up by at most 100 ms after a stall.
+    nextSendMs = Math.max(nextSendMs, now - 100);
     const messages = [];
     const first = sequence;
-    for (; due <= now; due += period) {
+    for (; nextSendMs <= now; nextSendMs += intervalMs) {
       emit("sent", { seq: sequence });
-      messages.push(record(work, sequence++));
+      messages.push(createRecord(task, sequence++));
     }
     if (messages.length === 0) continue;
     try {
-      await producer.send({ topic: work.topic, acks: -1, messages });
+      await producer.send({ topic: task.topic, acks: -1, messages });
       for (let seq = first; seq < sequence; seq++) emit("acked", { seq });
     } catch (error) {
       emit("exception", { text: String(error) });
@@ -52,28 +52,28 @@ async function produce(work) {
   await producer.disconnect();
 }
 
-async function read(work) {
-  const consumer = kafka(work).consumer({ groupId: work.client });
-  let begun = false;
+async function consume(task) {
+  const consumer = createClient(task).consumer({ groupId: task.client });
+  let joined = false;
   consumer.on(consumer.events.GROUP_JOIN, () => {
-    if (begun) emit("rebalance");
-    begun = true;
+    if (joined) emit("rebalance");
+    joined = true;
   });
   consumer.on(consumer.events.CRASH, ({ payload }) => {
     emit("exception", { text: `crash: ${payload.error}` });
   });
   await consumer.connect();
-  await consumer.subscribe({ topic: work.topic, fromBeginning: true });
+  await consumer.subscribe({ topic: task.topic, fromBeginning: true });
   await consumer.run({
     eachMessage: async ({ partition, message }) => {
-      emit("seen", { partition, value: message.value.toString("latin1") });
+      emit("consumed", { partition, value: message.value.toString("latin1") });
     },
   });
-  await work.stopped;
+  await task.stopped;
   await consumer.disconnect();
 }
 
-const work = await order();
-await (work.role === "producer" ? produce(work) : read(work));
+const task = await readTask();
+await (task.role === "producer" ? produce(task) : consume(task));
 emit("done");
 process.exit(0);

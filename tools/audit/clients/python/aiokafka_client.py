@@ -1,20 +1,20 @@
-"""aiokafka: asyncio."""
+"""The audit client for aiokafka."""
 
 import asyncio
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, ConsumerRebalanceListener
 from aiokafka.errors import KafkaError
 
-from order import Order, Pace, Rebalances, emit, tell_log
+from harness import Task, RateLimiter, RebalanceReporter, emit, forward_logs
 
 
-async def produce(order):
+async def produce(task):
     producer = AIOKafkaProducer(
-        bootstrap_servers=order.bootstrap, client_id=order.client, acks="all"
+        bootstrap_servers=task.bootstrap, client_id=task.client, acks="all"
     )
     await producer.start()
 
-    def answered(sequence):
+    def delivery_callback(sequence):
         def callback(future):
             if future.exception() is None:
                 emit("acked", seq=sequence)
@@ -23,16 +23,16 @@ async def produce(order):
 
         return callback
 
-    pace = Pace(order)
+    limiter = RateLimiter(task)
     sequence = 0
-    while not order.stopped.is_set():
-        await asyncio.sleep(pace.due())
+    while not task.stopped.is_set():
+        await asyncio.sleep(limiter.reserve())
         emit("sent", seq=sequence)
         try:
-            sent = await producer.send(
-                order.topic, key=order.key(sequence), value=order.value(sequence)
+            future = await producer.send(
+                task.topic, key=task.key(sequence), value=task.value(sequence)
             )
-            sent.add_done_callback(answered(sequence))
+            future.add_done_callback(delivery_callback(sequence))
         except KafkaError as error:
             emit("exception", text=repr(error))
         sequence += 1
@@ -40,32 +40,32 @@ async def produce(order):
     await asyncio.sleep(0)
 
 
-class Listener(ConsumerRebalanceListener):
+class RebalanceListener(ConsumerRebalanceListener):
     def __init__(self):
-        self.rebalances = Rebalances()
+        self.rebalances = RebalanceReporter()
 
     def on_partitions_assigned(self, assigned):
-        self.rebalances.assigned()
+        self.rebalances.on_assigned()
 
     def on_partitions_revoked(self, revoked):
         pass
 
 
-async def read(order):
+async def consume(task):
     consumer = AIOKafkaConsumer(
-        bootstrap_servers=order.bootstrap,
-        client_id=order.client,
-        group_id=order.client,
+        bootstrap_servers=task.bootstrap,
+        client_id=task.client,
+        group_id=task.client,
         auto_offset_reset="earliest",
     )
-    consumer.subscribe([order.topic], listener=Listener())
+    consumer.subscribe([task.topic], listener=RebalanceListener())
     await consumer.start()
-    while not order.stopped.is_set():
+    while not task.stopped.is_set():
         try:
             for partition, records in (await consumer.getmany(timeout_ms=100)).items():
                 for record in records:
                     emit(
-                        "seen",
+                        "consumed",
                         partition=partition.partition,
                         value=record.value.decode("latin-1"),
                     )
@@ -74,7 +74,7 @@ async def read(order):
     await asyncio.wait_for(consumer.stop(), 15)
 
 
-order = Order()
-tell_log("aiokafka")
-asyncio.run((produce if order.role == "producer" else read)(order))
+task = Task()
+forward_logs("aiokafka")
+asyncio.run((produce if task.role == "producer" else consume)(task))
 emit("done")

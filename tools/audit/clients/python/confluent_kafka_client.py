@@ -1,27 +1,27 @@
-"""confluent-kafka: librdkafka in its newest version."""
+"""The audit client for confluent-kafka, which bundles a recent librdkafka."""
 
 import time
 
 from confluent_kafka import Consumer, KafkaException, Producer
 
-from order import Order, Pace, Rebalances, emit, librdkafka, tell_log
+from harness import Task, RateLimiter, RebalanceReporter, emit, librdkafka_security_config, forward_logs
 
 
-def common(order):
+def common_config(task):
     return {
-        "bootstrap.servers": order.bootstrap,
-        "client.id": order.client,
-        **librdkafka(order.security),
-        "logger": tell_log("librdkafka"),
-        # Not errors of the application: librdkafka says that it goes on by itself.
+        "bootstrap.servers": task.bootstrap,
+        "client.id": task.client,
+        **librdkafka_security_config(task.security),
+        "logger": forward_logs("librdkafka"),
+        # librdkafka recovers from these errors itself, so they count as warnings.
         "error_cb": lambda error: emit("log", level="WARN", text="error_cb: %s" % error),
     }
 
 
-def produce(order):
-    producer = Producer({**common(order), "acks": "all"})
+def produce(task):
+    producer = Producer({**common_config(task), "acks": "all"})
 
-    def answered(sequence):
+    def delivery_callback(sequence):
         def callback(error, _):
             if error is None:
                 emit("acked", seq=sequence)
@@ -30,19 +30,19 @@ def produce(order):
 
         return callback
 
-    pace = Pace(order)
+    limiter = RateLimiter(task)
     sequence = 0
-    while not order.stopped.is_set():
-        producer.poll(pace.due())
-        while pace.next > time.monotonic():
-            producer.poll(max(0.0, pace.next - time.monotonic()))
+    while not task.stopped.is_set():
+        producer.poll(limiter.reserve())
+        while limiter.next_send_time > time.monotonic():
+            producer.poll(max(0.0, limiter.next_send_time - time.monotonic()))
         emit("sent", seq=sequence)
         try:
             producer.produce(
-                order.topic,
-                key=order.key(sequence),
-                value=order.value(sequence),
-                on_delivery=answered(sequence),
+                task.topic,
+                key=task.key(sequence),
+                value=task.value(sequence),
+                on_delivery=delivery_callback(sequence),
             )
         except (BufferError, KafkaException) as error:
             emit("exception", text=repr(error))
@@ -50,23 +50,23 @@ def produce(order):
     producer.flush(30)
 
 
-def read(order):
-    rebalances = Rebalances()
+def consume(task):
+    rebalances = RebalanceReporter()
     consumer = Consumer(
-        {**common(order), "group.id": order.client, "auto.offset.reset": "earliest"}
+        {**common_config(task), "group.id": task.client, "auto.offset.reset": "earliest"}
     )
-    consumer.subscribe([order.topic], on_assign=lambda *_: rebalances.assigned())
-    while not order.stopped.is_set():
+    consumer.subscribe([task.topic], on_assign=lambda *_: rebalances.on_assigned())
+    while not task.stopped.is_set():
         message = consumer.poll(0.1)
         if message is None:
             continue
         if message.error():
             emit("exception", text=str(message.error()))
         else:
-            emit("seen", partition=message.partition(), value=message.value().decode("latin-1"))
+            emit("consumed", partition=message.partition(), value=message.value().decode("latin-1"))
     consumer.close()
 
 
-order = Order()
-(produce if order.role == "producer" else read)(order)
+task = Task()
+(produce if task.role == "producer" else consume)(task)
 emit("done")

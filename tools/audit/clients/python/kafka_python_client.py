@@ -1,41 +1,41 @@
-"""kafka-python: a client in plain Python."""
+"""The audit client for kafka-python."""
 
 import time
 
 from kafka import ConsumerRebalanceListener, KafkaConsumer, KafkaProducer
 from kafka.errors import KafkaError
 
-from order import Order, Pace, Rebalances, emit, tell_log
+from harness import Task, RateLimiter, RebalanceReporter, emit, forward_logs
 
 
-def common(order):
-    proof = order.security
-    settings = {"bootstrap_servers": order.bootstrap, "client_id": order.client}
-    return settings if proof is None else {
+def common_config(task):
+    security = task.security
+    settings = {"bootstrap_servers": task.bootstrap, "client_id": task.client}
+    return settings if security is None else {
         **settings,
         "security_protocol": "SASL_SSL",
-        "ssl_cafile": proof["ca"],
-        "ssl_certfile": proof["certificate"],
-        "ssl_keyfile": proof["key"],
-        "sasl_mechanism": proof["mechanism"],
-        "sasl_plain_username": proof["user"],
-        "sasl_plain_password": proof["password"],
+        "ssl_cafile": security["ca"],
+        "ssl_certfile": security["certificate"],
+        "ssl_keyfile": security["key"],
+        "sasl_mechanism": security["mechanism"],
+        "sasl_plain_username": security["user"],
+        "sasl_plain_password": security["password"],
     }
 
 
-def produce(order):
-    producer = KafkaProducer(**common(order), acks="all")
-    pace = Pace(order)
+def produce(task):
+    producer = KafkaProducer(**common_config(task), acks="all")
+    limiter = RateLimiter(task)
     sequence = 0
-    while not order.stopped.is_set():
-        time.sleep(pace.due())
+    while not task.stopped.is_set():
+        time.sleep(limiter.reserve())
         emit("sent", seq=sequence)
         try:
-            sent = producer.send(
-                order.topic, key=order.key(sequence), value=order.value(sequence)
+            future = producer.send(
+                task.topic, key=task.key(sequence), value=task.value(sequence)
             )
-            sent.add_callback(lambda _, seq=sequence: emit("acked", seq=seq))
-            sent.add_errback(lambda error: emit("exception", text=repr(error)))
+            future.add_callback(lambda _, seq=sequence: emit("acked", seq=seq))
+            future.add_errback(lambda error: emit("exception", text=repr(error)))
         except KafkaError as error:
             emit("exception", text=repr(error))
         sequence += 1
@@ -43,33 +43,33 @@ def produce(order):
     producer.close(10)
 
 
-class Listener(ConsumerRebalanceListener):
+class RebalanceListener(ConsumerRebalanceListener):
     def __init__(self):
-        self.rebalances = Rebalances()
+        self.rebalances = RebalanceReporter()
 
     def on_partitions_assigned(self, assigned):
-        self.rebalances.assigned()
+        self.rebalances.on_assigned()
 
     def on_partitions_revoked(self, revoked):
         pass
 
 
-def read(order):
+def consume(task):
     consumer = KafkaConsumer(
-        **common(order),
-        group_id=order.client,
+        **common_config(task),
+        group_id=task.client,
         auto_offset_reset="earliest",
     )
-    # Joined before it knows the topic it assigns itself nothing, and never looks again
-    # (3.0.12; 1 in 12 to 1 in 20 starts, asked this way none of 120, at Kafka itself).
-    consumer.partitions_for_topic(order.topic)
-    consumer.subscribe([order.topic], listener=Listener())
-    while not order.stopped.is_set():
+    # Fetch metadata first. If version 3.0.12 joins the group before it knows the topic, it never
+    # gets an assignment. This affected 5 to 8% of starts, even without a proxy.
+    consumer.partitions_for_topic(task.topic)
+    consumer.subscribe([task.topic], listener=RebalanceListener())
+    while not task.stopped.is_set():
         try:
             for partition, records in consumer.poll(timeout_ms=100).items():
                 for record in records:
                     emit(
-                        "seen",
+                        "consumed",
                         partition=partition.partition,
                         value=record.value.decode("latin-1"),
                     )
@@ -78,7 +78,7 @@ def read(order):
     consumer.close()
 
 
-order = Order()
-tell_log("kafka")
-(produce if order.role == "producer" else read)(order)
+task = Task()
+forward_logs("kafka")
+(produce if task.role == "producer" else consume)(task)
 emit("done")

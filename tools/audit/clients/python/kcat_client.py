@@ -1,16 +1,16 @@
-"""kcat, a program of its own: this speaks for it. Needs nothing but Python."""
+"""The audit client for kcat, which runs as a subprocess. Uses only the standard library."""
 
 import subprocess
 import sys
 import threading
 import time
 
-from order import Order, Pace, Rebalances, emit, librdkafka
+from harness import Task, RateLimiter, RebalanceReporter, emit, librdkafka_security_config
 
 
-def kcat(order, *arguments, **pipes):
-    settings = ["-b", order.bootstrap, "-X", "client.id=" + order.client]
-    for name, value in librdkafka(order.security).items():
+def start_kcat(task, *arguments, **pipes):
+    settings = ["-b", task.bootstrap, "-X", "client.id=" + task.client]
+    for name, value in librdkafka_security_config(task.security).items():
         settings += ["-X", name + "=" + value]
     return subprocess.Popen(
         ["kcat", *settings, *arguments],
@@ -22,8 +22,8 @@ def kcat(order, *arguments, **pipes):
     )
 
 
-def told(line):
-    """librdkafka writes '%LEVEL|time|FACILITY|...', kcat itself '% text'."""
+def forward_log_line(line):
+    """Reports warnings and errors from librdkafka ('%LEVEL|time|FACILITY|...') and kcat ('% text')."""
     if line.startswith("%") and line[1:2].isdigit():
         level = int(line[1])
         if level <= 4:
@@ -33,32 +33,32 @@ def told(line):
         emit("log", level="ERROR", text=line.strip())
 
 
-def produce(order):
-    # One partition: then the answers come in the order of the records, and no number is needed.
-    process = kcat(
-        order, "-P", "-t", order.topic, "-p", "0", "-K:", "-vv", stdin=subprocess.PIPE
+def produce(task):
+    # Use one partition, so that delivery reports can be matched to records by position.
+    process = start_kcat(
+        task, "-P", "-t", task.topic, "-p", "0", "-K:", "-vv", stdin=subprocess.PIPE
     )
 
-    def listen():
-        answered = 0
+    def read_stderr():
+        completed = 0
         for line in process.stderr:
             if "delivered to partition" in line:
-                emit("acked", seq=answered)
-                answered += 1
+                emit("acked", seq=completed)
+                completed += 1
             elif "Delivery failed" in line:
                 emit("exception", text=line.strip())
-                answered += 1
+                completed += 1
             else:
-                told(line)
+                forward_log_line(line)
 
-    listener = threading.Thread(target=listen)
+    listener = threading.Thread(target=read_stderr)
     listener.start()
-    pace = Pace(order)
+    limiter = RateLimiter(task)
     sequence = 0
-    while not order.stopped.is_set() and process.poll() is None:
-        time.sleep(pace.due())
+    while not task.stopped.is_set() and process.poll() is None:
+        time.sleep(limiter.reserve())
         emit("sent", seq=sequence)
-        record = "%s:%s\n" % (order.key(sequence).decode(), order.value(sequence).decode())
+        record = "%s:%s\n" % (task.key(sequence).decode(), task.value(sequence).decode())
         try:
             process.stdin.write(record)
             process.stdin.flush()
@@ -74,40 +74,40 @@ def produce(order):
     return status
 
 
-def read(order):
-    rebalances = Rebalances()
-    process = kcat(
-        order,
-        "-G", order.client,
+def consume(task):
+    rebalances = RebalanceReporter()
+    process = start_kcat(
+        task,
+        "-G", task.client,
         "-X", "auto.offset.reset=earliest",
         "-u",
         "-f", "%p %s\n",
-        order.topic,
+        task.topic,
         stdout=subprocess.PIPE,
     )
 
-    def listen():
+    def read_stderr():
         for line in process.stderr:
             if "rebalanced" in line and "assigned" in line:
-                rebalances.assigned()
+                rebalances.on_assigned()
             else:
-                told(line)
+                forward_log_line(line)
 
-    def end():
-        order.stopped.wait()
+    def terminate_on_stop():
+        task.stopped.wait()
         process.terminate()
 
-    threading.Thread(target=listen, daemon=True).start()
-    threading.Thread(target=end, daemon=True).start()
+    threading.Thread(target=read_stderr, daemon=True).start()
+    threading.Thread(target=terminate_on_stop, daemon=True).start()
     for line in process.stdout:
         partition, value = line.rstrip("\n").split(" ", 1)
-        emit("seen", partition=int(partition), value=value)
+        emit("consumed", partition=int(partition), value=value)
     status = process.wait(15)
-    return 0 if order.stopped.is_set() else status or 1
+    return 0 if task.stopped.is_set() else status or 1
 
 
-order = Order()
-status = (produce if order.role == "producer" else read)(order)
+task = Task()
+status = (produce if task.role == "producer" else consume)(task)
 if status != 0:
     emit("exception", text="kcat ended with status %d" % status)
 emit("done")

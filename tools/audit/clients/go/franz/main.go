@@ -1,4 +1,4 @@
-// franz-go: idempotent by itself.
+// The audit client for franz-go, whose producer is idempotent by default.
 package main
 
 import (
@@ -10,101 +10,101 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"sluice/audit/clients/order"
+	"sluice/audit/clients/harness"
 )
 
-type told struct{}
+type eventLogger struct{}
 
-func (told) Level() kgo.LogLevel { return kgo.LogLevelWarn }
+func (eventLogger) Level() kgo.LogLevel { return kgo.LogLevelWarn }
 
-func (told) Log(level kgo.LogLevel, text string, values ...any) {
+func (eventLogger) Log(level kgo.LogLevel, text string, values ...any) {
 	name := "WARN"
 	if level == kgo.LogLevelError {
 		name = "ERROR"
 	}
-	order.Emit("log", map[string]any{"level": name, "text": text + " " + fmt.Sprint(values...)})
+	harness.Emit("log", map[string]any{"level": name, "text": text + " " + fmt.Sprint(values...)})
 }
 
-func proof(security *order.Security) []kgo.Opt {
+func securityOptions(security *harness.Security) []kgo.Opt {
 	if security == nil {
 		return nil
 	}
 	if security.Mechanism != "SCRAM-SHA-256" {
 		panic("expected SCRAM-SHA-256, found " + security.Mechanism)
 	}
-	who := scram.Auth{User: security.User, Pass: security.Password}
-	return []kgo.Opt{kgo.DialTLSConfig(security.TLS()), kgo.SASL(who.AsSha256Mechanism())}
+	auth := scram.Auth{User: security.User, Pass: security.Password}
+	return []kgo.Opt{kgo.DialTLSConfig(security.TLS()), kgo.SASL(auth.AsSha256Mechanism())}
 }
 
-func client(work *order.Order, options ...kgo.Opt) *kgo.Client {
-	options = append(options, proof(work.Security)...)
+func newClient(task *harness.Task, options ...kgo.Opt) *kgo.Client {
+	options = append(options, securityOptions(task.Security)...)
 	client, err := kgo.NewClient(append(options,
-		kgo.SeedBrokers(strings.Split(work.Bootstrap, ",")...),
-		kgo.ClientID(work.Client),
-		kgo.WithLogger(told{}))...)
+		kgo.SeedBrokers(strings.Split(task.Bootstrap, ",")...),
+		kgo.ClientID(task.Client),
+		kgo.WithLogger(eventLogger{}))...)
 	if err != nil {
 		panic(err)
 	}
 	return client
 }
 
-func produce(work *order.Order) {
-	client := client(work, kgo.DefaultProduceTopic(work.Topic))
+func produce(task *harness.Task) {
+	client := newClient(task, kgo.DefaultProduceTopic(task.Topic))
 	defer client.Close()
-	work.EachDue(func(sequence int64) {
-		record := &kgo.Record{Key: work.Key(sequence), Value: work.Value(sequence)}
+	task.RunAtRate(func(sequence int64) {
+		record := &kgo.Record{Key: task.Key(sequence), Value: task.Value(sequence)}
 		client.Produce(context.Background(), record, func(_ *kgo.Record, err error) {
 			if err != nil {
-				order.Exception(err)
+				harness.EmitException(err)
 			} else {
-				order.Acked(sequence)
+				harness.EmitAcked(sequence)
 			}
 		})
 	})
-	limit, end := context.WithTimeout(context.Background(), 30*time.Second)
-	defer end()
-	if err := client.Flush(limit); err != nil {
-		order.Exception(err)
+	timeoutCtx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	defer cancel()
+	if err := client.Flush(timeoutCtx); err != nil {
+		harness.EmitException(err)
 	}
 }
 
-func read(work *order.Order) {
-	begun := false
-	client := client(work,
-		kgo.ConsumerGroup(work.Client),
-		kgo.ConsumeTopics(work.Topic),
+func consume(task *harness.Task) {
+	joined := false
+	client := newClient(task,
+		kgo.ConsumerGroup(task.Client),
+		kgo.ConsumeTopics(task.Topic),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 		kgo.OnPartitionsAssigned(func(context.Context, *kgo.Client, map[string][]int32) {
-			if begun {
-				order.Emit("rebalance", nil)
+			if joined {
+				harness.Emit("rebalance", nil)
 			}
-			begun = true
+			joined = true
 		}))
 	defer client.Close()
-	until, end := context.WithCancel(context.Background())
-	go func() { <-work.Stopped; end() }()
-	for until.Err() == nil {
-		fetches := client.PollFetches(until)
-		for _, failed := range fetches.Errors() {
-			if until.Err() == nil {
-				order.Exception(failed.Err)
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() { <-task.Stopped; cancel() }()
+	for ctx.Err() == nil {
+		fetches := client.PollFetches(ctx)
+		for _, fetchErr := range fetches.Errors() {
+			if ctx.Err() == nil {
+				harness.EmitException(fetchErr.Err)
 			}
 		}
-		fetches.EachRecord(func(record *kgo.Record) { order.Seen(record.Partition, record.Value) })
+		fetches.EachRecord(func(record *kgo.Record) { harness.EmitConsumed(record.Partition, record.Value) })
 	}
-	limit, endCommit := context.WithTimeout(context.Background(), 10*time.Second)
-	defer endCommit()
-	if err := client.CommitUncommittedOffsets(limit); err != nil {
-		order.Exception(err)
+	timeoutCtx, cancelCommit := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancelCommit()
+	if err := client.CommitUncommittedOffsets(timeoutCtx); err != nil {
+		harness.EmitException(err)
 	}
 }
 
 func main() {
-	work := order.Receive()
-	if work.Role == "producer" {
-		produce(work)
+	task := harness.ReadTask()
+	if task.Role == "producer" {
+		produce(task)
 	} else {
-		read(work)
+		consume(task)
 	}
-	order.Emit("done", nil)
+	harness.Emit("done", nil)
 }

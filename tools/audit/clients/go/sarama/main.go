@@ -1,4 +1,5 @@
-// sarama: not idempotent unless told to; its log has no levels, so its errors are what it returns.
+// The audit client for Sarama, whose producer is not idempotent by default.
+// Its log has no levels, so only returned errors are reported.
 package main
 
 import (
@@ -8,12 +9,12 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"sluice/audit/clients/order"
+	"sluice/audit/clients/harness"
 )
 
-func settings(work *order.Order) *sarama.Config {
+func newConfig(task *harness.Task) *sarama.Config {
 	config := sarama.NewConfig()
-	config.ClientID = work.Client
+	config.ClientID = task.Client
 	config.Version = sarama.V2_8_0_0
 	config.Producer.RequiredAcks = sarama.WaitForAll
 	config.Producer.Return.Successes = true
@@ -22,83 +23,83 @@ func settings(work *order.Order) *sarama.Config {
 	return config
 }
 
-func produce(work *order.Order) {
-	producer, err := sarama.NewAsyncProducer(strings.Split(work.Bootstrap, ","), settings(work))
+func produce(task *harness.Task) {
+	producer, err := sarama.NewAsyncProducer(strings.Split(task.Bootstrap, ","), newConfig(task))
 	if err != nil {
 		panic(err)
 	}
-	var answers sync.WaitGroup
-	answers.Go(func() {
-		for sent := range producer.Successes() {
-			order.Acked(sent.Metadata.(int64))
+	var resultReaders sync.WaitGroup
+	resultReaders.Go(func() {
+		for message := range producer.Successes() {
+			harness.EmitAcked(message.Metadata.(int64))
 		}
 	})
-	answers.Go(func() {
-		for failed := range producer.Errors() {
-			order.Exception(failed.Err)
+	resultReaders.Go(func() {
+		for failure := range producer.Errors() {
+			harness.EmitException(failure.Err)
 		}
 	})
-	work.EachDue(func(sequence int64) {
+	task.RunAtRate(func(sequence int64) {
 		producer.Input() <- &sarama.ProducerMessage{
-			Topic:    work.Topic,
-			Key:      sarama.ByteEncoder(work.Key(sequence)),
-			Value:    sarama.ByteEncoder(work.Value(sequence)),
+			Topic:    task.Topic,
+			Key:      sarama.ByteEncoder(task.Key(sequence)),
+			Value:    sarama.ByteEncoder(task.Value(sequence)),
 			Metadata: sequence,
 		}
 	})
 	producer.AsyncClose()
-	answers.Wait()
+	resultReaders.Wait()
 }
 
-type member struct{ begun bool }
+type groupHandler struct{ joined bool }
 
-func (it *member) Setup(sarama.ConsumerGroupSession) error {
-	if it.begun {
-		order.Emit("rebalance", nil)
+func (handler *groupHandler) Setup(sarama.ConsumerGroupSession) error {
+	if handler.joined {
+		harness.Emit("rebalance", nil)
 	}
-	it.begun = true
+	handler.joined = true
 	return nil
 }
 
-func (*member) Cleanup(sarama.ConsumerGroupSession) error { return nil }
+func (*groupHandler) Cleanup(sarama.ConsumerGroupSession) error { return nil }
 
-func (*member) ConsumeClaim(session sarama.ConsumerGroupSession, claim sarama.ConsumerGroupClaim) error {
+func (*groupHandler) ConsumeClaim(session sarama.ConsumerGroupSession, claim sarama.ConsumerGroupClaim) error {
 	for record := range claim.Messages() {
-		order.Seen(record.Partition, record.Value)
+		harness.EmitConsumed(record.Partition, record.Value)
 		session.MarkMessage(record, "")
 	}
 	return nil
 }
 
-func read(work *order.Order) {
-	group, err := sarama.NewConsumerGroup(strings.Split(work.Bootstrap, ","), work.Client, settings(work))
+func consume(task *harness.Task) {
+	group, err := sarama.NewConsumerGroup(strings.Split(task.Bootstrap, ","), task.Client, newConfig(task))
 	if err != nil {
 		panic(err)
 	}
 	go func() {
-		for failed := range group.Errors() {
-			order.Exception(failed)
+		for failure := range group.Errors() {
+			harness.EmitException(failure)
 		}
 	}()
-	until, end := context.WithCancel(context.Background())
-	go func() { <-work.Stopped; end() }()
-	claimed := &member{}
-	for until.Err() == nil {
-		if err := group.Consume(until, []string{work.Topic}, claimed); err != nil && until.Err() == nil {
-			order.Exception(err)
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() { <-task.Stopped; cancel() }()
+	handler := &groupHandler{}
+	for ctx.Err() == nil {
+		if err := group.Consume(ctx, []string{task.Topic}, handler); err != nil && ctx.Err() == nil {
+			harness.EmitException(err)
 		}
 	}
 	if err := group.Close(); err != nil {
-		order.Exception(err)
+		harness.EmitException(err)
 	}
 }
 
 func main() {
-	work := order.Receive()
-	if work.Role == "producer" {
-		produce(work)
+	task := harness.ReadTask()
+	if task.Role == "producer" {
+		produce(task)
 	} else {
-		read(work)
+		consume(task)
 	}
-	order.Emit("done", nil)
+	harness.Emit("done", nil)
 }

@@ -108,13 +108,13 @@ public final class AuditClients {
       return;
     }
     ProducerTopic producerTopic = addProducerTopic(clientType.clientName());
-    var ledger = ConsumerLedger.of(clientType.consumerName(), producerTopic, Role.READER, true);
+    var ledger = ConsumerLedger.of(clientType.consumerName(), producerTopic, Role.CONSUMER, true);
     consumers.add(ledger);
     pendingClients.add(
         pendingClient(
             producerTopic, launcher.get(), startCommand("producer", producerTopic, producerTopic)));
     pendingClients.add(
-        pendingClient(ledger, launcher.get(), startCommand("reader", ledger, producerTopic)));
+        pendingClient(ledger, launcher.get(), startCommand("consumer", ledger, producerTopic)));
   }
 
   private static PendingClient pendingClient(

@@ -49,7 +49,7 @@ class FaultDetectionTest {
           EnumSet.of(
               AuditMetric.SENT,
               AuditMetric.ACKNOWLEDGED,
-              AuditMetric.SEEN,
+              AuditMetric.CONSUMED,
               AuditMetric.WARNINGS,
               AuditMetric.REBALANCES));
 

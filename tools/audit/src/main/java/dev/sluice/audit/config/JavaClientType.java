@@ -21,10 +21,10 @@ public enum JavaClientType {
   PLAIN("java-plain", Role.PRODUCER, null),
   IDEMPOTENT("java-idempotent", Role.PRODUCER, null),
   TRANSACTIONAL("java-transactional", Role.PRODUCER, null),
-  CLASSIC("java-classic", Role.READER, PLAIN),
+  CLASSIC("java-classic", Role.CONSUMER, PLAIN),
   /** The group protocol of KIP-848. */
-  CONSUMER("java-consumer", Role.READER, TRANSACTIONAL),
-  SHARE("java-share", Role.READER, ACKS1),
+  CONSUMER("java-consumer", Role.CONSUMER, TRANSACTIONAL),
+  SHARE("java-share", Role.CONSUMER, ACKS1),
   STREAMS("java-streams", Role.COPIER, IDEMPOTENT);
 
   private final String clientName;

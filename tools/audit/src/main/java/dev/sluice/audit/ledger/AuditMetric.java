@@ -4,7 +4,7 @@ package dev.sluice.audit.ledger;
 public enum AuditMetric {
   SENT("sent", "sent"),
   ACKNOWLEDGED("acknowledged", "acked"),
-  SEEN("seen", "seen"),
+  CONSUMED("consumed", "consumed"),
   /** Acknowledged but missing from the log or, for a consumer, in the log but never delivered. */
   LOST("lost", "lost"),
   /** Written or delivered more than once. */
@@ -37,7 +37,7 @@ public enum AuditMetric {
    */
   public boolean isDataMetric() {
     return switch (this) {
-      case SENT, ACKNOWLEDGED, SEEN, LOST, DUPLICATED, REORDERED, CORRUPTED -> true;
+      case SENT, ACKNOWLEDGED, CONSUMED, LOST, DUPLICATED, REORDERED, CORRUPTED -> true;
       default -> false;
     };
   }

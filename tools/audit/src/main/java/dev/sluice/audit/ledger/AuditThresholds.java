@@ -69,7 +69,9 @@ public record AuditThresholds(
 
   private static Optional<String> checkProgress(ClientReport client) {
     AuditMetric progressMetric =
-        client.role() == ClientReport.Role.PRODUCER ? AuditMetric.ACKNOWLEDGED : AuditMetric.SEEN;
+        client.role() == ClientReport.Role.PRODUCER
+            ? AuditMetric.ACKNOWLEDGED
+            : AuditMetric.CONSUMED;
     return client.total(progressMetric) > client.count(progressMetric, AuditPhase.WARM_UP)
         ? Optional.empty()
         : Optional.of(

@@ -16,7 +16,7 @@ public record ClientReport(String client, Role role, Map<AuditPhase, PhaseStats>
   /** The role of a client in an audit. */
   public enum Role {
     PRODUCER,
-    READER,
+    CONSUMER,
     /** Copies one topic to another. */
     COPIER
   }
@@ -42,8 +42,8 @@ public record ClientReport(String client, Role role, Map<AuditPhase, PhaseStats>
       long to = produced.endSequence(phase);
       Map<AuditMetric, Long> counts = incidentCounts(incidents, phase);
       counts.put(AuditMetric.SENT, to - from);
-      counts.put(AuditMetric.ACKNOWLEDGED, produced.acknowledged(phase));
-      counts.put(AuditMetric.SEEN, verified.sequences().count(from, to));
+      counts.put(AuditMetric.ACKNOWLEDGED, produced.acknowledgedCount(phase));
+      counts.put(AuditMetric.CONSUMED, verified.sequences().count(from, to));
       counts.put(
           AuditMetric.LOST,
           produced.acknowledged().countMissingFrom(verified.sequences(), from, to));
@@ -66,7 +66,7 @@ public record ClientReport(String client, Role role, Map<AuditPhase, PhaseStats>
       long from = produced.firstSequence(phase);
       long to = produced.endSequence(phase);
       Map<AuditMetric, Long> counts = incidentCounts(incidents, phase);
-      counts.put(AuditMetric.SEEN, consumed.sequences().count(from, to));
+      counts.put(AuditMetric.CONSUMED, consumed.sequences().count(from, to));
       counts.put(
           AuditMetric.LOST, verified.sequences().countMissingFrom(consumed.sequences(), from, to));
       addFaultCounts(counts, consumed, phase, consumption.ordered());

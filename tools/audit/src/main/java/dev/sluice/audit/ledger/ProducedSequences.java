@@ -39,7 +39,7 @@ public final class ProducedSequences {
   }
 
   /** Records an acknowledgement. */
-  public synchronized void acknowledged(long sequence) {
+  public synchronized void recordAcknowledged(long sequence) {
     acknowledged.add(sequence);
   }
 
@@ -76,7 +76,7 @@ public final class ProducedSequences {
     return nextSequence - 1 - acknowledged.highest();
   }
 
-  synchronized long acknowledged(AuditPhase phase) {
+  synchronized long acknowledgedCount(AuditPhase phase) {
     return acknowledged.count(firstSequence(phase), endSequence(phase));
   }
 

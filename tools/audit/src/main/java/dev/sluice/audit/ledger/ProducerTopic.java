@@ -23,7 +23,7 @@ public record ProducerTopic(
   }
 
   public void recordAcknowledged(long sequence) {
-    produced.acknowledged(sequence);
+    produced.recordAcknowledged(sequence);
     incidents.recordProgress(System.nanoTime());
   }
 

@@ -45,7 +45,7 @@ class AuditThresholdsTest {
   void shouldReportViolationPerMetric() {
     produceAfterWarmUp(3);
     produced.recordSent(3);
-    produced.acknowledged(3);
+    produced.recordAcknowledged(3);
     verified.recordConsumed(0, 1);
     incidents.recordException(new IllegalStateException("gone"));
 
@@ -75,13 +75,13 @@ class AuditThresholdsTest {
   @Test
   void shouldCountDataFaultsDuringWarmUp() {
     produced.recordSent(0);
-    produced.acknowledged(0);
+    produced.recordAcknowledged(0);
     produced.recordSent(1);
     verified.recordConsumed(0, 1);
     verified.recordConsumed(0, 1);
     produced.enterPhase(AuditPhase.BASELINE);
     produced.recordSent(2);
-    produced.acknowledged(2);
+    produced.recordAcknowledged(2);
     verified.recordConsumed(0, 2);
 
     assertThat(AuditThresholds.DEFAULT.evaluate(report()).violations())
@@ -91,7 +91,7 @@ class AuditThresholdsTest {
   @Test
   void shouldFailWhenClientIsIdleAfterWarmUp() {
     produced.recordSent(0);
-    produced.acknowledged(0);
+    produced.recordAcknowledged(0);
     verified.recordConsumed(0, 0);
     produced.enterPhase(AuditPhase.BASELINE);
 
@@ -154,7 +154,7 @@ class AuditThresholdsTest {
     incidents.enterPhase(AuditPhase.BASELINE);
     for (int i = 0; i < records; i++) {
       produced.recordSent(i);
-      produced.acknowledged(i);
+      produced.recordAcknowledged(i);
       verified.recordConsumed(0, i);
     }
   }

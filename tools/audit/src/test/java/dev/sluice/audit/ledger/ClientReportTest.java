@@ -21,7 +21,7 @@ class ClientReportTest {
 
     assertThat(faults(producerReport())).isZero();
     assertThat(producerReport().total(AuditMetric.SENT)).isEqualTo(100);
-    assertThat(producerReport().total(AuditMetric.SEEN)).isEqualTo(100);
+    assertThat(producerReport().total(AuditMetric.CONSUMED)).isEqualTo(100);
   }
 
   @Test
@@ -155,7 +155,7 @@ class ClientReportTest {
   }
 
   private void acknowledge(long from, long to) {
-    LongStream.range(from, to).peek(produced::recordSent).forEach(produced::acknowledged);
+    LongStream.range(from, to).peek(produced::recordSent).forEach(produced::recordAcknowledged);
   }
 
   private static void consume(ConsumedSequences ledger, long from, long to) {
@@ -169,7 +169,7 @@ class ClientReportTest {
 
   private ClientReport consumerReport(ConsumedSequences consumed, boolean ordered) {
     return ClientReport.forConsumer(
-        "r", verified, new Consumption(consumed, Role.READER, ordered), new ClientIncidents());
+        "r", verified, new Consumption(consumed, Role.CONSUMER, ordered), new ClientIncidents());
   }
 
   private long count(AuditMetric metric, AuditPhase phase) {

@@ -21,7 +21,7 @@ public final class ExternalClientProtocol {
   /**
    * The command that configures and starts a client.
    *
-   * @param role {@code producer} or {@code reader}
+   * @param role {@code producer} or {@code consumer}
    * @param clientId the client ID, also used as a consumer's group ID
    * @param producer the producer name in each record's payload
    * @param rate the initial number of records per second
@@ -87,7 +87,7 @@ public final class ExternalClientProtocol {
     return switch (event) {
       case "sent" -> new ExternalClientEvent.Sent(requireLong(node, "seq"));
       case "acked" -> new ExternalClientEvent.Acknowledged(requireLong(node, "seq"));
-      case "seen" ->
+      case "consumed" ->
           new ExternalClientEvent.Consumed(
               Math.toIntExact(requireLong(node, "partition")), node.path("value").asText());
       case "exception" -> new ExternalClientEvent.Failed(node.path("text").asText());

@@ -31,7 +31,7 @@ class ExternalClientProtocolTest {
   void shouldParseConsumedRecord() {
     assertThat(
             ExternalClientProtocol.parseEvent(
-                "{\"event\":\"seen\",\"partition\":2,\"value\":\"kafkajs 1 bb\"}"))
+                "{\"event\":\"consumed\",\"partition\":2,\"value\":\"kafkajs 1 bb\"}"))
         .isEqualTo(new ExternalClientEvent.Consumed(2, "kafkajs 1 bb"));
   }
 
