@@ -30,20 +30,20 @@ import picocli.CommandLine.Option;
     description = {
       "What a proxy costs, beside its peers: the same load, the same broker, the same minutes.",
       "Prints a table for each workload and writes it into its place in docs/performance.md; what"
-          + " the page says of other workloads stays. Needs Linux and a JDK of at least 25; the arm"
+          + " the page says of other workloads stays. Needs Linux and a JDK of at least 25; the variant"
           + " of a peer is skipped where the peer is not there."
     },
     footer = {
       "",
       "Examples:",
-      "  tools/bench/run                                  everything, about 35 minutes on two cores",
-      "  tools/bench/run --workloads small,latency        these alone; the page keeps the others",
-      "  tools/bench/run --gb 0.2 --rounds 1 --page none  a quick look, about 4 minutes",
-      "  JAVA_OPTS=... tools/bench/run --arms sluice      with options for the JVM of the proxy"
+      "  tools/bench/run                                    everything, about 35 minutes on two cores",
+      "  tools/bench/run --workloads small,latency          these alone; the page keeps the others",
+      "  tools/bench/run --gb 0.2 --rounds 1 --report none  a quick look, about 4 minutes",
+      "  JAVA_OPTS=... tools/bench/run --variants sluice    with options for the JVM of the proxy"
     })
 final class BenchCommand implements Callable<Integer> {
 
-  private static final String NO_PAGE = "none";
+  private static final String NO_REPORT = "none";
   private static final int SEED_BOUND = 1_000_000;
 
   @Option(
@@ -55,11 +55,11 @@ final class BenchCommand implements Callable<Integer> {
   private double gigabytes;
 
   @Option(
-      names = "--warm-gb",
+      names = "--warmup-gb",
       paramLabel = "GB",
       defaultValue = "1",
       description =
-          "How much of each workload each arm passes before anything counts (default:"
+          "How much of each workload each variant passes before anything counts (default:"
               + " ${DEFAULT-VALUE}).")
   private double warmUpGigabytes;
 
@@ -73,9 +73,9 @@ final class BenchCommand implements Callable<Integer> {
   private int rounds;
 
   @Option(
-      names = "--arms",
+      names = "--variants",
       split = ",",
-      paramLabel = "ARM",
+      paramLabel = "VARIANT",
       description = "What to compare (default: all that a workload has): ${COMPLETION-CANDIDATES}.")
   private List<Variant> variants = List.of(Variant.values());
 
@@ -89,27 +89,27 @@ final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--seed",
       paramLabel = "NUMBER",
-      description = "Of the order of arms within a round (default: by chance).")
+      description = "Of the order of variants within a round (default: by chance).")
   private @Nullable Long seed;
 
   @Option(
-      names = "--page",
+      names = "--report",
       paramLabel = "FILE",
       defaultValue = "docs/performance.md",
       description = "Where to write the table, or none (default: ${DEFAULT-VALUE}).")
-  private String page = NO_PAGE;
+  private String reportFile = NO_REPORT;
 
   @Option(
       names = "--connections",
       paramLabel = "COUNT",
       defaultValue = "10000",
       description =
-          "How many idle connections are many; each takes two file descriptors of an arm (default:"
+          "How many idle connections are many; each takes two file descriptors of a variant (default:"
               + " ${DEFAULT-VALUE}).")
   private int idleConnections;
 
   @Option(
-      names = "--linger",
+      names = "--linger-ms",
       paramLabel = "MS",
       defaultValue = "5",
       description =
@@ -125,7 +125,7 @@ final class BenchCommand implements Callable<Integer> {
   @Option(names = "--peers", hidden = true, required = true)
   private Path peers = Path.of("");
 
-  @Option(names = "--arm-cpu", hidden = true)
+  @Option(names = "--variant-cpu", hidden = true)
   private @Nullable Integer variantCpu;
 
   @Option(names = "--revision", hidden = true, defaultValue = "unknown")
@@ -158,8 +158,8 @@ final class BenchCommand implements Callable<Integer> {
   /** Writes a section immediately, so that an interrupted run keeps its results. */
   private void publish(String section, String text) throws IOException {
     out.printf("%n%s", text);
-    if (!page.equals(NO_PAGE)) {
-      PerformancePage.write(Path.of(page), section, text);
+    if (!reportFile.equals(NO_REPORT)) {
+      PerformancePage.write(Path.of(reportFile), section, text);
     }
   }
 
@@ -168,7 +168,8 @@ final class BenchCommand implements Callable<Integer> {
         variant ->
             binaries
                 .unavailableReason(variant)
-                .ifPresent(reason -> out.printf("SKIPPED: arm %s: %s%n", variant.label(), reason)));
+                .ifPresent(
+                    reason -> out.printf("SKIPPED: variant %s: %s%n", variant.label(), reason)));
     return new BenchConfig(
         gigabytes,
         warmUpGigabytes,

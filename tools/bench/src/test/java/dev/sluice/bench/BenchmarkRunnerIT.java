@@ -62,7 +62,7 @@ class BenchmarkRunnerIT {
   private static boolean isAvailable(Variant variant, VariantBinaries binaries) {
     var unavailableReason = binaries.unavailableReason(variant);
     unavailableReason.ifPresent(
-        reason -> System.out.println("SKIPPED: arm " + variant.label() + ": " + reason));
+        reason -> System.out.println("SKIPPED: variant " + variant.label() + ": " + reason));
     return unavailableReason.isEmpty();
   }
 

@@ -37,10 +37,10 @@ final class LoadGenerator {
       case CREATE -> createTopic(request);
       case PRODUCE -> produce(request);
       case CONSUME -> consume(request);
-      case PACE -> FixedRateLoad.run(request);
-      case ASK -> RawProduceLoad.run(request);
+      case PRODUCE_FIXED_RATE -> FixedRateLoad.run(request);
+      case PRODUCE_RAW -> RawProduceLoad.run(request);
       case OPEN -> openConnections(request);
-      case LINGER -> idle.awaitDrain(request.amount());
+      case AWAIT_DRAIN -> idle.awaitDrain(request.amount());
       case CLOSE -> idle.close();
       case DELETE -> deleteTopic(request);
     };

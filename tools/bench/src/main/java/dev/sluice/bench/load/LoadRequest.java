@@ -35,19 +35,19 @@ public record LoadRequest(
      * Produces at a fixed rate for {@code amount} seconds. Returns p50, p99 and p99.9 latency in
      * milliseconds and the number of bytes measured.
      */
-    PACE,
+    PRODUCE_FIXED_RATE,
     /**
      * Sends raw Produce requests of {@code amount} bytes in a closed loop. Returns the request
      * count.
      */
-    ASK,
+    PRODUCE_RAW,
     /** Opens idle connections until there are {@code amount}. */
     OPEN,
     /**
      * Sends a slow request on {@code amount} idle connections and waits until all connections
      * close.
      */
-    LINGER,
+    AWAIT_DRAIN,
     /** Closes all idle connections. */
     CLOSE,
     /** Deletes the topic. */
@@ -110,6 +110,14 @@ public record LoadRequest(
 
   public LoadRequest withFixedRate(int seconds, double rate, int linger) {
     return new LoadRequest(
-        Operation.PACE, bootstrapServers, trustStore, pid, topic, records, seconds, rate, linger);
+        Operation.PRODUCE_FIXED_RATE,
+        bootstrapServers,
+        trustStore,
+        pid,
+        topic,
+        records,
+        seconds,
+        rate,
+        linger);
   }
 }

@@ -54,19 +54,19 @@ public class NodeEndpointsRewriterBenchmark {
 
   /** Scans a response without endpoints, which is the common case. */
   @Benchmark
-  public int withoutEndPoints() throws MalformedFrameException {
+  public int withoutEndpoints() throws MalformedFrameException {
     return rewrite(ApiKeys.FETCH, FETCH_VERSION, fetchWithoutEndpoints);
   }
 
   /** Rewrites three endpoints, as after a leader change. */
   @Benchmark
-  public int withThreeEndPoints() throws MalformedFrameException {
+  public int withThreeEndpoints() throws MalformedFrameException {
     return rewrite(ApiKeys.FETCH, FETCH_VERSION, fetchWithEndpoints);
   }
 
   /** Scans a successful Produce response for 1,000 partitions. */
   @Benchmark
-  public int produceWithoutEndPoints() throws MalformedFrameException {
+  public int produceWithoutEndpoints() throws MalformedFrameException {
     return rewrite(ApiKeys.PRODUCE, PRODUCE_VERSION, produceResponse);
   }
 

@@ -54,7 +54,7 @@ public record BenchConfig(
   public String command(Workload workload) {
     return String.format(
         Locale.ROOT,
-        "tools/bench/run --workloads %s --gb %s --warm-gb %s --rounds %d --connections %d --linger %d --arms %s --seed %d",
+        "tools/bench/run --workloads %s --gb %s --warmup-gb %s --rounds %d --connections %d --linger-ms %d --variants %s --seed %d",
         workload.label(),
         gigabytes,
         warmUpGigabytes,
@@ -67,7 +67,7 @@ public record BenchConfig(
 
   public String describePinning() {
     return variantCpu.isPresent()
-        ? "broker, stub and clients on CPU 0, the arm on CPU "
+        ? "broker, stub and clients on CPU 0, the variant on CPU "
             + variantCpu.getAsInt()
             + " (taskset)"
         : "nothing is pinned: taskset or a second CPU is missing";

@@ -58,7 +58,7 @@ public enum Workload {
       List.of(DIRECT, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
   /** Memory per idle connection. */
   IDLE(
-      "idle connections, arms started anew for each round",
+      "idle connections, variants started anew for each round",
       RecordProfile.NONE,
       BackendType.STUB,
       List.of(RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),

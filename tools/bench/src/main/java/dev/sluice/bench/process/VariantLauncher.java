@@ -66,7 +66,7 @@ public record VariantLauncher(
               "-f",
               configs.writeHaproxyConfig(port).toString());
       case KROXYLICIOUS -> kroxyliciousCommand(configs, port);
-      case DIRECT, DIRECT2 -> throw new IllegalArgumentException("Expected an arm, found none");
+      case DIRECT, DIRECT2 -> throw new IllegalArgumentException("Expected a variant, found none");
     };
   }
 

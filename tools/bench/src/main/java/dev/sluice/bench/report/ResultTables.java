@@ -57,7 +57,7 @@ public final class ResultTables {
     }
     var table =
         new MarkdownTable(
-            Stream.concat(Stream.of("arm"), metrics.stream().map(BenchMetric::title)).toList());
+            Stream.concat(Stream.of("variant"), metrics.stream().map(BenchMetric::title)).toList());
     for (var variant : variants) {
       table.addRow(
           Stream.concat(
@@ -77,7 +77,7 @@ public final class ResultTables {
 
   private MarkdownTable comparisonsTable() {
     var baselines = baselines();
-    var headers = new ArrayList<>(List.of("compared", "arm"));
+    var headers = new ArrayList<>(List.of("compared", "variant"));
     baselines.forEach(baseline -> headers.add("with " + baseline.label()));
     var table = new MarkdownTable(headers);
     for (var metric : metrics) {

@@ -83,7 +83,7 @@ public record LifecycleScenario(
   /** Returns the time of the last response. */
   private double awaitDrain(RunningVariant variant, int count) throws IOException {
     return loadDriver
-        .execute(LoadRequest.Operation.LINGER, variant, count)
+        .execute(LoadRequest.Operation.AWAIT_DRAIN, variant, count)
         .extraValues()
         .getFirst();
   }

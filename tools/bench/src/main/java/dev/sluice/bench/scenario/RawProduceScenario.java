@@ -24,10 +24,10 @@ public record RawProduceScenario(LoadDriver loadDriver) implements Scenario {
   @Override
   public List<Sample> measure(int round, RunningVariant variant) throws IOException {
     var samples = new SampleCollector(round, variant.variant());
-    var large = loadDriver.execute(LoadRequest.Operation.ASK, variant, LARGE_BYTES);
+    var large = loadDriver.execute(LoadRequest.Operation.PRODUCE_RAW, variant, LARGE_BYTES);
     samples.add(BenchMetric.STUB_64K_CPU, cpuMicrosPerRequest(large));
     samples.add(BenchMetric.STUB_64K_RATE, requestCount(large) / large.seconds());
-    var small = loadDriver.execute(LoadRequest.Operation.ASK, variant, SMALL_BYTES);
+    var small = loadDriver.execute(LoadRequest.Operation.PRODUCE_RAW, variant, SMALL_BYTES);
     samples.add(BenchMetric.STUB_1K_CPU, cpuMicrosPerRequest(small));
     samples.add(BenchMetric.STUB_1K_RATE, requestCount(small) / small.seconds());
     return samples.samples();

@@ -45,7 +45,7 @@ class MicrobenchmarkTest {
   void shouldChangeLengthOnlyWhenResponseHasEndpoints() throws MalformedFrameException {
     NodeEndpointsRewriterBenchmark benchmark = new NodeEndpointsRewriterBenchmark();
     int expectedDelta = 3 * ("broker.here.example".length() - "broker-0.there.example".length());
-    assertThat(benchmark.withoutEndPoints()).isZero();
-    assertThat(benchmark.withThreeEndPoints()).isEqualTo(expectedDelta);
+    assertThat(benchmark.withoutEndpoints()).isZero();
+    assertThat(benchmark.withThreeEndpoints()).isEqualTo(expectedDelta);
   }
 }
