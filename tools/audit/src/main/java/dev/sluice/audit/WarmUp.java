@@ -30,8 +30,6 @@ public final class WarmUp {
     }
   }
 
-  private static final int INITIAL_RATE_DIVISOR = 10;
-
   /** The divisor of the full rate in each step. */
   private static final List<Integer> RATE_DIVISORS = List.of(4, 2, 1);
 
@@ -62,10 +60,6 @@ public final class WarmUp {
     deadlineNanos = System.nanoTime() + timeouts.total().toNanos();
   }
 
-  public static int initialRate(int fullRate) {
-    return rate(fullRate, INITIAL_RATE_DIVISOR);
-  }
-
   /** Runs the warm-up and returns the clients that made no progress. */
   List<String> run() throws InterruptedException {
     startClients();
@@ -79,7 +73,7 @@ public final class WarmUp {
    * invalidate the audit.
    */
   private void rampUp() throws InterruptedException {
-    int sustainedRate = initialRate(fullRate);
+    int sustainedRate = LoadProfile.initialRate(fullRate);
     for (int divisor : RATE_DIVISORS) {
       int nextRate = rate(fullRate, divisor);
       boolean sustained = tryRate(nextRate) || overloadedClients(nextRate).isEmpty();

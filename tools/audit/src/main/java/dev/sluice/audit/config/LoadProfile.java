@@ -1,6 +1,5 @@
 package dev.sluice.audit.config;
 
-import dev.sluice.audit.WarmUp;
 
 /**
  * The load of each producer. Keep it low enough that results are not caused by an overloaded
@@ -16,6 +15,8 @@ public record LoadProfile(int recordsPerSecond, int valueBytes) {
   private static final int MAX_RECORDS_PER_SECOND = 100_000;
   private static final int MAX_VALUE_BYTES = 1_000_000;
 
+  private static final int INITIAL_RATE_DIVISOR = 10;
+
   public LoadProfile {
     if (recordsPerSecond < 1 || recordsPerSecond > MAX_RECORDS_PER_SECOND) {
       throw new IllegalArgumentException(
@@ -30,6 +31,10 @@ public record LoadProfile(int recordsPerSecond, int valueBytes) {
 
   /** Returns the rate at which the warm-up starts, a tenth of the full rate. */
   public int initialRate() {
-    return WarmUp.initialRate(recordsPerSecond);
+    return initialRate(recordsPerSecond);
+  }
+
+  public static int initialRate(int fullRate) {
+    return Math.max(1, fullRate / INITIAL_RATE_DIVISOR);
   }
 }
