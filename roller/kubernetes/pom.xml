@@ -134,7 +134,7 @@
               <skip>${checks.skip}</skip>
               <rules>
                 <bannedDependencies>
-                  <message>kubernetes must not depend on the proxy or app.</message>
+                  <message>kubernetes may use only the planner and roller modules, and must not use the Vert.x HTTP client.</message>
                   <excludes>
                     <exclude>dev.sluice:*</exclude>
                     <exclude>io.fabric8:kubernetes-httpclient-vertx*</exclude>

@@ -70,7 +70,7 @@
               <skip>${checks.skip}</skip>
               <rules>
                 <bannedDependencies>
-                  <message>roller must not depend on the proxy, Kubernetes or local-cluster.</message>
+                  <message>roller must not depend on Netty, Fabric8 or any Sluice module other than planner.</message>
                   <excludes>
                     <exclude>dev.sluice:*</exclude>
                     <exclude>io.netty:*</exclude>

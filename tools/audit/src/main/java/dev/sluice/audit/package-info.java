@@ -1,18 +1,12 @@
 /**
- * Load through any bootstrap address, and the proof of what became of it.
+ * Runs Kafka clients against a bootstrap address and verifies the records that they produce and
+ * consume.
  *
- * <p>{@link dev.sluice.audit.Audit} makes topics of its own, runs the clients of a {@link
- * dev.sluice.audit.Fleet} on them and keeps a book of each. Java clients run in this JVM; clients
- * in other languages are child processes that speak {@link
- * dev.sluice.audit.client.external.ExternalClientProtocol}. When the load has ended, a {@link
- * dev.sluice.audit.client.jvm.TopicVerifier} reads every topic from its beginning, and the books
- * are compared.
+ * <p>{@link dev.sluice.audit.Audit} creates topics, starts the clients and advances through the
+ * audit phases on the caller's thread. After the load stops, it reads every topic from the
+ * beginning and compares the contents with each client's ledger.
  *
- * <p>Clients are observed from outside: by what they answer and throw, and by their own log, which
- * comes through a {@link dev.sluice.audit.client.LogSource}. No client is changed or slowed for it.
- *
- * <p>The audit knows nothing of what stands behind the address. Each client has one thread or one
- * process; the caller's thread moves the audit from window to window.
+ * <p>The clients are unmodified. The audit observes only their results, exceptions and logs.
  */
 @NullMarked
 package dev.sluice.audit;

@@ -1,4 +1,4 @@
-/** The audit, audited: against a real broker, behind a relay that does what it must find. */
+/** Tests the audit against a real broker behind a fault-injecting relay. */
 @NullMarked
 package dev.sluice.audit;
 

@@ -82,7 +82,7 @@ final class OrphanReaper implements AutoCloseable {
     }
     shellStarts++;
     var command =
-        new ArrayList<>(List.of("/bin/sh", "-c", SCRIPT, "sluice-server-guard", dirToDelete));
+        new ArrayList<>(List.of("/bin/sh", "-c", SCRIPT, "sluice-orphan-reaper", dirToDelete));
     // Pass the PIDs as arguments, because the supervisor could be killed before it writes them.
     watchedPids.forEach(pid -> command.add(Long.toString(pid)));
     shell =

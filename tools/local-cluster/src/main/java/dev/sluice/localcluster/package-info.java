@@ -1,24 +1,14 @@
 /**
- * A real Kafka cluster on this machine: KRaft servers, one JVM each, from Maven artifacts.
+ * Runs a KRaft cluster on the local machine, with one JVM per node. Requires Linux or macOS.
  *
- * <p>A {@link dev.sluice.localcluster.LocalClusterConfig} says what is wanted; {@link
- * dev.sluice.localcluster.LocalCluster#start} chooses free ports, writes one folder per server, and
- * starts a <em>supervisor</em>, a small JVM of ours that owns the servers. Everybody, the one who
- * started it as well as who attached later, commands servers by asking the supervisor over loopback
- * with a token out of a file that only its owner can read. So a server's restart is finished even
- * if the one who asked for it is killed in the middle.
+ * <p>{@link dev.sluice.localcluster.LocalCluster#start} allocates ports, creates the node
+ * directories and starts a supervisor process that owns the nodes. Callers send it commands over
+ * loopback, authenticated by a token in an owner-only file. A restart therefore completes even if
+ * the caller is killed.
  *
- * <pre>
- *   owner ==stdin==> supervisor ==stdin==> server JVM, server JVM, ...
- *                        \======stdin====> guard (a shell)
- * </pre>
- *
- * <p>Nothing is left behind, because each pipe above says by its end that the process before it is
- * no more: the supervisor then kills its servers, a server ends itself, and the guard kills the
- * servers that cannot, being paused. Each is enough against the death of any one process, however
- * it dies.
- *
- * <p>On Linux and macOS: signals and {@code /bin/sh} are needed.
+ * <p>Each process detects the death of its parent by EOF on standard input. The supervisor then
+ * kills its nodes, a node exits, and a reaper shell kills paused nodes that cannot exit. No process
+ * is left behind if any one of them dies.
  */
 @NullMarked
 package dev.sluice.localcluster;

@@ -150,7 +150,7 @@ class LocalClusterCleanupTest {
     return process
         .info()
         .arguments()
-        .filter(arguments -> List.of(arguments).contains("sluice-server-guard"))
+        .filter(arguments -> List.of(arguments).contains("sluice-orphan-reaper"))
         .isPresent();
   }
 

@@ -1,4 +1,7 @@
-/** PLACEHOLDER. */
+/**
+ * The interface of an audited client, and shared support for threads, rate limiting and log
+ * capture.
+ */
 @NullMarked
 package dev.sluice.audit.client;
 

@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** The configuration of an audit: client selection, load and security. */
 @NullMarked
 package dev.sluice.audit.config;
 

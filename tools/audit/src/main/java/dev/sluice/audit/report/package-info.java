@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Formats audit reports as tables and JSON. */
 @NullMarked
 package dev.sluice.audit.report;
 

@@ -1,4 +1,6 @@
-/** PLACEHOLDER. */
+/**
+ * The load generator, which runs in its own JVM and executes commands from the benchmark runner.
+ */
 @NullMarked
 package dev.sluice.bench.load;
 

@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Benchmark configuration, workloads, variants, samples and statistics. */
 @NullMarked
 package dev.sluice.bench.model;
 

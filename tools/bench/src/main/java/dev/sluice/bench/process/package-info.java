@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Configures, starts and monitors the broker, load generator and proxy processes. */
 @NullMarked
 package dev.sluice.bench.process;
 

@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Formats benchmark results as Markdown and updates {@code docs/performance.md}. */
 @NullMarked
 package dev.sluice.bench.report;
 

@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** The measurement procedure for each kind of workload. */
 @NullMarked
 package dev.sluice.bench.scenario;
 

@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** A stub broker and a minimal TCP relay, which serve as baselines. */
 @NullMarked
 package dev.sluice.bench.stub;
 

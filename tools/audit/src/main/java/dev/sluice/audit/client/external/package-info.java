@@ -1,4 +1,7 @@
-/** PLACEHOLDER. */
+/**
+ * Runs non-Java clients as child processes, using the JSON protocol described in {@code
+ * tools/audit/clients/README.md}.
+ */
 @NullMarked
 package dev.sluice.audit.client.external;
 

@@ -1,4 +1,7 @@
-/** PLACEHOLDER. */
+/**
+ * The Java producers, consumers and Streams application that run in the audit's JVM, and the
+ * consumer that verifies the topics.
+ */
 @NullMarked
 package dev.sluice.audit.client.jvm;
 
