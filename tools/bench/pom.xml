@@ -104,6 +104,12 @@
       <artifactId>assertj-core</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <!-- Required by TestCertificateAuthority. -->
+      <groupId>io.netty</groupId>
+      <artifactId>netty-pkitesting</artifactId>
+      <scope>runtime</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -62,6 +62,12 @@
       <artifactId>awaitility</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <!-- The provided scope keeps it and Bouncy Castle out of the distribution. -->
+      <groupId>io.netty</groupId>
+      <artifactId>netty-pkitesting</artifactId>
+      <scope>provided</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -37,7 +37,7 @@ public final class ProxyTlsFixture {
 
   public ProxyTlsFixture(Path dir) {
     this.dir = dir;
-    this.authority = TestCertificateAuthority.create(dir, "test");
+    this.authority = TestCertificateAuthority.create("test");
   }
 
   /** Issues a certificate for the loopback address and the given hostnames. */

@@ -11,7 +11,6 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.Certificate;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import javax.crypto.Cipher;
@@ -27,20 +26,6 @@ import javax.crypto.spec.PBEKeySpec;
 public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
 
   private static final String PBE_ALGORITHM = "PBEWithHmacSHA256AndAES_256";
-
-  static IssuedCertificate load(Path store, String alias) {
-    try (var in = Files.newInputStream(store)) {
-      KeyStore keyStore = KeyStore.getInstance("PKCS12");
-      keyStore.load(in, TestCertificateAuthority.PASSWORD.toCharArray());
-      PrivateKey key =
-          (PrivateKey) keyStore.getKey(alias, TestCertificateAuthority.PASSWORD.toCharArray());
-      return new IssuedCertificate(key, Arrays.asList(keyStore.getCertificateChain(alias)));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("Expected what keytool wrote to be read", e);
-    }
-  }
 
   /** Writes the certificate chain as PEM. */
   public Path writeCertificateChain(Path file) {

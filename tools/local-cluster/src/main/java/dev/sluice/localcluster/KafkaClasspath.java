@@ -6,6 +6,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -17,16 +18,22 @@ import java.util.stream.Stream;
 public record KafkaClasspath(List<Path> entries) {
 
   private static final String SERVER_JAR_PREFIX = "kafka_2.";
+  private static final Pattern CERTIFICATE_LIBRARY_JAR =
+      Pattern.compile("(netty-pkitesting|bcpkix|bcprov|bcutil)-[^/]*\\.jar$");
 
   public KafkaClasspath {
     entries = List.copyOf(entries);
   }
 
-  /** Returns the classpath of the current JVM, which includes Kafka in Maven tests. */
+  /**
+   * Returns the classpath of the current JVM, which includes Kafka in Maven tests, without the
+   * libraries of {@link TestCertificateAuthority}.
+   */
   public static KafkaClasspath ofCurrentJvm() {
     return new KafkaClasspath(
         Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
             .filter(entry -> !entry.isBlank())
+            .filter(CERTIFICATE_LIBRARY_JAR.asPredicate().negate())
             .map(Path::of)
             .map(Path::toAbsolutePath)
             .toList());

@@ -100,4 +100,12 @@ class LocalClusterModelTest {
         .containsEntry("num.io.threads", "7")
         .containsEntry("controller.quorum.bootstrap.servers", "127.0.0.1:21,127.0.0.1:22");
   }
+
+  @Test
+  void shouldExcludeCertificateLibrariesFromNodeClasspath() {
+    assertThat(System.getProperty("java.class.path")).contains("netty-pkitesting", "bcprov");
+    assertThat(KafkaClasspath.ofCurrentJvm().entries().toString())
+        .contains("kafka_2.")
+        .doesNotContain("netty-pkitesting", "bouncycastle");
+  }
 }

@@ -54,7 +54,6 @@ class ManagementTlsTest {
   private static final String TOKEN = "open sesame";
   private static final String PASSWORD = "a-secret-of-ours";
 
-  @TempDir private static Path certificateDir;
   private static IssuedCertificate rootCa;
   private static IssuedCertificate firstCert;
   private static IssuedCertificate secondCert;
@@ -69,12 +68,12 @@ class ManagementTlsTest {
 
   @BeforeAll
   static void createCertificates() {
-    var authority = TestCertificateAuthority.create(certificateDir, "ours");
+    var authority = TestCertificateAuthority.create("ours");
     rootCa = authority.root();
     firstCert = authority.issue("first", "ip:127.0.0.1", "dns:localhost");
     secondCert = authority.issue("second", "ip:127.0.0.1", "dns:localhost");
     wrongHostCert = authority.issue("elsewhere", "dns:elsewhere.example");
-    untrustedCa = TestCertificateAuthority.create(certificateDir, "stranger").root();
+    untrustedCa = TestCertificateAuthority.create("stranger").root();
   }
 
   @AfterEach

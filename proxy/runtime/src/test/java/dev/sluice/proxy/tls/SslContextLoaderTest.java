@@ -31,10 +31,10 @@ class SslContextLoaderTest {
 
   @BeforeAll
   static void issueCertificates() {
-    var authority = TestCertificateAuthority.create(dir, "ours");
+    var authority = TestCertificateAuthority.create("ours");
     root = authority.root();
     server = authority.issue("server", "dns:localhost");
-    rsa = authority.issueWithAlgorithm("RSA", "rsa", "dns:localhost");
+    rsa = authority.issueRsa("rsa", "dns:localhost");
   }
 
   @Test

@@ -85,8 +85,7 @@ final class AbuseLatencyHarness implements AutoCloseable {
   }
 
   private String proxyYaml(Path dir) {
-    var certificate =
-        TestCertificateAuthority.create(dir, "abuse").issue("gateway", "ip:127.0.0.1");
+    var certificate = TestCertificateAuthority.create("abuse").issue("gateway", "ip:127.0.0.1");
     var tls =
         "        tls: { key: { certificateFile: %s, privateKeyFile: %s } }\n"
             .formatted(

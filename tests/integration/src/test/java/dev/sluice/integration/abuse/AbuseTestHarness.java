@@ -92,8 +92,7 @@ final class AbuseTestHarness implements AutoCloseable {
   }
 
   private static VirtualClusterConfig withGatewayTls(VirtualClusterConfig config, Path dir) {
-    var certificate =
-        TestCertificateAuthority.create(dir, "abuse").issue("gateway", "ip:127.0.0.1");
+    var certificate = TestCertificateAuthority.create("abuse").issue("gateway", "ip:127.0.0.1");
     var pair =
         new KeyConfig.PemFiles(
             FileReference.read(certificate.writeCertificateChain(dir.resolve("gateway.crt"))),

@@ -102,7 +102,7 @@ class TlsRotationIT {
    * Submits each invalid configuration twice, to check that a repeated request is evaluated again.
    */
   private void assertOnlyValidConfigIsApplied(TlsTestBroker kafka, Audit audit) throws Exception {
-    var unrelatedCa = TestCertificateAuthority.create(dir, "stranger").root();
+    var unrelatedCa = TestCertificateAuthority.create("stranger").root();
     unrelatedCa.writeTrustStore(dir.resolve("stranger.p12"), "PKCS12", TlsTestBroker.PASSWORD);
     unrelatedCa.writeTrustStore(dir.resolve("closed.p12"), "PKCS12", "another-password");
     var validYaml = yaml(kafka, "good.p12");

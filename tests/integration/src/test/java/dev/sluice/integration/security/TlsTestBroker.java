@@ -84,7 +84,7 @@ final class TlsTestBroker implements AutoCloseable {
   private static TlsTestBroker start() {
     try {
       var dir = Files.createTempDirectory("sluice-tls");
-      var authority = TestCertificateAuthority.create(dir, "integration");
+      var authority = TestCertificateAuthority.create("integration");
       var trust = authority.root().writeTrustStore(dir.resolve("trust.p12"), "PKCS12", PASSWORD);
       var brokerCertificate = authority.issue("server", "ip:127.0.0.1", "dns:localhost");
       var clusterConfig =

@@ -22,7 +22,7 @@ public record BenchCertificates(
 
   /** Generates the files in an existing directory. */
   static BenchCertificates create(Path dir) throws IOException {
-    TestCertificateAuthority authority = TestCertificateAuthority.create(dir, "bench");
+    TestCertificateAuthority authority = TestCertificateAuthority.create("bench");
     IssuedCertificate issued = authority.issue("local", "ip:127.0.0.1", "dns:localhost");
     Path certificateChain = issued.writeCertificateChain(dir.resolve("local.crt"));
     Path privateKey = issued.writePrivateKey(dir.resolve("local.key"));
