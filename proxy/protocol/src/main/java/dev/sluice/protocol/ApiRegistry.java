@@ -162,4 +162,9 @@ public final class ApiRegistry {
       };
     }
   }
+
+  /** Returns whether the API is part of a SASL exchange. */
+  public static boolean isAuthentication(short apiKey) {
+    return apiKey == ApiKeys.SASL_HANDSHAKE.id || apiKey == ApiKeys.SASL_AUTHENTICATE.id;
+  }
 }

@@ -19,6 +19,7 @@ import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
+import dev.sluice.proxy.connection.ConnectionChannels;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.SniRejectReason;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -235,7 +236,7 @@ public final class ProxyFixture implements AutoCloseable {
   }
 
   public SocketChannel onlyClientChannel() {
-    return onlyConnection().clientChannel();
+    return ConnectionChannels.client(onlyConnection());
   }
 
   public ClientConnection onlyConnection() {

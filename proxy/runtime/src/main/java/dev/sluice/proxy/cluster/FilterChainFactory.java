@@ -4,8 +4,11 @@ import dev.sluice.filter.FilterFactoryContext;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.ListFormat;
+import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.filter.DefaultFilterKafkaClient;
 import dev.sluice.proxy.filter.FilterChain;
+import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import java.time.Duration;
@@ -22,11 +25,22 @@ public final class FilterChainFactory {
   /** The timeout for all filters of a generation combined. */
   public static final Duration INIT_TIMEOUT = Duration.ofSeconds(30);
 
-  private final Generation generation;
+  private final int generation;
+  private final VirtualClusterConfig clusterConfig;
+  private final UpstreamCluster upstream;
+  private final NetworkContext network;
   private final Promise<FilterChain> promise;
 
-  private FilterChainFactory(Generation generation, Promise<FilterChain> promise) {
+  private FilterChainFactory(
+      int generation,
+      VirtualClusterConfig clusterConfig,
+      UpstreamCluster upstream,
+      NetworkContext network,
+      Promise<FilterChain> promise) {
     this.generation = generation;
+    this.clusterConfig = clusterConfig;
+    this.upstream = upstream;
+    this.network = network;
     this.promise = promise;
   }
 
@@ -36,14 +50,18 @@ public final class FilterChainFactory {
    * @return a future that fails with {@link InitializationException}, in which case the filters
    *     already created are closed
    */
-  static Future<FilterChain> create(Generation generation) {
-    var controlExecutor = generation.network().controlExecutor();
-    var filters = generation.config().filters();
+  static Future<FilterChain> create(
+      int generation,
+      VirtualClusterConfig clusterConfig,
+      UpstreamCluster upstream,
+      NetworkContext network) {
+    var controlExecutor = network.controlExecutor();
+    var filters = clusterConfig.filters();
     if (filters.isEmpty()) {
       return controlExecutor.newSucceededFuture(FilterChain.empty());
     }
     Promise<FilterChain> promise = controlExecutor.newPromise();
-    var factory = new FilterChainFactory(generation, promise);
+    var factory = new FilterChainFactory(generation, clusterConfig, upstream, network, promise);
     Thread.ofVirtual().name("filter-set-up").start(() -> factory.createChain(filters));
     var timer =
         controlExecutor.schedule(
@@ -65,19 +83,17 @@ public final class FilterChainFactory {
         return;
       }
     }
-    var chain =
-        new FilterChain(entries, generation.name(), generation.network().config().workerThreads());
+    var chain = new FilterChain(entries, clusterConfig.name(), network.config().workerThreads());
     if (!promise.trySuccess(chain)) {
       chain.close();
     }
   }
 
   private FilterChain.Entry createEntry(FilterConfig config) throws Exception {
-    var eventLoop = generation.network().workerGroup().next();
-    var kafkaClient = new DefaultFilterKafkaClient(config, generation.upstream(), eventLoop);
+    var eventLoop = network.workerGroup().next();
+    var kafkaClient = new DefaultFilterKafkaClient(config, upstream, eventLoop);
     var context =
-        new FilterFactoryContext(
-            config.name(), generation.name(), generation.number(), kafkaClient);
+        new FilterFactoryContext(config.name(), clusterConfig.name(), generation, kafkaClient);
     var filter = config.factory().create(config.settings(), context);
     boolean ready = false;
     try {

@@ -2,17 +2,29 @@ package dev.sluice.proxy.cluster;
 
 import dev.sluice.lifecycle.listener.ListenerKey;
 import dev.sluice.proxy.config.InitializationException;
+import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.connection.ConnectionContext;
+import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.filter.FilterChain;
 import dev.sluice.proxy.listener.GatewayEndpoints;
 import dev.sluice.proxy.listener.ListenerManager;
 import dev.sluice.proxy.listener.PortBindException;
+import dev.sluice.proxy.metrics.ClusterMetrics;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.net.NetworkContext;
 import dev.sluice.proxy.net.TlsContexts;
+import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Initializes a generation: resolves host names, loads TLS material, creates filters, binds ports
@@ -30,16 +42,37 @@ final class GenerationFactory {
     DISCOVERING
   }
 
-  private final Generation generation;
+  /**
+   * The resources that all generations of a virtual cluster share.
+   *
+   * @param connectionCount the connections that count towards {@code maxConnections}
+   */
+  record ClusterResources(
+      ClusterMetrics metrics,
+      LogRateLimiter<DisconnectCause> logLimiter,
+      AtomicInteger connectionCount) {}
+
+  private final int number;
+  private final VirtualClusterConfig config;
+  private final List<NodeAddressMapping> gateways;
+  private final ClusterResources cluster;
   private final ListenerManager listenerManager;
   private final NetworkContext network;
   private final Promise<Generation> promise;
   private Stage stage = Stage.PREPARING;
   private boolean cancelled;
+  private @Nullable Generation created;
 
   private GenerationFactory(
-      Generation generation, ListenerManager listenerManager, NetworkContext network) {
-    this.generation = generation;
+      int number,
+      VirtualClusterConfig config,
+      ClusterResources cluster,
+      ListenerManager listenerManager,
+      NetworkContext network) {
+    this.number = number;
+    this.config = config;
+    this.gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
+    this.cluster = cluster;
     this.listenerManager = listenerManager;
     this.network = network;
     this.promise = network.controlExecutor().newPromise();
@@ -52,18 +85,14 @@ final class GenerationFactory {
    *     cluster ID
    */
   static GenerationFactory start(
-      Generation generation,
+      int number,
+      VirtualClusterConfig config,
+      ClusterResources cluster,
       boolean previousServing,
       ListenerManager listenerManager,
       NetworkContext network) {
-    var factory = new GenerationFactory(generation, listenerManager, network);
+    var factory = new GenerationFactory(number, config, cluster, listenerManager, network);
     factory.resolveBootstrapServers(previousServing ? DISCOVERY_TIMEOUT : Duration.ZERO);
-    factory.promise.addListener(
-        future -> {
-          if (!future.isSuccess()) {
-            generation.filters().close();
-          }
-        });
     return factory;
   }
 
@@ -83,14 +112,12 @@ final class GenerationFactory {
       case PREPARING -> promise.tryFailure(new CancellationException("nobody wants it any more"));
       // Binding is quick; wait for it to know which ports are held.
       case BINDING -> {}
-      case DISCOVERING -> promise.trySuccess(generation);
+      case DISCOVERING -> promise.trySuccess(Objects.requireNonNull(created));
     }
   }
 
   private void resolveBootstrapServers(Duration discoveryTimeout) {
-    generation
-        .upstream()
-        .resolveBootstrapServers()
+    UpstreamCluster.resolveBootstrapServers(config, network)
         .addListener(
             (Future<Void> future) -> {
               if (continueOrFail(future)) {
@@ -100,35 +127,57 @@ final class GenerationFactory {
   }
 
   private void loadTlsContexts(Duration discoveryTimeout) {
-    TlsContextsFactory.create(generation.config(), network.controlExecutor())
+    TlsContextsFactory.create(config, network.controlExecutor())
         .addListener(
             (Future<TlsContexts> future) -> {
               if (continueOrFail(future)) {
-                generation.attach(future.getNow());
-                createFilters(discoveryTimeout);
+                createFilters(future.getNow(), discoveryTimeout);
               }
             });
   }
 
-  private void createFilters(Duration discoveryTimeout) {
-    FilterChainFactory.create(generation)
+  private void createFilters(TlsContexts tlsContexts, Duration discoveryTimeout) {
+    var upstream =
+        new UpstreamCluster(
+            config, gateways, tlsContexts, network, cluster.metrics()::recordLimitReached);
+    FilterChainFactory.create(number, config, upstream, network)
         .addListener(
             (Future<FilterChain> future) -> {
               if (continueOrFail(future)) {
-                generation.attach(future.getNow());
-                resolveEndpoints(discoveryTimeout);
+                closeOnFailure(future.getNow());
+                var context =
+                    new ConnectionContext(
+                        number,
+                        config,
+                        gateways,
+                        tlsContexts,
+                        future.getNow(),
+                        upstream,
+                        network,
+                        cluster.metrics(),
+                        cluster.logLimiter());
+                resolveEndpoints(context, discoveryTimeout);
               } else if (future.isSuccess()) {
                 future.getNow().close();
               }
             });
   }
 
-  private void resolveEndpoints(Duration discoveryTimeout) {
-    GatewayEndpoints.resolve(generation.gateways(), network.controlExecutor())
+  private void closeOnFailure(FilterChain filters) {
+    promise.addListener(
+        result -> {
+          if (!result.isSuccess()) {
+            filters.close();
+          }
+        });
+  }
+
+  private void resolveEndpoints(ConnectionContext context, Duration discoveryTimeout) {
+    GatewayEndpoints.resolve(gateways, network.controlExecutor())
         .addListener(
             (Future<GatewayEndpoints> future) -> {
               if (continueOrFail(future)) {
-                bindListeners(future.getNow(), discoveryTimeout);
+                bindListeners(context, future.getNow(), discoveryTimeout);
               }
             });
   }
@@ -140,15 +189,17 @@ final class GenerationFactory {
     return !cancelled && future.isSuccess();
   }
 
-  private void bindListeners(GatewayEndpoints endpoints, Duration discoveryTimeout) {
+  private void bindListeners(
+      ConnectionContext context, GatewayEndpoints endpoints, Duration discoveryTimeout) {
     stage = Stage.BINDING;
     listenerManager
         .acquire(endpoints.all())
         .addListener(
             (Future<Set<ListenerKey>> future) -> {
               if (future.isSuccess()) {
-                generation.attach(endpoints, future.getNow());
-                discoverBrokers(discoveryTimeout, future.getNow());
+                var connections = new ConnectionRegistry(context, cluster.connectionCount());
+                created = new Generation(connections, endpoints, future.getNow());
+                discoverBrokers(created, discoveryTimeout, future.getNow());
               } else if (future.cause() instanceof PortBindException bindFailure) {
                 failWithPortOwners(bindFailure);
               } else {
@@ -157,7 +208,8 @@ final class GenerationFactory {
             });
   }
 
-  private void discoverBrokers(Duration discoveryTimeout, Set<ListenerKey> listenerKeys) {
+  private void discoverBrokers(
+      Generation generation, Duration discoveryTimeout, Set<ListenerKey> listenerKeys) {
     stage = Stage.DISCOVERING;
     if (cancelled) {
       promise.setSuccess(generation);
@@ -165,7 +217,7 @@ final class GenerationFactory {
       generation
           .upstream()
           .discover(discoveryTimeout)
-          .addListener(_ -> onDiscoveryComplete(discoveryTimeout, listenerKeys));
+          .addListener(_ -> onDiscoveryComplete(generation, discoveryTimeout, listenerKeys));
     }
   }
 
@@ -173,7 +225,8 @@ final class GenerationFactory {
    * Fails on an upstream TLS error if another generation is serving, so that a bad configuration
    * does not replace a working one. Otherwise the error is only logged.
    */
-  private void onDiscoveryComplete(Duration discoveryTimeout, Set<ListenerKey> listenerKeys) {
+  private void onDiscoveryComplete(
+      Generation generation, Duration discoveryTimeout, Set<ListenerKey> listenerKeys) {
     var tlsFailure = generation.upstream().tlsFailure();
     if (discoveryTimeout.isZero() || tlsFailure.isEmpty() || promise.isDone()) {
       promise.trySuccess(generation);

@@ -2,6 +2,7 @@ package dev.sluice.proxy.cluster;
 
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.listener.ListenerManager;
 import dev.sluice.proxy.metrics.ClusterMetrics;
 import dev.sluice.proxy.metrics.DisconnectCause;
@@ -100,34 +101,33 @@ public final class GenerationManager {
    * @param previousServing whether another generation is serving meanwhile
    */
   void prepare(int generation, int attempt, boolean previousServing) {
-    var newGeneration =
-        new Generation(
-            generation, config(generation), network, metrics, logLimiter, connectionCount);
-    var factory = GenerationFactory.start(newGeneration, previousServing, listenerManager, network);
+    var cluster = new GenerationFactory.ClusterResources(metrics, logLimiter, connectionCount);
+    var factory =
+        GenerationFactory.start(
+            generation, config(generation), cluster, previousServing, listenerManager, network);
     initializing.put(generation, factory);
     factory
         .future()
         .addListener(
             (Future<Generation> future) -> {
               if (initializing.remove(generation, factory)) {
-                onInitializationComplete(future, newGeneration, attempt);
+                onInitializationComplete(future, generation, attempt);
               } else if (future.isSuccess()) {
-                var _ = listenerManager.release(newGeneration.release());
+                var _ = listenerManager.release(future.getNow().release());
               }
               cancelled.remove(factory);
             });
   }
 
-  private void onInitializationComplete(
-      Future<Generation> future, Generation newGeneration, int attempt) {
+  private void onInitializationComplete(Future<Generation> future, int generation, int attempt) {
     if (future.isSuccess()) {
       for (var previous : active.descendingMap().values()) {
-        newGeneration.upstream().brokers().maybeInherit(previous.upstream().brokers());
+        future.getNow().upstream().brokers().maybeInherit(previous.upstream().brokers());
       }
-      active.put(newGeneration.number(), newGeneration);
-      callbacks.onPrepared(newGeneration.number(), attempt);
+      active.put(generation, future.getNow());
+      callbacks.onPrepared(generation, attempt);
     } else {
-      callbacks.onFailed(newGeneration.number(), attempt, future.cause());
+      callbacks.onFailed(generation, attempt, future.cause());
     }
   }
 
@@ -232,8 +232,8 @@ public final class GenerationManager {
     }
   }
 
-  /** Returns the active generations up to and including the given one, oldest first. */
-  List<Generation> upTo(int generation) {
-    return List.copyOf(active.headMap(generation, true).values());
+  /** Returns the registries of the generations up to and including the given one, oldest first. */
+  List<ConnectionRegistry> connectionsUpTo(int generation) {
+    return active.headMap(generation, true).values().stream().map(Generation::connections).toList();
   }
 }

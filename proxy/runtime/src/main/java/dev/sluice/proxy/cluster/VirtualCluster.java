@@ -236,7 +236,7 @@ public final class VirtualCluster {
         scheduleDeadline(deadline);
       }
       case LifecycleAction.ForceCloseConnections(int generation) ->
-          drainManager.forceClose(generations.upTo(generation));
+          drainManager.forceClose(generations.connectionsUpTo(generation));
       case LifecycleAction.AbortSetup(int generation) -> generations.cancel(generation);
       case LifecycleAction.ReleaseGeneration(int generation) -> {
         drainManager.complete();
@@ -281,11 +281,13 @@ public final class VirtualCluster {
     drainManager.start(
         new DrainOperation.Scope(
             takeOver.mode(),
-            List.of(generations.get(takeOver.from())),
-            takeOver.mode() == SwitchMode.IN_PLACE ? next : null),
+            List.of(generations.get(takeOver.from()).connections()),
+            takeOver.mode() == SwitchMode.IN_PLACE
+                ? new DrainOperation.SwitchTarget(next.connections(), next.reconnectPolicy())
+                : null),
         takeOver.deadline(),
         () -> handle(new LifecycleEvent.Quiesced(takeOver.from())));
-    drainManager.trackReconnectsTo(next);
+    drainManager.trackReconnectsTo(next.connections());
     scheduleDeadline(takeOver.deadline());
   }
 
@@ -293,7 +295,8 @@ public final class VirtualCluster {
     listenerManager.pauseAccepting();
     maybeClosePortsFirst(quiesce.purpose());
     drainManager.start(
-        new DrainOperation.Scope(SwitchMode.DRAIN, generations.upTo(quiesce.generation()), null),
+        new DrainOperation.Scope(
+            SwitchMode.DRAIN, generations.connectionsUpTo(quiesce.generation()), null),
         quiesce.deadline(),
         () -> handle(new LifecycleEvent.Quiesced(quiesce.generation())));
     scheduleDeadline(quiesce.deadline());

@@ -1,16 +1,24 @@
 package dev.sluice.proxy.connection;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.sluice.protocol.MetadataProbe;
 import dev.sluice.protocol.MetadataProbe.ClusterMetadata;
-import dev.sluice.proxy.cluster.Generation;
+import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.net.GracefulChannelCloser;
+import dev.sluice.proxy.net.TlsChannels;
 import dev.sluice.proxy.upstream.BrokerRoute;
 import dev.sluice.proxy.upstream.SingleResponseHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,9 +29,35 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Not thread-safe; use only on the connection's event loop.
  */
-public final class BrokerConnection {
+final class BrokerConnection {
 
-  private final ClientConnection connection;
+  interface Listener extends ConnectionErrorListener {
+    /**
+     * Adds the handlers to a new broker channel. The last one must be the one that reads responses.
+     */
+    void onBrokerConnected(SocketChannel channel, FilterRequestHandler filterRequests);
+
+    /** Called when an {@code acks=0} request has completed. */
+    void onServed();
+
+    /** Called when the number of in-flight requests has decreased. */
+    void onRequestsCompleted();
+
+    /** Called when the result of {@link BrokerConnection#isOutputComplete} may have changed. */
+    void onBrokerOutputChanged();
+  }
+
+  private record BrokerChannel(
+      SocketChannel channel,
+      BrokerRoute route,
+      FilterRequestHandler filterRequests,
+      GracefulChannelCloser closer) {}
+
+  private final ConnectionState state;
+  private final InFlightRequests inFlight;
+  private final ClientInfo clientInfo;
+  private final ReadController reads;
+  private final Listener listener;
 
   private @Nullable BrokerChannel upstream;
 
@@ -32,17 +66,34 @@ public final class BrokerConnection {
 
   private int pendingAcksZero;
 
+  /** Whether a filter's request can be written without splitting a client request. */
+  private boolean atFrameBoundary = true;
+
   /** Whether {@code acks=0} requests were sent on the current upstream connection. */
   private boolean sentAcksZero;
 
   private @Nullable Runnable onRequestsProcessed;
 
-  BrokerConnection(ClientConnection connection) {
-    this.connection = connection;
+  BrokerConnection(
+      ConnectionState state,
+      InFlightRequests inFlight,
+      ClientInfo clientInfo,
+      ReadController reads,
+      Listener listener) {
+    this.state = state;
+    this.inFlight = inFlight;
+    this.clientInfo = clientInfo;
+    this.reads = reads;
+    this.listener = listener;
   }
 
-  public @Nullable BrokerChannel upstream() {
-    return upstream;
+  boolean isConnected() {
+    return upstream != null;
+  }
+
+  /** Returns the current channel. The broker must be connected. */
+  SocketChannel channel() {
+    return requireNonNull(upstream).channel();
   }
 
   boolean isConnecting() {
@@ -55,40 +106,37 @@ public final class BrokerConnection {
    */
   boolean ensureReady(short apiKey, short apiVersion) {
     if (upstream != null) {
-      return connection.nodeId().isEmpty() || checkRoute(upstream, apiKey, apiVersion);
+      return state.nodeId().isEmpty() || checkRoute(upstream, apiKey, apiVersion);
     }
     if (connectFuture == null) {
-      connection.pause(ClientConnection.PauseReason.CONNECTING);
-      connect(connection.generation());
+      reads.pause(PauseReason.CONNECTING);
+      connect();
     }
     return false;
   }
 
   private boolean checkRoute(BrokerChannel current, short apiKey, short apiVersion) {
-    int nodeId = connection.nodeId().getAsInt();
-    current
-        .route()
-        .checkAddresses(nodeId, connection.generation().upstream().brokers().addresses());
+    int nodeId = state.nodeId().getAsInt();
+    current.route().checkAddresses(nodeId, state.context().upstream().brokers().addresses());
     boolean metadataAllowed =
-        connection.clientInfo().hasAuthenticated()
-            || connection.generation().clusterId().isPresent();
+        clientInfo.hasAuthenticated() || state.context().upstream().clusterId().isPresent();
     var action = current.route().actionFor(apiKey, apiVersion, metadataAllowed);
-    if (action != BrokerRoute.Action.FORWARD && !connection.inFlight().isEmpty()) {
-      connection.pause(ClientConnection.PauseReason.IN_FLIGHT_FULL); // Resumed after each response.
+    if (action != BrokerRoute.Action.FORWARD && !inFlight.isEmpty()) {
+      reads.pause(PauseReason.IN_FLIGHT_FULL); // Resumed after each response.
       return false;
     }
     switch (action) {
       case FORWARD -> {}
-      case WAIT -> connection.pause(ClientConnection.PauseReason.CONNECTING);
+      case WAIT -> reads.pause(PauseReason.CONNECTING);
       case VERIFY -> {
         current.route().onVerificationStarted();
-        connection.pause(ClientConnection.PauseReason.CONNECTING);
+        reads.pause(PauseReason.CONNECTING);
         // Deferred so that preceding bytes of the current chunk are forwarded first.
         current.channel().eventLoop().execute(() -> verifyRoute(current, nodeId));
       }
       case RECONNECT -> reconnect(current, nodeId);
       case REJECT ->
-          connection.close(
+          listener.onCloseRequired(
               DisconnectCause.UPSTREAM_UNREACHABLE,
               "broker " + nodeId + " is offline, does not exist, or is outside nodeIdRanges");
     }
@@ -96,8 +144,9 @@ public final class BrokerConnection {
   }
 
   private void verifyRoute(BrokerChannel current, int nodeId) {
+    reads.forceBrokerReads();
     Future<ClusterMetadata> lookup =
-        connection.inFlight().awaitsBrokerResponse()
+        inFlight.awaitsBrokerResponse()
             ? current
                 .channel()
                 .eventLoop()
@@ -111,45 +160,45 @@ public final class BrokerConnection {
           if (current.equals(upstream)) {
             onLookupComplete(current.route(), nodeId, lookup);
           }
-          resumeRequests();
-          connection.closer().maybeDeregister();
+          reads.resume(PauseReason.CONNECTING);
+          listener.onBrokerOutputChanged();
         });
   }
 
   private void onLookupComplete(BrokerRoute route, int nodeId, Future<ClusterMetadata> lookup) {
     if (!lookup.isSuccess()) {
       route.onVerified(null);
-      connection.close(
+      listener.onCloseRequired(
           DisconnectCause.UPSTREAM_UNREACHABLE,
           "cannot look up the address of broker %d at %s: %s"
               .formatted(nodeId, route.endpoint(), lookup.cause().getMessage()));
       return;
     }
     var liveBrokers = lookup.getNow().brokers();
-    var brokers = connection.generation().upstream().brokers();
+    var brokers = state.context().upstream().brokers();
     brokers.update(liveBrokers);
     // No address is kept for a broker that no gateway exposes, so reconnecting would not reach it.
     route.onVerified(brokers.addresses().containsKey(nodeId) ? liveBrokers.get(nodeId) : null);
   }
 
   private void reconnect(BrokerChannel current, int nodeId) {
-    if (connection.clientInfo().hasAuthenticated()) {
+    if (clientInfo.hasAuthenticated()) {
       // A SASL session cannot be moved to another broker.
-      connection.close(
+      listener.onCloseRequired(
           DisconnectCause.REROUTED,
           "the client authenticated with %s before the address of broker %d was known; it will reach that broker when it reconnects"
               .formatted(current.route().endpoint(), nodeId));
       return;
     }
     upstream = null;
-    current.detachAndClose();
-    connection.pause(ClientConnection.PauseReason.CONNECTING);
-    connection.onUpstreamReplaced();
-    connect(connection.generation());
+    reads.pause(PauseReason.CONNECTING);
+    reads.detachBroker();
+    closeReplaced(current);
+    connect();
   }
 
-  private void connect(Generation generation) {
-    var attempt = generation.connect(connection.nodeId(), connection.clientChannel().eventLoop());
+  private void connect() {
+    var attempt = state.context().upstream().connect(state.nodeId(), state.eventLoop());
     connectFuture = attempt;
     attempt.addListener((Future<Channel> _) -> onConnectComplete(attempt));
   }
@@ -161,15 +210,16 @@ public final class BrokerConnection {
     }
     connectFuture = null;
     if (!attempt.isSuccess()) {
-      connection.close(
+      listener.onCloseRequired(
           DisconnectCause.UPSTREAM_UNREACHABLE,
           "no broker could be reached: " + attempt.cause().getMessage());
-    } else if (connection.isClosing()) {
+    } else if (state.isClosing()) {
       discard(attempt);
     } else {
-      onConnected((SocketChannel) attempt.getNow());
+      attach((SocketChannel) attempt.getNow());
+      reads.resume(PauseReason.CONNECTING);
     }
-    connection.closer().maybeDeregister();
+    listener.onBrokerOutputChanged();
   }
 
   /** Closes the channel of a connection attempt that is no longer needed. */
@@ -179,45 +229,41 @@ public final class BrokerConnection {
     }
   }
 
-  private void onConnected(SocketChannel channel) {
-    attach(channel);
-    resumeRequests();
-  }
-
-  private void resumeRequests() {
-    connection.resume(ClientConnection.PauseReason.CONNECTING);
-    if (connection.clientChannel().isOpen()) {
-      connection.closer().maybeClose();
-    } else {
-      connection.closer().closeIfClientInactive();
-    }
-  }
-
   private void attach(SocketChannel channel) {
     sentAcksZero = false;
-    connection.responseProgress().reset();
-    upstream = BrokerChannel.attach(connection, channel);
-    channel.config().setAutoRead(connection.clientChannel().isWritable());
+    var filterRequests =
+        new FilterRequestHandler(state, inFlight, reads, channel, () -> atFrameBoundary, listener);
+    var closer =
+        new GracefulChannelCloser(
+            channel, state.context().idleTimeout(), listener::onBrokerOutputChanged);
+    listener.onBrokerConnected(channel, filterRequests);
+    upstream = new BrokerChannel(channel, BrokerRoute.of(channel), filterRequests, closer);
+    reads.attachBroker(channel, filterRequests::hasPendingRequests);
+  }
+
+  /** Gracefully closes a channel that has been replaced, discarding further responses. */
+  private static void closeReplaced(BrokerChannel replaced) {
+    var pipeline = replaced.channel().pipeline();
+    pipeline.replace(pipeline.last(), null, new DiscardHandler(replaced.closer()));
+    replaced.closer().close();
   }
 
   /**
-   * Switches to another generation.
+   * Follows a change of the connection's context.
    *
    * @param newChannel the replacement upstream channel, or null to keep the current one
    */
-  void switchGeneration(Generation next, @Nullable SocketChannel newChannel) {
+  void onContextSwitched(@Nullable SocketChannel newChannel) {
     var previous = upstream;
     if (connectFuture != null) {
-      connect(next);
+      connect();
     } else if (newChannel != null) {
-      connection.inFlight().abandonBrokerResponses();
+      inFlight.abandonBrokerResponses();
+      reads.detachBroker();
       attach(newChannel);
-      connection.onUpstreamReplaced();
       if (previous != null) {
-        previous.detachAndClose();
+        closeReplaced(previous);
       }
-    } else if (previous != null) {
-      previous.responseHandler().switchGeneration(next);
     }
   }
 
@@ -240,13 +286,13 @@ public final class BrokerConnection {
           .addListener(
               future -> {
                 if (future.cause() instanceof OutOfMemoryError failure) {
-                  connection.closer().onUpstreamError(failure);
+                  listener.onUpstreamError(failure);
                 }
                 onAcksZeroWritten(completedAcksZero);
               });
     }
     if (!channel.isWritable()) {
-      connection.pause(ClientConnection.PauseReason.UPSTREAM_UNWRITABLE);
+      reads.pause(PauseReason.UPSTREAM_UNWRITABLE);
     }
   }
 
@@ -268,6 +314,7 @@ public final class BrokerConnection {
       callback.run();
     } else {
       onRequestsProcessed = callback;
+      reads.forceBrokerReads();
       upstream.closer().close();
     }
   }
@@ -298,14 +345,23 @@ public final class BrokerConnection {
   }
 
   private void onAcksZeroWritten(int count) {
-    if (connection.closer().isDeregistered()) {
+    if (state.isDeregistered()) {
       return;
     }
-    connection.responseWriter().markServed();
+    listener.onServed();
     pendingAcksZero -= count;
-    connection.generation().metrics().recordCompleted(count);
-    connection.generationSwitch().onAcksZeroWritten(count);
-    connection.closer().maybeClose();
+    state.metrics().recordCompleted(count);
+    state.interceptor().onAcksZeroWritten(count);
+    listener.onRequestsCompleted();
+  }
+
+  void setAtFrameBoundary(boolean atFrameBoundary) {
+    this.atFrameBoundary = atFrameBoundary;
+  }
+
+  /** Sends a filter's own request at the next frame boundary. The broker must be connected. */
+  void sendFilterRequest(ByteBuf frame, CompletableFuture<ByteBuf> response) {
+    requireNonNull(upstream).filterRequests().send(frame, response);
   }
 
   void flush() {
@@ -315,40 +371,57 @@ public final class BrokerConnection {
     }
   }
 
-  void onWritabilityChanged(boolean writable) {
-    if (writable) {
-      connection.resume(ClientConnection.PauseReason.UPSTREAM_UNWRITABLE);
-    }
-  }
-
-  /** Resumes the responses that were waiting for a filter. */
-  void resumeResponses() {
-    if (upstream != null) {
-      upstream.responseHandler().consumeBuffered();
-      setReading(connection.clientChannel().isWritable());
-    }
-  }
-
-  void setReading(boolean enabled) {
-    if (upstream != null) {
-      boolean blockedByFilter =
-          connection.filters().isFilteringResponse() && !connection.isClosing();
-      var config = upstream.channel().config();
-      boolean autoRead =
-          (enabled && !blockedByFilter) || upstream.filterRequests().needsReadAhead();
-      if (autoRead && !config.isAutoRead()) {
-        connection.responseProgress().onReadResumed(System.nanoTime());
-      }
-      config.setAutoRead(autoRead);
-    }
-  }
-
-  boolean isReading() {
-    return upstream != null && upstream.channel().config().isAutoRead();
-  }
-
   /** Returns whether nothing more will be written to the broker. */
   boolean isOutputComplete() {
     return connectFuture == null && (upstream == null || upstream.closer().isOutputComplete());
+  }
+
+  void onInputClosed() {
+    if (upstream != null) {
+      upstream.closer().onInputClosed();
+    }
+  }
+
+  void shutdownOutput() {
+    if (upstream != null) {
+      upstream.closer().shutdownOutput();
+    }
+  }
+
+  void close() {
+    if (upstream != null) {
+      upstream.closer().close();
+    }
+  }
+
+  void closeWithShortTimeout() {
+    if (upstream != null) {
+      upstream.closer().closeWithShortTimeout();
+    }
+  }
+
+  private static final class DiscardHandler extends ChannelInboundHandlerAdapter {
+    private final GracefulChannelCloser closer;
+
+    DiscardHandler(GracefulChannelCloser closer) {
+      this.closer = closer;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+      ReferenceCountUtil.release(message);
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+      if (TlsChannels.isEndOfInput(event)) {
+        closer.onInputClosed();
+      }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
+      ctx.close(); // A broker that receives EOF while responding may reset the connection.
+    }
   }
 }

@@ -1,208 +1,160 @@
 package dev.sluice.proxy.connection;
 
+import dev.sluice.lifecycle.quiesce.ConnectionKey;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions;
+import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
+import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import dev.sluice.protocol.ApiRegistry;
-import dev.sluice.proxy.cluster.Generation;
 import dev.sluice.proxy.config.NetworkConfig;
-import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.connection.RemainingConnection.BlockedBy;
 import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.AcceptedConnection;
 import dev.sluice.proxy.net.ProxyProtocolDetector;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.EventLoop;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.Future;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client connection together with the upstream connection that serves it.
+ * A client connection together with the broker connection that serves it.
  *
- * <p>Holds the current generation and decides whether the client is read. {@link BrokerConnection}
- * writes requests, {@link ResponseWriter} writes responses, {@link GenerationSwitch} handles drains
- * and reloads, and {@link ConnectionCloser} closes both channels.
+ * <pre>
+ * client channel: [PROXY protocol] → [TLS] → RequestHandler → [filters] → BrokerConnection
+ * broker channel: [TLS] → FilterRequestHandler → ResponseHandler → [filters] → ResponseWriter
+ * </pre>
+ *
+ * <p>This class creates the parts from the lowest layer up: state, filters, writers, readers and
+ * control. A part calls only the parts passed to its constructor, and reports everything else to
+ * its listener, which is implemented here.
  *
  * <p>Both channels share one event loop. Methods must be called on it unless noted otherwise.
  */
 public final class ClientConnection {
 
-  /** A reason to suspend reads from the client. */
-  enum PauseReason {
-    CONNECTING(1),
-    UPSTREAM_UNWRITABLE(2),
-    IN_FLIGHT_FULL(4),
-    QUIESCING(8),
-    FILTERING(16);
+  private final Events events = new Events();
+  private final InFlightRequests inFlight = new InFlightRequests();
+  private final ConnectionState state;
+  private final ClientInfo clientInfo;
+  private final ConnectionTimeouts timeouts;
+  private final ReadController reads;
+  private final ConnectionFilters filters;
+  private final BrokerConnection broker;
+  private final ResponseWriter responseWriter;
+  private final RequestHandler requestHandler;
+  private final ConnectionCloser closer;
+  private final ConnectionQuiescer quiescer;
+  private final GenerationSwitch generationSwitch;
 
-    private final int bit;
+  /** The handler of the current broker channel. */
+  private @Nullable ResponseHandler responseHandler;
 
-    PauseReason(int bit) {
-      this.bit = bit;
-    }
+  private ConnectionRegistry registry;
+
+  /** The registry before a switch, until the switch has been reported to it. */
+  private @Nullable ConnectionRegistry previousRegistry;
+
+  ClientConnection(
+      ConnectionRegistry registry, GatewayEndpoint endpoint, AcceptedConnection accepted) {
+    this.registry = registry;
+    state = new ConnectionState(registry.context(), endpoint, accepted);
+    clientInfo = new ClientInfo(state.nodeId());
+    timeouts = new ConnectionTimeouts(state);
+    reads = new ReadController(state, timeouts, events::onReadResumed);
+
+    filters = new ConnectionFilters(state, inFlight, clientInfo, reads, events);
+
+    broker = new BrokerConnection(state, inFlight, clientInfo, reads, events);
+    responseWriter = new ResponseWriter(state, inFlight, reads, filters, events);
+
+    var frameReader =
+        new RequestFrameReader(
+            state, inFlight, clientInfo, timeouts, reads, filters, broker, responseWriter);
+    requestHandler =
+        new RequestHandler(state, inFlight, timeouts, reads, filters, broker, frameReader, events);
+
+    closer =
+        new ConnectionCloser(
+            state,
+            inFlight,
+            timeouts,
+            reads,
+            filters,
+            broker,
+            responseWriter,
+            requestHandler,
+            events);
+    quiescer =
+        new ConnectionQuiescer(
+            state,
+            inFlight,
+            clientInfo,
+            timeouts,
+            reads,
+            broker,
+            responseWriter,
+            requestHandler,
+            closer,
+            events);
+    generationSwitch =
+        new GenerationSwitch(state, inFlight, clientInfo, broker, closer, quiescer, events);
+
+    initClientPipeline(accepted.channel(), endpoint);
   }
 
-  private final OptionalInt nodeId;
-  private final SocketChannel clientChannel;
-  private final InFlightRequests inFlight = new InFlightRequests();
-  private final PartialFrameTracker requestProgress = new PartialFrameTracker();
-  private final PartialFrameTracker responseProgress = new PartialFrameTracker();
-  private final ClientInfo clientInfo;
-  private final ResponseWriter responseWriter;
-  private final BrokerConnection brokerConnection;
-  private final ConnectionCloser closer;
-  private final GenerationSwitch generationSwitch;
-  private final ConnectionFilters filters;
-  private final RequestHandler requestHandler;
-
-  private NodeAddressMapping gateway;
-  private volatile InetSocketAddress remoteAddress;
-  private int pauseMask;
-
-  /** Whether a task that clears {@link PauseReason#QUIESCING} is scheduled. */
-  private boolean resumePending;
-
-  private volatile Generation generation;
-  private volatile long lastActivityNanos = System.nanoTime();
-
-  ClientConnection(Generation generation, GatewayEndpoint endpoint, AcceptedConnection accepted) {
-    this.generation = generation;
-    this.gateway = endpoint.gateway();
-    this.nodeId = endpoint.nodeIdFor(accepted);
-    this.clientChannel = accepted.channel();
-    this.remoteAddress = accepted.remoteAddress();
-    this.clientInfo = new ClientInfo(nodeId);
-    this.filters = new ConnectionFilters(this);
-    this.responseWriter = new ResponseWriter(this);
-    this.brokerConnection = new BrokerConnection(this);
-    this.closer = new ConnectionCloser(this);
-    this.generationSwitch = new GenerationSwitch(this);
-    this.requestHandler = new RequestHandler(this, generation.limits());
+  private void initClientPipeline(SocketChannel channel, GatewayEndpoint endpoint) {
+    var context = state.context();
+    // On an SNI port, the listener has already read the PROXY protocol header.
     if (endpoint.sniHosts().isEmpty()) {
       ProxyProtocolDetector.maybeInstall(
-          clientChannel, gateway.proxyProtocol(), this::setRemoteAddress, this::reject);
+          channel,
+          endpoint.gateway().proxyProtocol(),
+          state::setRemoteAddress,
+          reason -> close(DisconnectCause.BAD_REQUEST, reason));
     }
-    generation.tlsContexts().addSslHandler(clientChannel, gateway, generation.network());
-    clientChannel.pipeline().addLast(requestHandler);
+    context.tlsContexts().addSslHandler(channel, endpoint.gateway(), context.network());
+    channel.pipeline().addLast(requestHandler);
   }
 
-  /** Returns the generation that currently serves this connection. Thread-safe. */
-  Generation generation() {
-    return generation;
+  /** Completes the pipeline of a connected broker channel, which already has its TLS handler. */
+  private void initBrokerPipeline(SocketChannel channel, FilterRequestHandler filterRequests) {
+    var frameReader =
+        new ResponseFrameReader(
+            state, inFlight, timeouts, filters, responseWriter, events::onResponseFiltered);
+    responseHandler =
+        new ResponseHandler(state, timeouts, reads, broker, responseWriter, frameReader, events);
+    channel.pipeline().addLast(filterRequests, responseHandler);
   }
 
-  NodeAddressMapping gateway() {
-    return gateway;
+  /** Returns the event loop of both channels. Thread-safe. */
+  public EventLoop eventLoop() {
+    return state.eventLoop();
   }
 
-  /** Returns the requested node, or empty for a bootstrap connection. */
-  OptionalInt nodeId() {
-    return nodeId;
-  }
-
-  public SocketChannel clientChannel() {
-    return clientChannel;
-  }
-
-  /** Returns the client's address, from the PROXY protocol header if present. Thread-safe. */
-  public InetSocketAddress remoteAddress() {
-    return remoteAddress;
-  }
-
-  private void setRemoteAddress(InetSocketAddress address) {
-    remoteAddress = address;
-  }
-
-  private void reject(String reason) {
-    close(DisconnectCause.BAD_REQUEST, reason);
-  }
-
-  InFlightRequests inFlight() {
-    return inFlight;
-  }
-
-  PartialFrameTracker requestProgress() {
-    return requestProgress;
-  }
-
-  PartialFrameTracker responseProgress() {
-    return responseProgress;
-  }
-
-  public ClientInfo clientInfo() {
-    return clientInfo;
-  }
-
-  ResponseWriter responseWriter() {
-    return responseWriter;
-  }
-
-  public BrokerConnection brokerConnection() {
-    return brokerConnection;
-  }
-
-  ConnectionCloser closer() {
-    return closer;
-  }
-
-  GenerationSwitch generationSwitch() {
-    return generationSwitch;
-  }
-
-  ConnectionFilters filters() {
-    return filters;
-  }
-
-  RequestHandler requestHandler() {
-    return requestHandler;
-  }
-
-  boolean isClosing() {
-    return closer.isClosing();
-  }
-
-  /** Describes what currently keeps this connection from draining. */
-  public RemainingConnection describeRemaining(long nowNanos) {
-    boolean awaitingResponse = inFlight.hasPendingResponse();
-    long position = awaitingResponse ? inFlight.respondedPosition() : inFlight.writtenPosition();
-    boolean hasInFlight = !inFlight.isEmpty();
-    var waitTime =
-        Duration.ofNanos(
-            nowNanos - (hasInFlight ? inFlight.receivedNanos(position) : lastActivityNanos));
-    var api =
-        hasInFlight
-            ? Optional.of(ApiRegistry.name(inFlight.apiKey(position)))
-            : Optional.<String>empty();
-    BlockedBy blockedBy;
-    if (brokerConnection.isConnecting()) {
-      blockedBy = BlockedBy.BROKER;
-    } else if (hasInFlight) {
-      blockedBy = awaitingResponse ? BlockedBy.ANSWER : BlockedBy.READING;
-    } else {
-      blockedBy = closer.isClientOutputComplete() ? BlockedBy.CLIENT : BlockedBy.TURN;
-    }
-    return new RemainingConnection(
-        clientInfo.clientId(), remoteAddress, blockedBy, api, waitTime, inFlightCount());
-  }
-
-  /** Returns the number of in-flight requests, including unwritten {@code acks=0} requests. */
-  int inFlightCount() {
-    return inFlight.size() + brokerConnection.pendingAcksZero();
+  /** Identifies the client and the requested node for drain scheduling. Thread-safe. */
+  public ConnectionKey key(long connectionId) {
+    return clientInfo.connectionKey(connectionId, state.remoteAddress());
   }
 
   /**
    * Quiesces and closes the connection, or tightens the deadline if already quiescing. Thread-safe.
    */
   public void quiesce(QuiesceOptions options) {
-    clientChannel.eventLoop().execute(() -> generationSwitch.quiesceAndClose(options));
+    eventLoop()
+        .execute(
+            () -> {
+              generationSwitch.cancelSwitch();
+              quiescer.quiesce(options);
+            });
   }
 
   /** Moves the deadline earlier if the connection is quiescing. Thread-safe. */
   public void tightenDeadline(QuiesceOptions options) {
-    clientChannel.eventLoop().execute(() -> generationSwitch.tightenDeadline(options));
+    eventLoop().execute(() -> generationSwitch.tightenDeadline(options));
   }
 
   /**
@@ -217,8 +169,12 @@ public final class ClientConnection {
    *
    * @param options the deadlines; the mode is ignored
    */
-  public void switchTo(Generation next, QuiesceOptions options) {
-    clientChannel.eventLoop().execute(() -> generationSwitch.switchTo(next, options));
+  public void switchTo(
+      ConnectionRegistry next, UpstreamReconnectPolicy reconnectPolicy, QuiesceOptions options) {
+    var target =
+        new GenerationSwitch.Target(
+            next.context(), reconnectPolicy, () -> events.onContextSwitched(next));
+    eventLoop().execute(() -> generationSwitch.switchTo(target, options));
   }
 
   /**
@@ -227,19 +183,19 @@ public final class ClientConnection {
    * @return a future that completes once the lost requests have been reported to the generation
    */
   public Future<?> forceClose() {
-    return clientChannel
-        .eventLoop()
+    return eventLoop()
         .submit(
             () -> {
-              generationSwitch.expireDeadline();
+              generationSwitch.cancelSwitch();
+              quiescer.expireDeadline();
               closer.forceClose();
             });
   }
 
   /** Closes the connection if an idle or partial frame timeout has expired. Thread-safe. */
   public void checkTimeouts(long nowNanos, NetworkConfig networkConfig) {
-    if (closer.mayHaveTimedOut(nowNanos, networkConfig)) {
-      clientChannel.eventLoop().execute(() -> closer.closeIfTimedOut(nowNanos, networkConfig));
+    if (timeouts.mayHaveTimedOut(nowNanos, networkConfig)) {
+      eventLoop().execute(() -> closer.closeIfTimedOut(nowNanos, networkConfig));
     }
   }
 
@@ -248,116 +204,196 @@ public final class ClientConnection {
     closer.close(cause, reason);
   }
 
-  void recordActivity(long nowNanos) {
-    lastActivityNanos = nowNanos;
+  /** Describes what currently keeps this connection from draining. */
+  public RemainingConnection describeRemaining(long nowNanos) {
+    boolean awaitingResponse = inFlight.hasPendingResponse();
+    long position = awaitingResponse ? inFlight.respondedPosition() : inFlight.writtenPosition();
+    boolean hasInFlight = !inFlight.isEmpty();
+    var waitTime =
+        Duration.ofNanos(
+            nowNanos
+                - (hasInFlight ? inFlight.receivedNanos(position) : timeouts.lastActivityNanos()));
+    var api =
+        hasInFlight
+            ? Optional.of(ApiRegistry.name(inFlight.apiKey(position)))
+            : Optional.<String>empty();
+    BlockedBy blockedBy;
+    if (broker.isConnecting()) {
+      blockedBy = BlockedBy.BROKER;
+    } else if (hasInFlight) {
+      blockedBy = awaitingResponse ? BlockedBy.ANSWER : BlockedBy.READING;
+    } else {
+      blockedBy = closer.isClientOutputComplete() ? BlockedBy.CLIENT : BlockedBy.TURN;
+    }
+    return new RemainingConnection(
+        clientInfo.clientId(),
+        state.remoteAddress(),
+        blockedBy,
+        api,
+        waitTime,
+        closer.inFlightCount());
   }
 
-  /** Returns the {@link System#nanoTime} of the last activity on either channel. */
-  long lastActivityNanos() {
-    return lastActivityNanos;
+  // Visible for testing.
+  SocketChannel clientChannel() {
+    return state.clientChannel();
   }
 
-  boolean isQuiescing() {
-    return isPausedFor(PauseReason.QUIESCING);
+  // Visible for testing.
+  SocketChannel brokerChannel() {
+    return broker.channel();
   }
 
-  private boolean isPausedFor(PauseReason reason) {
-    return (pauseMask & reason.bit) != 0;
-  }
+  /** Routes the events that the parts report. */
+  private final class Events
+      implements ConnectionFilters.Listener,
+          BrokerConnection.Listener,
+          ResponseWriter.Listener,
+          RequestHandler.Listener,
+          ResponseHandler.Listener,
+          ConnectionCloser.Listener,
+          ConnectionQuiescer.Listener,
+          GenerationSwitch.Listener {
 
-  void pause(PauseReason reason) {
-    pauseMask |= reason.bit;
-    updateAutoRead();
-  }
-
-  /**
-   * Clears a pause and processes buffered requests. A failure closes the connection, because
-   * callers are often future listeners, where an exception would be lost.
-   */
-  void resume(PauseReason reason) {
-    if (isPausedFor(reason)) {
-      pauseMask &= ~reason.bit;
-      if (generationSwitch.isDispatching()) {
-        // The quiescing state machine is not reentrant, and parsing a request calls into it.
-        clientChannel.eventLoop().execute(this::parseBufferedRequests);
-      } else {
-        parseBufferedRequests();
+    void onReadResumed() {
+      try {
+        requestHandler.resume();
+        closer.closeIfClientInactive();
+      } catch (RuntimeException | Error e) {
+        // This runs outside the pipeline, so exceptionCaught would not see the failure.
+        closer.onClientError(e);
       }
     }
-  }
 
-  private void parseBufferedRequests() {
-    try {
-      requestHandler.consumeBuffered();
-      brokerConnection.flush();
-      updateAutoRead();
-      onReadComplete();
-    } catch (RuntimeException | Error e) {
-      closer.onClientError(e);
+    @Override
+    public void onBrokerConnected(SocketChannel channel, FilterRequestHandler filterRequests) {
+      initBrokerPipeline(channel, filterRequests);
     }
-  }
 
-  /** Suspends reads after the current frame. */
-  void stopReading() {
-    resumePending = false;
-    pause(PauseReason.QUIESCING);
-  }
-
-  /** Resumes reads, starting with buffered requests. */
-  void resumeReading() {
-    resumePending = true;
-    // Deferred because buffered requests would reenter the calling state machine.
-    clientChannel
-        .eventLoop()
-        .execute(
-            () -> {
-              if (resumePending) {
-                resumePending = false;
-                resume(PauseReason.QUIESCING);
-              }
-            });
-  }
-
-  /** Applies the pauses. A partially forwarded frame is read to its end even while quiescing. */
-  void updateAutoRead() {
-    int otherPauses = pauseMask & ~PauseReason.QUIESCING.bit;
-    boolean autoRead =
-        isClosing() || (otherPauses == 0 && (!isQuiescing() || requestHandler.isWithinFrame()));
-    if (autoRead && !clientChannel.config().isAutoRead()) {
-      requestProgress.onReadResumed(System.nanoTime());
+    @Override
+    public void onFilterRequest(ByteBuf frame, CompletableFuture<ByteBuf> response) {
+      broker.sendFilterRequest(frame, response);
     }
-    clientChannel.config().setAutoRead(autoRead);
-  }
 
-  void onReadComplete() {
-    if (isQuiescing()) {
-      updateAutoRead();
+    @Override
+    public void onResponseFiltered() {
+      if (responseHandler != null) {
+        responseHandler.consumeBuffered();
+      }
     }
-    generationSwitch.onReadComplete();
-    closer.maybeClose();
-  }
 
-  /**
-   * Replaces the generation. No request may be in flight.
-   *
-   * @param newUpstream the replacement upstream channel, or null to keep the current one
-   */
-  void switchGeneration(
-      Generation next, NodeAddressMapping gateway, @Nullable SocketChannel newUpstream) {
-    this.generation = next;
-    this.gateway = gateway;
-    next.connections().onSwitchedIn(this);
-    requestHandler.setLimits(next.limits());
-    brokerConnection.switchGeneration(next, newUpstream);
-  }
+    @Override
+    public void onServed() {
+      if (!state.wasServed()) {
+        state.markServed();
+        registry.onFirstResponse(ClientConnection.this);
+      }
+    }
 
-  /** Clears the backpressure of the previous upstream channel. */
-  void onUpstreamReplaced() {
-    pauseMask &= ~PauseReason.UPSTREAM_UNWRITABLE.bit;
-    updateAutoRead();
-  }
+    @Override
+    public void onClientReadComplete() {
+      closer.maybeClose();
+    }
 
-  ByteBuf allocateBuffer(int capacity) {
-    return clientChannel.alloc().buffer(capacity);
+    @Override
+    public void onRequestsCompleted() {
+      closer.maybeClose();
+    }
+
+    @Override
+    public void onBrokerOutputChanged() {
+      closer.maybeDeregister();
+    }
+
+    @Override
+    public void onClientInputClosed() {
+      closer.onClientInputClosed();
+    }
+
+    @Override
+    public void onClientInactive() {
+      closer.onClientInactive();
+    }
+
+    @Override
+    public void onUpstreamInputClosed() {
+      closer.onUpstreamInputClosed();
+    }
+
+    @Override
+    public void onUpstreamInactive() {
+      closer.onUpstreamInactive();
+    }
+
+    @Override
+    public void onHandshakeFailure(Throwable failure) {
+      closer.onHandshakeFailure(failure);
+    }
+
+    @Override
+    public void onClientError(Throwable failure) {
+      closer.onClientError(failure);
+    }
+
+    @Override
+    public void onUpstreamError(Throwable failure) {
+      closer.onUpstreamError(failure);
+    }
+
+    @Override
+    public void onCloseRequired(
+        DisconnectCause cause, @Nullable String reason, @Nullable Throwable failure) {
+      closer.close(cause, reason, failure);
+    }
+
+    @Override
+    public void onClosing() {
+      generationSwitch.cancelSwitch();
+      if (responseHandler != null) {
+        responseHandler.discardBuffered();
+      }
+    }
+
+    @Override
+    public void onClosed(DisconnectCause cause) {
+      registry.onClosed(ClientConnection.this, cause);
+    }
+
+    @Override
+    public void onDrained(QuiesceReport report) {
+      generationSwitch.cancelSwitch();
+      registry.onQuiesced(report);
+    }
+
+    @Override
+    public void onSwitchImpossible(QuiesceOptions options) {
+      if (!registry.onSwitchImpossible(ClientConnection.this)) {
+        quiescer.quiesce(options.withMode(QuiesceMode.THROTTLE_AND_CLOSE));
+      }
+    }
+
+    @Override
+    public void onReadyToSwitch() {
+      generationSwitch.onReadyToSwitch();
+    }
+
+    void onContextSwitched(ConnectionRegistry next) {
+      previousRegistry = registry;
+      registry = next;
+      next.onSwitchedIn(ClientConnection.this);
+      requestHandler.setLimits(state.limits());
+      if (responseHandler != null) {
+        responseHandler.onContextSwitched();
+      }
+    }
+
+    @Override
+    public void onSwitched(QuiesceReport report) {
+      if (previousRegistry != null) {
+        previousRegistry.onQuiesced(report);
+        previousRegistry.onSwitchedAway(ClientConnection.this);
+        previousRegistry = null;
+      }
+    }
   }
 }

@@ -3,9 +3,11 @@ package dev.sluice.proxy.connection;
 import dev.sluice.lifecycle.quiesce.ClientTraits;
 import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
 import dev.sluice.lifecycle.quiesce.ConnectionKey;
+import dev.sluice.protocol.ApiRegistry;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +16,13 @@ import org.jspecify.annotations.Nullable;
  * The identity and capabilities of a client, as learned from its requests. Updated only on the
  * connection's event loop.
  */
-public final class ClientInfo {
+final class ClientInfo {
+
+  private static final List<String> HONORS_THROTTLE = List.of("apache-kafka-java", "kgo", "sarama");
+
+  /** Name prefixes of librdkafka and its bindings. */
+  private static final List<String> IGNORES_THROTTLE =
+      List.of("librdkafka", "confluent-kafka", "rdkafka");
 
   private final OptionalInt nodeId;
 
@@ -35,7 +43,7 @@ public final class ClientInfo {
   /** Records the identity from the client's first request. */
   void setIdentity(String clientId, @Nullable String softwareName) {
     this.clientId = clientId;
-    this.throttleSupport = KnownClientSoftware.throttleSupport(softwareName);
+    this.throttleSupport = throttleSupport(softwareName);
   }
 
   /** Returns the client ID, or an empty string if there is none. */
@@ -46,7 +54,7 @@ public final class ClientInfo {
   void onRequest(short apiKey) {
     if (RequestClassifier.usesShareSession(apiKey)) {
       shareConsumer = true;
-    } else if (RequestClassifier.isAuthentication(apiKey)) {
+    } else if (ApiRegistry.isAuthentication(apiKey)) {
       authenticated = true;
     }
   }
@@ -80,5 +88,22 @@ public final class ClientInfo {
     return channel instanceof EpollSocketChannel epoll && epoll.isOpen()
         ? TimeUnit.MICROSECONDS.toNanos(epoll.tcpInfo().rtt())
         : 0;
+  }
+
+  /**
+   * Looks up a client's support for client-side throttling (KIP-219).
+   *
+   * @param softwareName the name from the ApiVersions request, or null if there is none
+   */
+  private static ThrottleBehavior throttleSupport(@Nullable String softwareName) {
+    if (softwareName == null) {
+      return ThrottleBehavior.UNKNOWN;
+    }
+    if (HONORS_THROTTLE.stream().anyMatch(softwareName::startsWith)) {
+      return ThrottleBehavior.HONORS;
+    }
+    return IGNORES_THROTTLE.stream().anyMatch(softwareName::startsWith)
+        ? ThrottleBehavior.IGNORES
+        : ThrottleBehavior.UNKNOWN;
   }
 }

@@ -10,7 +10,6 @@ import dev.sluice.proxy.net.TlsChannels;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.io.IOException;
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,69 +24,85 @@ final class ConnectionCloser {
 
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionCloser.class);
 
-  private final ClientConnection connection;
-  private final SocketChannel clientChannel;
-  private final GracefulChannelCloser clientCloser;
-  private final long openedNanos = System.nanoTime();
+  interface Listener {
+    /** Called once, before the channels are closed. */
+    void onClosing();
 
-  private @Nullable DisconnectCause firstCause;
-  private volatile boolean clientInputClosed;
-  private boolean closing;
-  private boolean deregistered;
-
-  ConnectionCloser(ClientConnection connection) {
-    this.connection = connection;
-    this.clientChannel = connection.clientChannel();
-    this.clientCloser =
-        new GracefulChannelCloser(
-            clientChannel, connection.generation().idleTimeout(), this::maybeDeregister);
+    /** Called once, when the client has disconnected and nothing remains to be forwarded. */
+    void onClosed(DisconnectCause cause);
   }
 
-  boolean isClosing() {
-    return closing;
+  private final ConnectionState state;
+  private final InFlightRequests inFlight;
+  private final ConnectionTimeouts timeouts;
+  private final ReadController reads;
+  private final ConnectionFilters filters;
+  private final BrokerConnection broker;
+  private final ResponseWriter responseWriter;
+  private final RequestHandler requestHandler;
+  private final Listener listener;
+  private final SocketChannel clientChannel;
+  private final GracefulChannelCloser clientCloser;
+
+  private @Nullable DisconnectCause firstCause;
+
+  ConnectionCloser(
+      ConnectionState state,
+      InFlightRequests inFlight,
+      ConnectionTimeouts timeouts,
+      ReadController reads,
+      ConnectionFilters filters,
+      BrokerConnection broker,
+      ResponseWriter responseWriter,
+      RequestHandler requestHandler,
+      Listener listener) {
+    this.state = state;
+    this.inFlight = inFlight;
+    this.timeouts = timeouts;
+    this.reads = reads;
+    this.filters = filters;
+    this.broker = broker;
+    this.responseWriter = responseWriter;
+    this.requestHandler = requestHandler;
+    this.listener = listener;
+    this.clientChannel = state.clientChannel();
+    this.clientCloser =
+        new GracefulChannelCloser(
+            clientChannel, state.context().idleTimeout(), this::maybeDeregister);
   }
 
   boolean isClientOutputComplete() {
     return clientCloser.isOutputComplete();
   }
 
-  boolean isDeregistered() {
-    return deregistered;
-  }
-
-  boolean isClientInputClosed() {
-    return clientInputClosed;
-  }
-
   /** Handles EOF from the client, which may still be reading responses. */
   void onClientInputClosed() {
-    clientInputClosed = true;
+    state.markClientInputClosed();
     recordCause(DisconnectCause.CLIENT_CLOSED);
     clientCloser.onInputClosed();
-    connection.generationSwitch().onClientInputClosed();
+    state.interceptor().onClientInputClosed();
     maybeClose();
   }
 
   /** Handles the closed client channel. Requests already read are still forwarded. */
   void onClientInactive() {
-    clientInputClosed = true;
+    state.markClientInputClosed();
     recordCause(DisconnectCause.CLIENT_CLOSED);
-    connection.generationSwitch().onClientInactive();
+    state.interceptor().onClientInactive();
     if (!isForwarding()) {
       close(DisconnectCause.CLIENT_CLOSED, null);
     }
     maybeDeregister();
   }
 
-  /** Returns whether a request is waiting for a broker connection or a filter. */
+  /** Returns whether a request is waiting for a broker connection, a filter or the parser. */
   private boolean isForwarding() {
-    return connection.brokerConnection().isConnecting()
-        || connection.filters().isFilteringRequest();
+    return broker.isConnecting() || filters.isFilteringRequest() || reads.isResumeScheduled();
   }
 
   void closeIfClientInactive() {
     if (!clientChannel.isOpen() && !isForwarding()) {
-      connection.brokerConnection().flush();
+      broker.flush();
       close(DisconnectCause.CLIENT_CLOSED, null);
     }
   }
@@ -95,7 +110,7 @@ final class ConnectionCloser {
   /** Handles a failed TLS handshake with the client. The SSL handler closes the channel. */
   void onHandshakeFailure(Throwable failure) {
     if (failure instanceof SslHandshakeTimeoutException) {
-      connection.generation().metrics().recordLimitReached(LimitType.TLS_HANDSHAKE_TIMEOUT);
+      state.metrics().recordLimitReached(LimitType.TLS_HANDSHAKE_TIMEOUT);
     }
     if (failure instanceof OutOfMemoryError error) {
       onOutOfMemory(error);
@@ -124,11 +139,8 @@ final class ConnectionCloser {
   }
 
   void onUpstreamInputClosed() {
-    var upstream = connection.brokerConnection().upstream();
-    if (upstream != null) {
-      upstream.closer().onInputClosed();
-    }
-    connection.generationSwitch().onUpstreamInputClosed();
+    broker.onInputClosed();
+    state.interceptor().onUpstreamInputClosed();
     close(DisconnectCause.UPSTREAM_CLOSED, null);
   }
 
@@ -153,7 +165,7 @@ final class ConnectionCloser {
 
   /** Force-closes first to free the queued buffers, because logging needs memory too. */
   private void onOutOfMemory(OutOfMemoryError failure) {
-    boolean alreadyClosing = closing;
+    boolean alreadyClosing = state.isClosing();
     recordCause(DisconnectCause.OUT_OF_MEMORY);
     forceClose();
     if (alreadyClosing) {
@@ -174,19 +186,19 @@ final class ConnectionCloser {
   private void logFailure(Throwable failure) {
     if (failure instanceof IOException) {
       LOG.atDebug()
-          .addKeyValue("virtualCluster", connection.generation().name())
+          .addKeyValue("virtualCluster", state.context().name())
           .setCause(failure)
           .log("Connection reset");
     } else {
-      connection
-          .generation()
+      state
+          .context()
           .logLimiter()
           .tryAcquire(DisconnectCause.FAILED)
           .ifPresent(
               suppressed ->
                   LogRateLimiter.withSuppressed(suppressed, LOG.atError())
-                      .addKeyValue("virtualCluster", connection.generation().name())
-                      .addKeyValue("client", connection.remoteAddress())
+                      .addKeyValue("virtualCluster", state.context().name())
+                      .addKeyValue("client", state.remoteAddress())
                       .setCause(failure)
                       .log("Closed a connection after a defect of the proxy"));
     }
@@ -204,10 +216,10 @@ final class ConnectionCloser {
   /** Closes the connection and logs the reason with the stack trace of the failure, if any. */
   void close(DisconnectCause cause, @Nullable String reason, @Nullable Throwable failure) {
     recordCause(cause);
-    if (closing) {
+    if (state.isClosing()) {
       return;
     }
-    closing = true;
+    state.markClosing();
     try {
       if (reason != null) {
         maybeLogClose(cause, reason, failure);
@@ -218,20 +230,19 @@ final class ConnectionCloser {
   }
 
   private void closeChannels() {
-    connection.requestHandler().release();
-    connection.responseWriter().release();
-    connection.filters().release();
-    connection.generationSwitch().release();
-    var upstream = connection.brokerConnection().upstream();
-    if (upstream != null) {
-      upstream.closer().close();
-    }
+    requestHandler.release();
+    responseWriter.release();
+    filters.release();
+    listener.onClosing();
+    reads.updateClientReads();
+    reads.updateBrokerReads();
+    broker.close();
     clientCloser.close();
   }
 
   private void maybeLogClose(DisconnectCause cause, String reason, @Nullable Throwable failure) {
-    connection
-        .generation()
+    state
+        .context()
         .logLimiter()
         .tryAcquire(cause)
         .ifPresent(suppressed -> logClose(cause, reason, failure, suppressed));
@@ -241,8 +252,8 @@ final class ConnectionCloser {
       DisconnectCause cause, String reason, @Nullable Throwable failure, long suppressed) {
     LogRateLimiter.withSuppressed(
             suppressed, cause == DisconnectCause.REROUTED ? LOG.atInfo() : LOG.atWarn())
-        .addKeyValue("virtualCluster", connection.generation().name())
-        .addKeyValue("client", connection.remoteAddress())
+        .addKeyValue("virtualCluster", state.context().name())
+        .addKeyValue("client", state.remoteAddress())
         .addKeyValue("cause", cause.label())
         .setCause(failure)
         .log("Closed a connection: {}", reason);
@@ -252,10 +263,7 @@ final class ConnectionCloser {
   void forceClose() {
     try {
       close(DisconnectCause.FORCED, null);
-      var upstream = connection.brokerConnection().upstream();
-      if (upstream != null) {
-        upstream.closer().closeWithShortTimeout();
-      }
+      broker.closeWithShortTimeout();
     } finally {
       TlsChannels.forceClose(clientChannel);
     }
@@ -279,71 +287,48 @@ final class ConnectionCloser {
 
   /** Propagates the client's EOF, or closes the connection if nothing is in flight. */
   void maybeClose() {
-    if (!clientInputClosed) {
+    if (!state.isClientInputClosed()) {
       return;
     }
     var action = closeState().nextAction();
-    var upstream = connection.brokerConnection().upstream();
     if (action == Action.CLOSE) {
       close(DisconnectCause.CLIENT_CLOSED, null);
-    } else if (action == Action.SHUTDOWN_UPSTREAM_OUTPUT && upstream != null) {
-      upstream.closer().shutdownOutput();
+    } else if (action == Action.SHUTDOWN_UPSTREAM_OUTPUT) {
+      broker.shutdownOutput();
     }
   }
 
   /** Removes the connection from its registry once it has closed. Idempotent. */
   void maybeDeregister() {
-    if (!deregistered && closeState().isComplete()) {
-      deregistered = true;
-      connection.generation().metrics().recordCompleted(connection.inFlightCount());
-      connection
-          .generation()
-          .connections()
-          .onClosed(connection, recordCause(DisconnectCause.CLIENT_CLOSED));
+    if (!state.isDeregistered() && closeState().isComplete()) {
+      state.markDeregistered();
+      state.metrics().recordCompleted(inFlightCount());
+      listener.onClosed(recordCause(DisconnectCause.CLIENT_CLOSED));
     }
   }
 
+  /** Returns the number of in-flight requests, including unwritten {@code acks=0} requests. */
+  int inFlightCount() {
+    return inFlight.size() + broker.pendingAcksZero();
+  }
+
   private ConnectionCloseState closeState() {
-    var brokerConnection = connection.brokerConnection();
     return new ConnectionCloseState(
-        clientInputClosed,
+        state.isClientInputClosed(),
         !clientChannel.isOpen(),
-        connection.requestHandler().hasBufferedChunks(),
+        requestHandler.hasBufferedChunks(),
         isForwarding(),
-        brokerConnection.isOutputComplete(),
-        connection.generationSwitch().isInProgress(),
-        closing,
-        connection.inFlightCount());
-  }
-
-  /** Returns whether a full timeout check on the event loop is needed. Thread-safe. */
-  boolean mayHaveTimedOut(long nowNanos, NetworkConfig networkConfig) {
-    long timeoutNanos = networkConfig.partialFrameTimeout().toNanos();
-    return connection.requestProgress().isStalled(nowNanos, timeoutNanos)
-        || connection.responseProgress().isStalled(nowNanos, timeoutNanos)
-        || (clientInputClosed && isInactiveFor(nowNanos, networkConfig.partialFrameTimeout()))
-        || idleStatus(nowNanos, networkConfig, false) != IdleStatus.ACTIVE;
-  }
-
-  private IdleStatus idleStatus(
-      long nowNanos, NetworkConfig networkConfig, boolean awaitingResponse) {
-    return IdleStatus.of(
-        connection.responseWriter().wasServed(),
-        awaitingResponse,
-        nowNanos - openedNanos,
-        nowNanos - connection.lastActivityNanos(),
-        networkConfig);
+        broker.isOutputComplete(),
+        state.interceptor().isQuiescing(),
+        state.isClosing(),
+        inFlightCount());
   }
 
   /** Returns whether a response is outstanding and the client is not the cause of the delay. */
   private boolean isAwaitingResponse() {
-    return connection.inFlight().hasPendingResponse()
+    return inFlight.hasPendingResponse()
         && clientChannel.isWritable()
-        && !connection.requestHandler().isWithinFrame();
-  }
-
-  private boolean isInactiveFor(long nowNanos, Duration timeout) {
-    return nowNanos - connection.lastActivityNanos() > timeout.toNanos();
+        && !requestHandler.isWithinFrame();
   }
 
   /**
@@ -351,35 +336,32 @@ final class ConnectionCloser {
    * idle timeout applies instead if buffered requests would be lost.
    */
   private boolean hasHalfCloseTimedOut(long nowNanos, NetworkConfig networkConfig) {
-    return clientInputClosed
+    return state.isClientInputClosed()
         && isAwaitingResponse()
-        && isInactiveFor(
+        && timeouts.isInactiveFor(
             nowNanos,
-            connection.requestHandler().hasBufferedChunks()
+            requestHandler.hasBufferedChunks()
                 ? networkConfig.idleTimeout()
                 : networkConfig.partialFrameTimeout());
   }
 
   void closeIfTimedOut(long nowNanos, NetworkConfig networkConfig) {
-    if (closing) {
+    if (state.isClosing()) {
       return;
     }
     if (hasHalfCloseTimedOut(nowNanos, networkConfig)) {
-      connection.generation().metrics().recordLimitReached(LimitType.PARTIAL_FRAME_TIMEOUT);
+      state.metrics().recordLimitReached(LimitType.PARTIAL_FRAME_TIMEOUT);
       close(DisconnectCause.CLIENT_CLOSED, null);
       return;
     }
-    switch (idleStatus(nowNanos, networkConfig, isAwaitingResponse())) {
+    switch (timeouts.idleStatus(nowNanos, networkConfig, isAwaitingResponse())) {
       case ACTIVE -> closeIfStalled(nowNanos, networkConfig);
       case IDLE -> {
-        connection.generation().metrics().recordLimitReached(LimitType.IDLE_TIMEOUT);
+        state.metrics().recordLimitReached(LimitType.IDLE_TIMEOUT);
         close(DisconnectCause.IDLE, null);
       }
       case NEVER_SERVED -> {
-        connection
-            .generation()
-            .metrics()
-            .recordLimitReached(LimitType.UNAUTHENTICATED_IDLE_TIMEOUT);
+        state.metrics().recordLimitReached(LimitType.UNAUTHENTICATED_IDLE_TIMEOUT);
         close(
             DisconnectCause.IDLE,
             "no request was answered within unauthenticatedIdleTimeout of "
@@ -392,17 +374,15 @@ final class ConnectionCloser {
   /** Applies the partial frame timeout, but only to a channel whose reads are enabled. */
   private void closeIfStalled(long nowNanos, NetworkConfig networkConfig) {
     long timeoutNanos = networkConfig.partialFrameTimeout().toNanos();
-    if (clientChannel.config().isAutoRead()
-        && connection.requestProgress().isStalled(nowNanos, timeoutNanos)) {
+    if (reads.isReadingClient() && timeouts.isRequestStalled(nowNanos, timeoutNanos)) {
       closeStalled("a request of the client", networkConfig);
-    } else if (connection.brokerConnection().isReading()
-        && connection.responseProgress().isStalled(nowNanos, timeoutNanos)) {
+    } else if (reads.isReadingBroker() && timeouts.isResponseStalled(nowNanos, timeoutNanos)) {
       closeStalled("a response of the broker", networkConfig);
     }
   }
 
   private void closeStalled(String frameDescription, NetworkConfig networkConfig) {
-    connection.generation().metrics().recordLimitReached(LimitType.PARTIAL_FRAME_TIMEOUT);
+    state.metrics().recordLimitReached(LimitType.PARTIAL_FRAME_TIMEOUT);
     close(
         DisconnectCause.STALLED,
         "%s had begun and did not go on within partialFrameTimeout of %d ms"

@@ -1,12 +1,11 @@
 package dev.sluice.proxy.connection;
 
-import static java.util.Objects.requireNonNull;
-
 import dev.sluice.filter.RequestHeader;
 import dev.sluice.protocol.DecodedRequest;
 import dev.sluice.protocol.DecodedResponse;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.RequestHeaderParser;
+import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.filter.FilterChain;
 import dev.sluice.proxy.filter.FilterException;
 import dev.sluice.proxy.filter.FilterInvocation;
@@ -39,18 +38,29 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConnectionFilters implements FilterInvocation.Connection {
 
-  /** The handling of a request after it has passed the filters. */
-  enum Disposition {
-    FORWARD,
-    FORWARD_ACKS_ZERO,
-    /** The connection is quiescing, and the proxy responds instead of the broker. */
-    RESPOND_LOCALLY
-  }
-
   private static final long NONE = -1;
 
-  private final ClientConnection connection;
+  interface Listener extends ConnectionErrorListener {
+    /** Called when a filter sends a request of its own to this connection's broker. */
+    void onFilterRequest(ByteBuf frame, CompletableFuture<ByteBuf> response);
+  }
+
+  /** Receives the result of filtering a request, and owns the buffer passed to it. */
+  interface RequestCallback {
+    void onForward(ByteBuf request);
+
+    /** Called with a filter's response, which is empty for an {@code acks=0} request. */
+    void onShortCircuit(long position, ByteBuf response);
+
+    /** Called after either result, once the request no longer counts as pending. */
+    void onFilteringComplete();
+  }
+
+  private final ConnectionState state;
   private final InFlightRequests inFlight;
+  private final ClientInfo clientInfo;
+  private final ReadController reads;
+  private final Listener listener;
 
   /** Invocations that await a response, by request position. */
   private final Map<Long, FilterInvocation> invocations = new HashMap<>();
@@ -63,19 +73,22 @@ final class ConnectionFilters implements FilterInvocation.Connection {
   private @Nullable Runnable responseTask;
 
   private boolean filteringRequest;
-  private boolean filteringResponse;
 
-  ConnectionFilters(ClientConnection connection) {
-    this.connection = connection;
-    this.inFlight = connection.inFlight();
+  ConnectionFilters(
+      ConnectionState state,
+      InFlightRequests inFlight,
+      ClientInfo clientInfo,
+      ReadController reads,
+      Listener listener) {
+    this.state = state;
+    this.inFlight = inFlight;
+    this.clientInfo = clientInfo;
+    this.reads = reads;
+    this.listener = listener;
   }
 
   boolean isFilteringRequest() {
     return filteringRequest;
-  }
-
-  boolean isFilteringResponse() {
-    return filteringResponse;
   }
 
   /** Returns whether the filters have yet to decide on the given request. */
@@ -97,7 +110,7 @@ final class ConnectionFilters implements FilterInvocation.Connection {
   }
 
   private FilterChain chain() {
-    return connection.generation().filters();
+    return state.context().filters();
   }
 
   /**
@@ -105,20 +118,24 @@ final class ConnectionFilters implements FilterInvocation.Connection {
    *
    * @param frame the complete frame with its length prefix; released by this method
    */
-  void submitRequest(ByteBuf frame, Disposition disposition) {
+  void submitRequest(ByteBuf frame, boolean acksZero, RequestCallback callback) {
     var bytes = toUnpooled(frame);
     var chain = chain();
     long position = inFlight.nextPosition() - 1;
     filteringRequest = true;
-    connection.pause(ClientConnection.PauseReason.FILTERING);
+    reads.pause(PauseReason.FILTERING);
     requestTask =
         submit(
             DisconnectCause.BAD_REQUEST,
-            () -> filterRequest(chain, DecodedRequest.decode(bytes), position, disposition));
+            () -> filterRequest(chain, DecodedRequest.decode(bytes), position, acksZero, callback));
   }
 
   private CompletionStage<?> filterRequest(
-      FilterChain chain, DecodedRequest request, long position, Disposition disposition) {
+      FilterChain chain,
+      DecodedRequest request,
+      long position,
+      boolean acksZero,
+      RequestCallback callback) {
     var header = request.header();
     short apiKey = header.requestApiKey();
     short version = header.requestApiVersion();
@@ -127,7 +144,7 @@ final class ConnectionFilters implements FilterInvocation.Connection {
             chain,
             new RequestHeader(apiKey, version, header.correlationId(), header.clientId()),
             this);
-    var allocator = connection.clientChannel().alloc();
+    var allocator = state.clientChannel().alloc();
     return invocation
         .filterRequest(request.body())
         .thenAccept(
@@ -135,50 +152,34 @@ final class ConnectionFilters implements FilterInvocation.Connection {
               if (result.shortCircuit()) {
                 deliver(
                     () ->
-                        disposition == Disposition.FORWARD_ACKS_ZERO
+                        acksZero
                             ? Unpooled.EMPTY_BUFFER
                             : DecodedResponse.create(apiKey, header.correlationId(), result.body())
                                 .encode(apiKey, version, allocator),
-                    frame -> respond(frame, position, disposition));
+                    frame -> {
+                      callback.onShortCircuit(position, frame);
+                      completeRequest(callback);
+                    });
               } else {
                 deliver(
                     () -> request.withBody(result.body()).encode(allocator),
                     frame -> {
-                      if (disposition != Disposition.FORWARD_ACKS_ZERO
-                          && interceptsResponse(apiKey, version)) {
+                      if (!acksZero && interceptsResponse(apiKey, version)) {
                         invocations.put(position, invocation);
                       }
-                      forward(frame, disposition);
+                      callback.onForward(frame);
+                      completeRequest(callback);
                     });
               }
             });
   }
 
-  private void forward(ByteBuf request, Disposition disposition) {
-    switch (disposition) {
-      case FORWARD -> connection.brokerConnection().forward(request, 0);
-      case FORWARD_ACKS_ZERO -> connection.brokerConnection().forward(request, 1);
-      case RESPOND_LOCALLY -> connection.responseWriter().holdRequest(request);
-    }
-    onRequestFiltered();
-  }
-
-  private void respond(ByteBuf response, long position, Disposition disposition) {
-    switch (disposition) {
-      case FORWARD -> connection.responseWriter().enqueueFilterResponse(position, response);
-      case FORWARD_ACKS_ZERO -> connection.brokerConnection().onAcksZeroDropped();
-      case RESPOND_LOCALLY -> connection.responseWriter().holdFilterResponse(position, response);
-    }
-    onRequestFiltered();
-  }
-
-  private void onRequestFiltered() {
+  private void completeRequest(RequestCallback callback) {
     filteringRequest = false;
     requestTask = null;
     pendingPosition = NONE;
-    connection.responseWriter().writeScheduledResponses();
-    connection.resume(ClientConnection.PauseReason.FILTERING);
-    connection.closer().closeIfClientInactive();
+    reads.resume(PauseReason.FILTERING);
+    callback.onFilteringComplete();
   }
 
   /**
@@ -198,19 +199,16 @@ final class ConnectionFilters implements FilterInvocation.Connection {
             : new FilterInvocation(
                 chain(),
                 new RequestHeader(
-                    apiKey,
-                    version,
-                    inFlight.correlationId(position),
-                    connection.clientInfo().clientId()),
+                    apiKey, version, inFlight.correlationId(position), clientInfo.clientId()),
                 this);
-    var allocator = connection.clientChannel().alloc();
+    var allocator = state.clientChannel().alloc();
     Consumer<ByteBuf> onFiltered =
         filtered -> {
-          filteringResponse = false;
+          reads.setFilteringResponse(false);
           responseTask = null;
           callback.accept(filtered);
         };
-    filteringResponse = true;
+    reads.setFilteringResponse(true);
     responseTask =
         submit(
             DisconnectCause.BAD_RESPONSE,
@@ -257,7 +255,7 @@ final class ConnectionFilters implements FilterInvocation.Connection {
                       }
                     });
           } catch (MalformedFrameException e) {
-            runOnEventLoop(() -> connection.close(ifMalformed, e.getMessage()), () -> {});
+            runOnEventLoop(() -> listener.onCloseRequired(ifMalformed, e.getMessage()), () -> {});
           } catch (Throwable t) {
             fail(t);
           }
@@ -284,9 +282,9 @@ final class ConnectionFilters implements FilterInvocation.Connection {
           .execute(
               () -> {
                 try {
-                  (connection.isClosing() ? ifClosed : action).run();
+                  (state.isClosing() ? ifClosed : action).run();
                 } catch (Throwable t) {
-                  connection.closer().onClientError(t);
+                  listener.onClientError(t);
                 }
               });
     } catch (RejectedExecutionException _) {
@@ -296,22 +294,19 @@ final class ConnectionFilters implements FilterInvocation.Connection {
 
   @Override
   public InetSocketAddress clientAddress() {
-    return connection.remoteAddress();
+    return state.remoteAddress();
   }
 
   @Override
   public EventLoop eventLoop() {
-    return connection.clientChannel().eventLoop();
+    return state.eventLoop();
   }
 
   @Override
   public CompletionStage<ByteBuf> send(ByteBuf frame) {
     var response = new CompletableFuture<ByteBuf>();
     runOnEventLoop(
-        () ->
-            requireNonNull(connection.brokerConnection().upstream())
-                .filterRequests()
-                .send(frame, response),
+        () -> listener.onFilterRequest(frame, response),
         () -> response.completeExceptionally(new IOException("The client connection is closed")));
     return response;
   }
@@ -322,11 +317,10 @@ final class ConnectionFilters implements FilterInvocation.Connection {
     runOnEventLoop(
         () -> {
           if (cause instanceof FilterException || cause instanceof MalformedFrameException) {
-            connection
-                .closer()
-                .close(DisconnectCause.FILTERED, cause.getMessage(), cause.getCause());
+            listener.onCloseRequired(
+                DisconnectCause.FILTERED, cause.getMessage(), cause.getCause());
           } else {
-            connection.closer().onClientError(cause);
+            listener.onClientError(cause);
           }
         },
         () -> {});
@@ -343,6 +337,6 @@ final class ConnectionFilters implements FilterInvocation.Connection {
     }
     invocations.clear();
     filteringRequest = false;
-    filteringResponse = false;
+    reads.setFilteringResponse(false);
   }
 }

@@ -4,14 +4,18 @@ import dev.sluice.lifecycle.quiesce.ClientTraits;
 import dev.sluice.lifecycle.quiesce.PendingRequest;
 import dev.sluice.lifecycle.quiesce.QuiesceAction;
 import dev.sluice.lifecycle.quiesce.QuiesceEvent;
+import dev.sluice.lifecycle.quiesce.QuiesceLimits;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions;
+import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import dev.sluice.lifecycle.quiesce.QuiesceState;
 import dev.sluice.lifecycle.quiesce.QuiesceStateMachine;
-import dev.sluice.lifecycle.quiesce.RequestSummary;
+import dev.sluice.protocol.RequestHeaderParser;
+import dev.sluice.protocol.reject.RequestTrait;
 import dev.sluice.protocol.rewrite.ThrottleSupport;
-import dev.sluice.proxy.cluster.Generation;
 import dev.sluice.proxy.config.DrainStrategy;
+import dev.sluice.proxy.metrics.DisconnectCause;
 import io.netty.util.concurrent.Future;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -22,56 +26,72 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the quiesce state machine for one connection: passes it events and executes its actions.
- * Exists from the start of quiescing until the connection is closed or switched.
+ * Intercepts traffic only from the start of quiescing until the connection is closed or switched.
  *
  * <p>Not thread-safe; use only on the connection's event loop.
  */
-final class ConnectionQuiescer {
+final class ConnectionQuiescer implements TrafficInterceptor {
 
-  /** The action to take for a request whose header has been read. */
-  enum RequestAction {
-    FORWARD,
-    /** Buffer the complete request so that the proxy can respond to it. */
-    RESPOND_LOCALLY,
-    /** Read the request and drop it. */
-    DISCARD,
-    /** Leave the request unconsumed for now. */
-    DEFER
+  interface Listener {
+    /** Called when nothing is in flight. The listener must report the result of the switch. */
+    void onReadyToSwitch();
+
+    /** Called when quiescing has ended with a switch to another generation. */
+    void onSwitched(QuiesceReport report);
+
+    /** Called when quiescing has ended and the connection is about to be closed. */
+    void onDrained(QuiesceReport report);
   }
 
-  /** Result of {@link #onResponseHeader} that forwards the response unchanged. */
-  static final int PASS = 0;
-
-  static final int DROP = -1;
-
-  private final ClientConnection connection;
+  private final ConnectionState state;
+  private final InFlightRequests inFlight;
+  private final ClientInfo clientInfo;
+  private final ConnectionTimeouts timeouts;
+  private final ReadController reads;
+  private final BrokerConnection broker;
+  private final ResponseWriter responseWriter;
+  private final RequestHandler requestHandler;
+  private final ConnectionCloser closer;
+  private final Listener listener;
   private final Queue<QuiesceEvent> pendingEvents = new ArrayDeque<>(2);
 
-  private QuiesceState state = QuiesceStateMachine.OPEN;
+  private QuiesceState quiesceState = QuiesceStateMachine.OPEN;
   private boolean dispatching;
   private @Nullable Future<?> timer;
   private RequestAction requestAction = RequestAction.FORWARD;
   private int throttleTimeMs = PASS;
 
-  /** The generation before the switch, kept until the switch is reported. */
-  private @Nullable Generation previousGeneration;
-
-  ConnectionQuiescer(ClientConnection connection) {
-    this.connection = connection;
+  ConnectionQuiescer(
+      ConnectionState state,
+      InFlightRequests inFlight,
+      ClientInfo clientInfo,
+      ConnectionTimeouts timeouts,
+      ReadController reads,
+      BrokerConnection broker,
+      ResponseWriter responseWriter,
+      RequestHandler requestHandler,
+      ConnectionCloser closer,
+      Listener listener) {
+    this.state = state;
+    this.inFlight = inFlight;
+    this.clientInfo = clientInfo;
+    this.timeouts = timeouts;
+    this.reads = reads;
+    this.broker = broker;
+    this.responseWriter = responseWriter;
+    this.requestHandler = requestHandler;
+    this.closer = closer;
+    this.listener = listener;
   }
 
-  boolean isInProgress() {
-    return state instanceof QuiesceState.Quiescing;
-  }
-
-  /** Returns whether a state machine transition is being applied further up the call stack. */
-  boolean isDispatching() {
-    return dispatching;
+  @Override
+  public boolean isQuiescing() {
+    return quiesceState instanceof QuiesceState.Quiescing;
   }
 
   /** Returns the final report, or the counts so far while still quiescing. */
-  QuiesceReport report() {
-    return switch (state) {
+  private QuiesceReport report() {
+    return switch (quiesceState) {
       case QuiesceState.Open _ -> QuiesceReport.EMPTY;
       case QuiesceState.Quiescing current -> current.report();
       case QuiesceState.Switched current -> current.report();
@@ -80,33 +100,62 @@ final class ConnectionQuiescer {
   }
 
   /** Starts quiescing, or tightens the options if already in progress. */
-  void quiesce(QuiesceOptions options, boolean atFrameBoundary, boolean served) {
-    long nowNanos = System.nanoTime();
-    if (isInProgress()) {
-      handle(new QuiesceEvent.OptionsTightened(nowNanos, options));
-      return;
+  void quiesce(QuiesceOptions options) {
+    if (!state.isIntercepted()) {
+      if (state.isClosing()) {
+        return;
+      }
+      quiesceState = QuiesceStateMachine.OPEN;
+      pendingEvents.clear();
+      state.setInterceptor(this);
     }
-    handle(
-        new QuiesceEvent.QuiesceRequested(
+    long nowNanos = System.nanoTime();
+    if (isQuiescing()) {
+      handle(new QuiesceEvent.OptionsTightened(nowNanos, options));
+    } else {
+      handle(
+          new QuiesceEvent.QuiesceRequested(
+              nowNanos,
+              options,
+              clientTraits(),
+              pendingRequests(),
+              broker.pendingAcksZero(),
+              timeouts.lastActivityNanos(),
+              requestHandler.isAtFrameBoundary(),
+              state.wasServed()));
+    }
+    if (state.isIntercepted() && state.isClientInputClosed()) {
+      onClientInputClosed();
+    }
+  }
+
+  /** Quiesces with an expired deadline, so that in-flight requests are reported as lost. */
+  void expireDeadline() {
+    long nowNanos = System.nanoTime();
+    quiesce(
+        new QuiesceOptions(
+            QuiesceMode.THROTTLE_AND_CLOSE,
+            QuiesceLimits.MIN_THROTTLE_TIME.toNanos(),
             nowNanos,
-            options,
-            clientTraits(),
-            pendingRequests(),
-            connection.brokerConnection().pendingAcksZero(),
-            connection.lastActivityNanos(),
-            atFrameBoundary,
-            served));
+            nowNanos));
+  }
+
+  void onSwitchCompleted(boolean reconnected) {
+    handle(new QuiesceEvent.SwitchCompleted(System.nanoTime(), reconnected));
+  }
+
+  void onSwitchFailed() {
+    handle(new QuiesceEvent.SwitchFailed(System.nanoTime()));
   }
 
   private ClientTraits clientTraits() {
-    var traits = connection.clientInfo().traits(connection.clientChannel());
+    var traits = clientInfo.traits(state.clientChannel());
     boolean throttleEnabled =
-        connection.generation().config().drain().strategy() != DrainStrategy.SUSPEND_READS;
+        state.context().config().drain().strategy() != DrainStrategy.SUSPEND_READS;
     return throttleEnabled ? traits : traits.ignoringThrottle();
   }
 
   private List<PendingRequest> pendingRequests() {
-    var inFlight = connection.inFlight();
     var requests = new ArrayList<PendingRequest>();
     for (long position = inFlight.writtenPosition();
         position < inFlight.nextPosition();
@@ -126,31 +175,39 @@ final class ConnectionQuiescer {
     return requests;
   }
 
-  RequestAction onRequestHeader(RequestSummary request) {
+  @Override
+  public RequestAction onRequestHeader(
+      RequestHeaderParser header, int maxWaitMs, boolean acknowledging) {
+    if (!header.expectsResponse()) {
+      return decide(new QuiesceEvent.AcksZeroRead(System.nanoTime()));
+    }
+    var trait = acknowledging ? RequestTrait.ACKNOWLEDGING : RequestTrait.PLAIN;
+    var request =
+        RequestClassifier.classify(
+            inFlight.nextPosition(), header.apiKey(), header.apiVersion(), maxWaitMs, trait);
     return decide(new QuiesceEvent.RequestRead(System.nanoTime(), request));
   }
 
-  RequestAction onAcksZeroHeader() {
-    return decide(new QuiesceEvent.AcksZeroRead(System.nanoTime()));
-  }
-
   /** Dispatches the events that were queued while requests were being parsed. */
-  void dispatchPending() {
+  @Override
+  public void onRequestsParsed() {
     if (!dispatching) {
       dispatchUntil(null);
     }
   }
 
-  void onBytesRead(boolean atFrameBoundary) {
-    handle(new QuiesceEvent.BytesRead(System.nanoTime(), atFrameBoundary));
+  @Override
+  public void onReadComplete() {
+    handle(new QuiesceEvent.BytesRead(System.nanoTime(), requestHandler.isAtFrameBoundary()));
   }
 
-  void onAcksZeroWritten(int count) {
+  @Override
+  public void onAcksZeroWritten(int count) {
     handle(new QuiesceEvent.AcksZeroWritten(System.nanoTime(), count));
   }
 
-  /** Returns the throttle time to set in milliseconds, {@link #PASS} or {@link #DROP}. */
-  int onResponseHeader(long position, short apiKey, short version) {
+  @Override
+  public int onResponseHeader(long position, short apiKey, short version) {
     boolean supportsThrottle =
         ThrottleSupport.hasThrottleTime(apiKey, version)
             && ThrottleSupport.shouldClientThrottle(apiKey, version);
@@ -158,24 +215,29 @@ final class ConnectionQuiescer {
     return throttleTimeMs;
   }
 
-  void onResponseQueued(long position) {
+  @Override
+  public void onResponseQueued(long position) {
     handle(new QuiesceEvent.ResponseQueued(System.nanoTime(), position));
   }
 
-  void onResponseWritten(long endPosition) {
+  @Override
+  public void onResponseWritten(long endPosition) {
     handle(new QuiesceEvent.ResponsesWritten(System.nanoTime(), endPosition));
   }
 
-  void onClientInputClosed() {
+  @Override
+  public void onClientInputClosed() {
     handle(new QuiesceEvent.ClientInputClosed(System.nanoTime()));
   }
 
-  void onClientInactive() {
+  @Override
+  public void onClientInactive() {
     handle(new QuiesceEvent.ClientDisconnected(System.nanoTime()));
     cancelTimer();
   }
 
-  void onUpstreamInputClosed() {
+  @Override
+  public void onUpstreamInputClosed() {
     handle(new QuiesceEvent.UpstreamClosed(System.nanoTime()));
   }
 
@@ -187,11 +249,12 @@ final class ConnectionQuiescer {
     }
   }
 
-  /** Dispatches a request event. Follow-up events stay queued until {@link #dispatchPending}. */
+  /** Dispatches a request event. Follow-up events stay queued until {@link #onRequestsParsed}. */
   private RequestAction decide(QuiesceEvent event) {
     pendingEvents.add(event);
     if (dispatching) {
-      throw new IllegalStateException("expected nothing to be read while " + state + " is obeyed");
+      throw new IllegalStateException(
+          "expected nothing to be read while " + quiesceState + " is obeyed");
     }
     dispatchUntil(event);
     return requestAction;
@@ -213,17 +276,17 @@ final class ConnectionQuiescer {
   }
 
   private void apply(QuiesceEvent event) {
-    var result = QuiesceStateMachine.handle(state, event);
-    boolean switched = isInProgress() && result.state() instanceof QuiesceState.Switched;
-    state = result.state();
+    var result = QuiesceStateMachine.handle(quiesceState, event);
+    boolean switched = isQuiescing() && result.state() instanceof QuiesceState.Switched;
+    quiesceState = result.state();
     result.actions().forEach(this::execute);
-    if (switched && previousGeneration != null) {
+    if (switched) {
       cancelTimer();
-      connection.generationSwitch().onSwitched(previousGeneration, report());
-      previousGeneration = null;
+      listener.onSwitched(report());
     }
-    if (state instanceof QuiesceState.Switched(var lateResponses, _) && lateResponses.isEmpty()) {
-      connection.generationSwitch().reset();
+    if (quiesceState instanceof QuiesceState.Switched(var lateResponses, _)
+        && lateResponses.isEmpty()) {
+      state.setInterceptor(NONE);
     }
   }
 
@@ -240,50 +303,37 @@ final class ConnectionQuiescer {
       case QuiesceAction.RespondLocally(long position, long throttleNanos) -> {
         // Report this first, because the write below may complete synchronously.
         onResponseQueued(position);
-        connection.responseWriter().scheduleLocalResponse(position, toMillis(throttleNanos));
+        responseWriter.scheduleLocalResponse(position, toMillis(throttleNanos));
       }
       case QuiesceAction.StopReading _ -> stopReading();
-      case QuiesceAction.ResumeReading _ -> connection.resumeReading();
+      case QuiesceAction.ResumeReading _ -> reads.restart();
       case QuiesceAction.ShutdownOutput _ -> {
-        connection.closer().shutdownOutput();
-        connection.resumeReading();
+        closer.shutdownOutput();
+        reads.restart();
       }
-      case QuiesceAction.Close _ -> {
-        cancelTimer();
-        connection.generationSwitch().onClosed(report());
-      }
+      case QuiesceAction.Close _ -> close(report());
       case QuiesceAction.ScheduleTimer(long deadlineNanos) -> scheduleTimer(deadlineNanos);
-      case QuiesceAction.Switch _ -> startSwitch();
+      case QuiesceAction.Switch _ -> listener.onReadyToSwitch();
     }
   }
 
   /** Suspends reads. Buffered bytes of an unreported request no longer count as a partial frame. */
   private void stopReading() {
-    connection.stopReading();
-    onBytesRead(connection.requestHandler().isAtFrameBoundary());
+    reads.stopAtFrameBoundary();
+    onReadComplete();
   }
 
-  private void startSwitch() {
-    if (connection.generationSwitch().willReplaceUpstream()) {
-      connection.brokerConnection().awaitRequestsProcessed(() -> completeSwitch(true));
+  private void close(QuiesceReport report) {
+    cancelTimer();
+    listener.onDrained(report);
+    if (report.count(QuiesceOutcome.FORCED) > 0) {
+      closer.forceClose();
     } else {
-      completeSwitch(false);
-    }
-  }
-
-  private void completeSwitch(boolean reconnects) {
-    if (!isInProgress()) {
-      return;
-    }
-    var current = connection.generation();
-    if (connection.generationSwitch().trySwitch()) {
-      previousGeneration = current;
-      handle(new QuiesceEvent.SwitchCompleted(System.nanoTime(), reconnects));
-      return;
-    }
-    handle(new QuiesceEvent.SwitchFailed(System.nanoTime()));
-    if (reconnects && connection.brokerConnection().isOutputComplete()) {
-      connection.closer().onUpstreamInputClosed(); // Its output was shut down for the switch.
+      closer.close(
+          report.count(QuiesceOutcome.CLIENT_LEFT) > 0
+              ? DisconnectCause.CLIENT_CLOSED
+              : DisconnectCause.DRAINED,
+          null);
     }
   }
 
@@ -295,8 +345,7 @@ final class ConnectionQuiescer {
     cancelTimer();
     long delayNanos = Math.max(0, deadlineNanos - System.nanoTime());
     timer =
-        connection
-            .clientChannel()
+        state
             .eventLoop()
             .schedule(
                 () -> handle(new QuiesceEvent.TimerExpired(System.nanoTime())),

@@ -1,7 +1,6 @@
 package dev.sluice.proxy.connection;
 
 import dev.sluice.lifecycle.quiesce.QuiesceReport;
-import dev.sluice.proxy.cluster.Generation;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.metrics.DisconnectCause;
@@ -49,7 +48,7 @@ public final class ConnectionRegistry {
     void onFirstResponse(ClientConnection connection);
   }
 
-  private final Generation generation;
+  private final ConnectionContext context;
   private final Set<ClientConnection> connections = ConcurrentHashMap.newKeySet();
 
   /** Connections that count towards {@code maxConnections}; shared by a cluster's generations. */
@@ -64,9 +63,13 @@ public final class ConnectionRegistry {
   private volatile @Nullable DrainListener drainListener;
   private volatile @Nullable ReconnectListener reconnectListener;
 
-  public ConnectionRegistry(Generation generation, AtomicInteger admittedCount) {
+  public ConnectionRegistry(ConnectionContext context, AtomicInteger admittedCount) {
     this.admittedCount = admittedCount;
-    this.generation = generation;
+    this.context = context;
+  }
+
+  public ConnectionContext context() {
+    return context;
   }
 
   public int size() {
@@ -101,15 +104,15 @@ public final class ConnectionRegistry {
   }
 
   private void register(AcceptedConnection client, GatewayEndpoint endpoint) {
-    var connection = new ClientConnection(generation, endpoint, client);
+    var connection = new ClientConnection(this, endpoint, client);
     connections.add(connection);
-    if (admittedCount.incrementAndGet() > generation.limits().maxConnections()) {
+    if (admittedCount.incrementAndGet() > context.limits().maxConnections()) {
       admittedCount.decrementAndGet();
-      generation.metrics().recordLimitReached(LimitType.MAX_CONNECTIONS);
+      context.metrics().recordLimitReached(LimitType.MAX_CONNECTIONS);
       connection.close(
           DisconnectCause.TOO_MANY_CONNECTIONS,
           "the virtual cluster has its limits.maxConnections of "
-              + generation.limits().maxConnections()
+              + context.limits().maxConnections()
               + " connections");
       return;
     }
@@ -134,7 +137,7 @@ public final class ConnectionRegistry {
     if (cause != DisconnectCause.TOO_MANY_CONNECTIONS) {
       admittedCount.decrementAndGet();
     }
-    generation.metrics().recordDisconnect(cause);
+    context.metrics().recordDisconnect(cause);
     remove(connection);
   }
 
@@ -192,7 +195,7 @@ public final class ConnectionRegistry {
   }
 
   void onQuiesced(QuiesceReport report) {
-    generation.metrics().recordQuiesced(report);
+    context.metrics().recordQuiesced(report);
     var listener = drainListener;
     if (listener != null) {
       listener.onQuiesced(report);
@@ -205,9 +208,9 @@ public final class ConnectionRegistry {
    * @return a future that succeeds on the control thread once the lost requests are reported
    */
   public Future<Void> forceCloseAll() {
-    var combiner = new PromiseCombiner(generation.network().controlExecutor());
+    var combiner = new PromiseCombiner(context.network().controlExecutor());
     connections.forEach(connection -> combiner.add((Future<?>) connection.forceClose()));
-    Promise<Void> allClosed = generation.network().controlExecutor().newPromise();
+    Promise<Void> allClosed = context.network().controlExecutor().newPromise();
     combiner.finish(allClosed);
     return allClosed;
   }
@@ -217,9 +220,9 @@ public final class ConnectionRegistry {
     if (released) {
       throw new IllegalStateException(
           "expected generation "
-              + generation.number()
+              + context.generation()
               + " of "
-              + generation.name()
+              + context.name()
               + " to be held, found it released");
     }
     released = true;

@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,8 +33,12 @@ final class FilterRequestHandler extends ChannelInboundHandlerAdapter {
 
   private record SentRequest(int correlationId, CompletableFuture<ByteBuf> response) {}
 
-  private final ClientConnection connection;
+  private final ConnectionState state;
+  private final InFlightRequests inFlight;
+  private final ReadController reads;
   private final Channel channel;
+  private final BooleanSupplier atFrameBoundary;
+  private final ConnectionErrorListener listener;
   private final Queue<Request> unsent = new ArrayDeque<>(0);
   private final Queue<SentRequest> sent = new ArrayDeque<>(0);
 
@@ -52,9 +57,19 @@ final class FilterRequestHandler extends ChannelInboundHandlerAdapter {
 
   private boolean inputClosed;
 
-  FilterRequestHandler(ClientConnection connection, Channel channel) {
-    this.connection = connection;
+  FilterRequestHandler(
+      ConnectionState state,
+      InFlightRequests inFlight,
+      ReadController reads,
+      Channel channel,
+      BooleanSupplier atFrameBoundary,
+      ConnectionErrorListener listener) {
+    this.state = state;
+    this.inFlight = inFlight;
+    this.reads = reads;
     this.channel = channel;
+    this.atFrameBoundary = atFrameBoundary;
+    this.listener = listener;
   }
 
   /** Sends a request and completes the future with its response. Neither frame needs releasing. */
@@ -71,7 +86,7 @@ final class FilterRequestHandler extends ChannelInboundHandlerAdapter {
                   + " requests in flight on this connection"));
       return;
     }
-    long timeoutMs = connection.generation().idleTimeout().toMillis();
+    long timeoutMs = state.context().idleTimeout().toMillis();
     var timer =
         channel
             .eventLoop()
@@ -86,12 +101,12 @@ final class FilterRequestHandler extends ChannelInboundHandlerAdapter {
     future.whenComplete((_, _) -> timer.cancel(false));
     unsent.add(new Request(frame, future));
     maybeWrite();
-    updateReading();
+    reads.updateBrokerReads();
   }
 
   /** Writes waiting requests, unless a client request has been forwarded only in part. */
   void maybeWrite() {
-    while (!unsent.isEmpty() && !connection.requestHandler().isStreamingFrame()) {
+    while (!unsent.isEmpty() && atFrameBoundary.getAsBoolean()) {
       var request = unsent.remove();
       int correlationId = unusedCorrelationId();
       sent.add(new SentRequest(correlationId, request.response()));
@@ -105,7 +120,6 @@ final class FilterRequestHandler extends ChannelInboundHandlerAdapter {
    * Responses arrive in order, so the ID only has to differ from those of earlier client requests.
    */
   private int unusedCorrelationId() {
-    var inFlight = connection.inFlight();
     var used = new HashSet<Integer>();
     for (long position = inFlight.brokerPosition();
         position < inFlight.nextPosition();
@@ -119,16 +133,8 @@ final class FilterRequestHandler extends ChannelInboundHandlerAdapter {
     return id;
   }
 
-  /** Returns whether pausing reads from the broker could leave a filter waiting forever. */
-  boolean needsReadAhead() {
-    return !(sent.isEmpty() && unsent.isEmpty())
-        && (connection.filters().isFilteringResponse() || !connection.clientChannel().isOpen());
-  }
-
-  private void updateReading() {
-    connection
-        .brokerConnection()
-        .setReading(connection.clientChannel().isWritable() || connection.isClosing());
+  boolean hasPendingRequests() {
+    return !sent.isEmpty() || !unsent.isEmpty();
   }
 
   @Override
@@ -149,12 +155,12 @@ final class FilterRequestHandler extends ChannelInboundHandlerAdapter {
   }
 
   private void limitReadAhead(int bytes) {
-    if (needsReadAhead()) {
+    if (reads.needsReadAhead()) {
       readAheadBytes += bytes;
-      if (readAheadBytes > connection.generation().limits().maxFrameSize()) {
+      if (readAheadBytes > state.limits().maxFrameSize()) {
         close("More than maxFrameSize bytes of responses are queued ahead of a filter's request");
       }
-    } else if (!connection.filters().isFilteringResponse()) {
+    } else if (!reads.isFilteringResponse()) {
       readAheadBytes = 0;
     }
   }
@@ -175,7 +181,7 @@ final class FilterRequestHandler extends ChannelInboundHandlerAdapter {
         if (remainingBytes == 0) {
           response = null;
           sent.remove().response().complete(frame);
-          updateReading();
+          reads.updateBrokerReads();
         }
       }
     }
@@ -209,8 +215,7 @@ final class FilterRequestHandler extends ChannelInboundHandlerAdapter {
       var next = sent.peek();
       if (next != null
           && next.correlationId() == correlationId
-          && FrameValidator.isValidResponseLength(
-              length, connection.generation().limits().maxFrameSize())) {
+          && FrameValidator.isValidResponseLength(length, state.limits().maxFrameSize())) {
         response = frame;
       } else {
         ctx.fireChannelRead(frame);
@@ -234,7 +239,7 @@ final class FilterRequestHandler extends ChannelInboundHandlerAdapter {
   }
 
   private void close(String reason) {
-    connection.close(DisconnectCause.FILTERED, reason);
+    listener.onCloseRequired(DisconnectCause.FILTERED, reason);
     failAll(reason);
   }
 

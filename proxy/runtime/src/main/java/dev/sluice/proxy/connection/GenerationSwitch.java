@@ -1,24 +1,19 @@
 package dev.sluice.proxy.connection;
 
-import dev.sluice.lifecycle.quiesce.QuiesceLimits;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
-import dev.sluice.lifecycle.quiesce.QuiesceReport;
-import dev.sluice.protocol.RequestHeaderParser;
-import dev.sluice.protocol.reject.RequestTrait;
-import dev.sluice.proxy.cluster.Generation;
-import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.config.NodeAddressMapping;
 import io.netty.channel.Channel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Quiesces a connection in order to close it or switch it to another generation. The {@link
- * ConnectionQuiescer} is created on demand, so normal traffic does not pay for it.
+ * Moves a connection to another generation without disconnecting the client. Opens a new broker
+ * connection if needed, quiesces the connection, and then replaces its context.
  *
  * <p>Not thread-safe; use only on the connection's event loop.
  */
@@ -26,9 +21,69 @@ final class GenerationSwitch {
 
   private static final Logger LOG = LoggerFactory.getLogger(GenerationSwitch.class);
 
-  private final ClientConnection connection;
+  /**
+   * The longest fetch wait for which the upstream connection is kept. Later requests queue behind
+   * the fetch at the broker, even if the proxy has already responded to it.
+   */
+  private static final long MAX_BLOCKING_FETCH_WAIT_MS = TimeUnit.SECONDS.toMillis(1);
 
-  private @Nullable ConnectionQuiescer quiescer;
+  interface Listener {
+    /** Called when the connection must be drained because it cannot be switched. */
+    void onSwitchImpossible(QuiesceOptions options);
+  }
+
+  /**
+   * The generation to switch to.
+   *
+   * @param onSwitched runs when the connection has adopted the context
+   */
+  record Target(
+      ConnectionContext context, UpstreamReconnectPolicy reconnectPolicy, Runnable onSwitched) {}
+
+  /**
+   * A generation switch that is performed once the connection has no requests in flight.
+   *
+   * @param gateway the client's gateway in the next generation
+   * @param reconnects whether the upstream connection is replaced
+   * @param newUpstream the replacement channel, or null if none is needed or connected
+   */
+  private record PlannedSwitch(
+      Target next,
+      NodeAddressMapping gateway,
+      boolean reconnects,
+      @Nullable SocketChannel newUpstream) {
+
+    PlannedSwitch withUpstream(SocketChannel channel) {
+      return new PlannedSwitch(next, gateway, reconnects, channel);
+    }
+
+    PlannedSwitch withoutReconnect() {
+      return new PlannedSwitch(next, gateway, false, null);
+    }
+
+    QuiesceMode mode() {
+      return reconnects ? QuiesceMode.SWITCH_AND_RECONNECT : QuiesceMode.SWITCH_KEEP_UPSTREAM;
+    }
+
+    boolean isPossible() {
+      return !reconnects
+          || (newUpstream != null && newUpstream.isActive() && !newUpstream.isInputShutdown());
+    }
+
+    void cancel() {
+      if (newUpstream != null) {
+        newUpstream.close();
+      }
+    }
+  }
+
+  private final ConnectionState state;
+  private final InFlightRequests inFlight;
+  private final ClientInfo clientInfo;
+  private final BrokerConnection broker;
+  private final ConnectionCloser closer;
+  private final ConnectionQuiescer quiescer;
+  private final Listener listener;
 
   /** The latest switch, which waits for in-flight requests to complete. */
   private @Nullable PlannedSwitch plan;
@@ -38,13 +93,21 @@ final class GenerationSwitch {
 
   private @Nullable QuiesceOptions connectingOptions;
 
-  GenerationSwitch(ClientConnection connection) {
-    this.connection = connection;
-  }
-
-  void quiesceAndClose(QuiesceOptions options) {
-    cancelSwitch();
-    quiesce(options);
+  GenerationSwitch(
+      ConnectionState state,
+      InFlightRequests inFlight,
+      ClientInfo clientInfo,
+      BrokerConnection broker,
+      ConnectionCloser closer,
+      ConnectionQuiescer quiescer,
+      Listener listener) {
+    this.state = state;
+    this.inFlight = inFlight;
+    this.clientInfo = clientInfo;
+    this.broker = broker;
+    this.closer = closer;
+    this.quiescer = quiescer;
+    this.listener = listener;
   }
 
   /** Moves the deadline earlier without changing whether the connection is closed or switched. */
@@ -52,36 +115,20 @@ final class GenerationSwitch {
     if (connectingPlan != null) {
       connectingOptions = options;
     } else if (plan != null) {
-      quiesce(options.withMode(plan.mode()));
-    } else if (isInProgress()) {
-      quiesce(options);
-    }
-  }
-
-  private void quiesce(QuiesceOptions options) {
-    if (quiescer == null) {
-      if (connection.isClosing()) {
-        return;
-      }
-      quiescer = new ConnectionQuiescer(connection);
-    }
-    quiescer.quiesce(
-        options,
-        connection.requestHandler().isAtFrameBoundary(),
-        connection.responseWriter().wasServed());
-    if (quiescer != null && connection.closer().isClientInputClosed()) {
-      quiescer.onClientInputClosed();
+      quiescer.quiesce(options.withMode(plan.mode()));
+    } else if (quiescer.isQuiescing()) {
+      quiescer.quiesce(options);
     }
   }
 
   /** See {@link ClientConnection#switchTo}. */
-  void switchTo(Generation next, QuiesceOptions options) {
-    if (connection.isClosing() || isQuiescingToClose()) {
+  void switchTo(Target next, QuiesceOptions options) {
+    if (state.isClosing() || isQuiescingToClose()) {
       return;
     }
-    var gateway = next.matchingGateway(connection.gateway());
-    boolean reconnects = PlannedSwitch.requiresReconnect(connection, next);
-    if (gateway == null || (reconnects && connection.clientInfo().hasAuthenticated())) {
+    var gateway = next.context().matchingGateway(state.gateway());
+    boolean reconnects = requiresReconnect(next);
+    if (gateway == null || (reconnects && clientInfo.hasAuthenticated())) {
       fallBackToDrain(options);
       return;
     }
@@ -94,15 +141,13 @@ final class GenerationSwitch {
   }
 
   private boolean isQuiescingToClose() {
-    return quiescer != null && plan == null && quiescer.isInProgress();
+    return plan == null && quiescer.isQuiescing();
   }
 
   /** Closes the connection instead of switching it, in drain order if a drain is active. */
   private void fallBackToDrain(QuiesceOptions options) {
     cancelSwitch();
-    if (!connection.generation().connections().onSwitchImpossible(connection)) {
-      quiesceAndClose(options.withMode(QuiesceMode.THROTTLE_AND_CLOSE));
-    }
+    listener.onSwitchImpossible(options);
   }
 
   /** Connects before quiescing, so that the client does not wait for the new connection. */
@@ -112,19 +157,21 @@ final class GenerationSwitch {
     connectingOptions = options;
     newPlan
         .next()
-        .connect(connection.nodeId(), connection.clientChannel().eventLoop())
+        .context()
+        .upstream()
+        .connect(state.nodeId(), state.eventLoop())
         .addListener((Future<Channel> future) -> onConnectComplete(future, newPlan));
   }
 
   private void onConnectComplete(Future<Channel> future, PlannedSwitch newPlan) {
     var options = connectingOptions;
-    if (!newPlan.equals(connectingPlan) || options == null || connection.isClosing()) {
+    if (!newPlan.equals(connectingPlan) || options == null || state.isClosing()) {
       BrokerConnection.discard(future);
-    } else if (!PlannedSwitch.requiresReconnect(connection, newPlan.next())) {
-      BrokerConnection.discard(
-          future); // For example, the client has started SASL or a share session meanwhile.
+    } else if (!requiresReconnect(newPlan.next())) {
+      // For example, the client has started SASL or a share session meanwhile.
+      BrokerConnection.discard(future);
       quiesceForSwitch(newPlan.withoutReconnect(), options);
-    } else if (connection.clientInfo().hasAuthenticated()) {
+    } else if (clientInfo.hasAuthenticated()) {
       BrokerConnection.discard(future);
       fallBackToDrain(options);
     } else if (future.isSuccess()) {
@@ -136,10 +183,10 @@ final class GenerationSwitch {
 
   /** Keeps the current upstream connection if the upstream settings are unchanged. */
   private void onConnectFailed(PlannedSwitch newPlan, QuiesceOptions options, Throwable cause) {
-    boolean keepUpstream = newPlan.next().hasSameUpstreamSettings(connection.generation());
+    boolean keepUpstream = newPlan.next().context().hasSameUpstreamSettings(state.context());
     LOG.atDebug()
-        .addKeyValue("virtualCluster", connection.generation().name())
-        .addKeyValue("client", connection.remoteAddress())
+        .addKeyValue("virtualCluster", state.context().name())
+        .addKeyValue("client", state.remoteAddress())
         .setCause(cause)
         .log(
             "No broker of the new generation was reached; the connection {}",
@@ -154,10 +201,10 @@ final class GenerationSwitch {
   private void quiesceForSwitch(PlannedSwitch newPlan, QuiesceOptions options) {
     cancelSwitch();
     plan = newPlan;
-    quiesce(options.withMode(newPlan.mode()));
+    quiescer.quiesce(options.withMode(newPlan.mode()));
   }
 
-  private void cancelSwitch() {
+  void cancelSwitch() {
     connectingPlan = null;
     if (plan != null) {
       plan.cancel();
@@ -165,143 +212,62 @@ final class GenerationSwitch {
     }
   }
 
-  /** Quiesces with an expired deadline, so that in-flight requests are reported as lost. */
-  void expireDeadline() {
-    long nowNanos = System.nanoTime();
-    quiesceAndClose(
-        new QuiesceOptions(
-            QuiesceMode.THROTTLE_AND_CLOSE,
-            QuiesceLimits.MIN_THROTTLE_TIME.toNanos(),
-            nowNanos,
-            nowNanos));
+  /**
+   * Performs the planned switch and reports the result to the quiescer. Nothing may be in flight.
+   */
+  void onReadyToSwitch() {
+    if (plan != null && plan.reconnects() && plan.isPossible()) {
+      broker.awaitRequestsProcessed(() -> completeSwitch(true));
+    } else {
+      completeSwitch(false);
+    }
   }
 
-  void release() {
-    cancelSwitch();
-  }
-
-  boolean willReplaceUpstream() {
-    return plan != null && plan.reconnects() && plan.isPossible();
-  }
-
-  /** Performs the planned switch and returns whether it was possible. Nothing may be in flight. */
-  boolean trySwitch() {
+  private void completeSwitch(boolean reconnects) {
+    if (!quiescer.isQuiescing()) {
+      return;
+    }
     var current = plan;
-    if (current == null || !current.isPossible()) {
-      cancelSwitch();
+    if (current != null && current.isPossible()) {
+      plan = null;
+      state.switchContext(current.next().context(), current.gateway());
+      current.next().onSwitched().run();
+      broker.onContextSwitched(current.newUpstream());
+      quiescer.onSwitchCompleted(reconnects);
+      return;
+    }
+    cancelSwitch();
+    quiescer.onSwitchFailed();
+    if (reconnects && broker.isOutputComplete()) {
+      closer.onUpstreamInputClosed(); // Its output was shut down for the switch.
+    }
+  }
+
+  /**
+   * Returns whether the switch needs a new upstream connection. A share consumer always keeps its
+   * connection, because the broker would otherwise release its acquired records. This is safe
+   * because the Kafka cluster is the same.
+   */
+  private boolean requiresReconnect(Target next) {
+    if (!broker.isConnected() || clientInfo.isShareConsumer()) {
       return false;
     }
-    plan = null;
-    connection.switchGeneration(current.next(), current.gateway(), current.newUpstream());
-    return true;
-  }
-
-  void onSwitched(Generation previous, QuiesceReport report) {
-    previous.connections().onQuiesced(report);
-    previous.connections().onSwitchedAway(connection);
-  }
-
-  void reset() {
-    quiescer = null;
-  }
-
-  void onClosed(QuiesceReport report) {
-    cancelSwitch();
-    connection.generation().connections().onQuiesced(report);
-    if (report.count(QuiesceOutcome.FORCED) > 0) {
-      connection.closer().forceClose();
-    } else {
-      connection.close(
-          report.count(QuiesceOutcome.CLIENT_LEFT) > 0
-              ? DisconnectCause.CLIENT_CLOSED
-              : DisconnectCause.DRAINED,
-          null);
+    if (!next.context().hasSameUpstreamSettings(state.context())) {
+      return true;
     }
+    return !clientInfo.hasAuthenticated()
+        && (next.reconnectPolicy() == UpstreamReconnectPolicy.WHEN_POSSIBLE
+            || hasLongFetch(inFlight));
   }
 
-  boolean hasQuiescer() {
-    return quiescer != null;
-  }
-
-  boolean isInProgress() {
-    return quiescer != null && quiescer.isInProgress();
-  }
-
-  /** See {@link ConnectionQuiescer#isDispatching}. */
-  boolean isDispatching() {
-    return quiescer != null && quiescer.isDispatching();
-  }
-
-  ConnectionQuiescer.RequestAction onRequestHeader(
-      RequestHeaderParser header, int maxWaitMs, boolean acknowledging) {
-    short apiKey = header.apiKey();
-    connection.clientInfo().onRequest(apiKey);
-    if (quiescer == null) {
-      return ConnectionQuiescer.RequestAction.FORWARD;
+  private static boolean hasLongFetch(InFlightRequests inFlight) {
+    for (long position = inFlight.writtenPosition();
+        position < inFlight.nextPosition();
+        position++) {
+      if (inFlight.maxWaitMs(position) > MAX_BLOCKING_FETCH_WAIT_MS) {
+        return true;
+      }
     }
-    if (!header.expectsResponse()) {
-      return quiescer.onAcksZeroHeader();
-    }
-    var trait = acknowledging ? RequestTrait.ACKNOWLEDGING : RequestTrait.PLAIN;
-    long position = connection.inFlight().nextPosition();
-    return quiescer.onRequestHeader(
-        RequestClassifier.classify(position, apiKey, header.apiVersion(), maxWaitMs, trait));
-  }
-
-  /** See {@link ConnectionQuiescer#dispatchPending}. */
-  void dispatchPending() {
-    if (quiescer != null) {
-      quiescer.dispatchPending();
-    }
-  }
-
-  void onReadComplete() {
-    if (quiescer != null) {
-      quiescer.onBytesRead(connection.requestHandler().isAtFrameBoundary());
-    }
-  }
-
-  /** See {@link ConnectionQuiescer#onResponseHeader}. */
-  int onResponseHeader(long position, short apiKey, short version) {
-    return quiescer == null
-        ? ConnectionQuiescer.PASS
-        : quiescer.onResponseHeader(position, apiKey, version);
-  }
-
-  /** Called when the last byte of a response has been passed to the client channel. */
-  void onResponseQueued(long position) {
-    if (quiescer != null) {
-      quiescer.onResponseQueued(position);
-    }
-  }
-
-  void onResponseWritten(long position) {
-    if (quiescer != null) {
-      quiescer.onResponseWritten(position);
-    }
-  }
-
-  void onAcksZeroWritten(int count) {
-    if (quiescer != null) {
-      quiescer.onAcksZeroWritten(count);
-    }
-  }
-
-  void onClientInputClosed() {
-    if (quiescer != null) {
-      quiescer.onClientInputClosed();
-    }
-  }
-
-  void onClientInactive() {
-    if (quiescer != null) {
-      quiescer.onClientInactive();
-    }
-  }
-
-  void onUpstreamInputClosed() {
-    if (quiescer != null) {
-      quiescer.onUpstreamInputClosed();
-    }
+    return false;
   }
 }

@@ -33,10 +33,6 @@ public final class RequestClassifier {
     return apiKey == SHARE_FETCH || apiKey == SHARE_ACKNOWLEDGE;
   }
 
-  public static boolean isAuthentication(short apiKey) {
-    return apiKey == SASL_HANDSHAKE || apiKey == SASL_AUTHENTICATE;
-  }
-
   /** Classifies a request that was forwarded before quiescing started. */
   static RequestSummary classify(long position, InFlightRequests inFlight) {
     int maxWaitMs = inFlight.maxWaitMs(position);

@@ -6,6 +6,7 @@ import dev.sluice.protocol.FetchRequestParser;
 import dev.sluice.protocol.FrameValidator;
 import dev.sluice.protocol.RequestHeaderParser;
 import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
+import dev.sluice.proxy.connection.TrafficInterceptor.RequestAction;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
@@ -17,13 +18,28 @@ import org.jspecify.annotations.Nullable;
  * <p>One instance is reused for all requests of a connection. Not thread-safe; use only on the
  * connection's event loop.
  */
-final class RequestFrameReader {
+final class RequestFrameReader implements ConnectionFilters.RequestCallback {
 
   private static final int NOT_A_FETCH = -1;
 
   private static final int INITIAL_BUFFER_BYTES = 4 * 1024;
 
-  private final ClientConnection connection;
+  /** The handling of a request after it has passed the filters. */
+  private enum Disposition {
+    FORWARD,
+    FORWARD_ACKS_ZERO,
+    /** The connection is quiescing, and the proxy responds instead of the broker. */
+    RESPOND_LOCALLY
+  }
+
+  private final ConnectionState state;
+  private final InFlightRequests inFlight;
+  private final ClientInfo clientInfo;
+  private final ConnectionTimeouts timeouts;
+  private final ReadController reads;
+  private final ConnectionFilters filters;
+  private final BrokerConnection broker;
+  private final ResponseWriter responseWriter;
   private RequestHeaderParser headerParser;
 
   /** Created lazily, because producers never fetch. */
@@ -40,7 +56,7 @@ final class RequestFrameReader {
   /** The number of {@code acks=0} requests completed since the last write. */
   private int completedAcksZero;
 
-  private ConnectionQuiescer.RequestAction action = ConnectionQuiescer.RequestAction.FORWARD;
+  private RequestAction action = RequestAction.FORWARD;
 
   /** The maximum wait of the current fetch, or {@link #NOT_A_FETCH}. */
   private int maxWaitMs = NOT_A_FETCH;
@@ -52,9 +68,27 @@ final class RequestFrameReader {
 
   private boolean filtering;
 
-  RequestFrameReader(ClientConnection connection, int maxFrameSize) {
-    this.connection = connection;
-    this.headerParser = new RequestHeaderParser(maxFrameSize);
+  /** Applies to the request being filtered. No other request starts meanwhile. */
+  private Disposition disposition = Disposition.FORWARD;
+
+  RequestFrameReader(
+      ConnectionState state,
+      InFlightRequests inFlight,
+      ClientInfo clientInfo,
+      ConnectionTimeouts timeouts,
+      ReadController reads,
+      ConnectionFilters filters,
+      BrokerConnection broker,
+      ResponseWriter responseWriter) {
+    this.state = state;
+    this.inFlight = inFlight;
+    this.clientInfo = clientInfo;
+    this.timeouts = timeouts;
+    this.reads = reads;
+    this.filters = filters;
+    this.broker = broker;
+    this.responseWriter = responseWriter;
+    this.headerParser = new RequestHeaderParser(state.limits().maxFrameSize());
   }
 
   void setMaxFrameSize(int maxFrameSize) {
@@ -102,8 +136,7 @@ final class RequestFrameReader {
     maxWaitMs = NOT_A_FETCH;
     boolean acknowledging = false;
     if (apiKey == RequestClassifier.FETCH
-        || (apiKey == RequestClassifier.SHARE_FETCH
-            && connection.generationSwitch().hasQuiescer())) {
+        || (apiKey == RequestClassifier.SHARE_FETCH && state.isIntercepted())) {
       if (fetchParser == null) {
         fetchParser = new FetchRequestParser();
       }
@@ -114,41 +147,40 @@ final class RequestFrameReader {
     }
     if (!clientIdentified) {
       clientIdentified = true;
-      connection
-          .clientInfo()
-          .setIdentity(
-              ClientIdentityParser.clientId(in, index, in.writerIndex()),
-              needsLocalResponse()
-                  ? null
-                  : ClientIdentityParser.softwareName(in, index, in.writerIndex()));
+      clientInfo.setIdentity(
+          ClientIdentityParser.clientId(in, index, in.writerIndex()),
+          needsLocalResponse()
+              ? null
+              : ClientIdentityParser.softwareName(in, index, in.writerIndex()));
     }
-    action = connection.generationSwitch().onRequestHeader(headerParser, maxWaitMs, acknowledging);
-    return action != ConnectionQuiescer.RequestAction.DEFER;
+    clientInfo.onRequest(apiKey);
+    action = state.interceptor().onRequestHeader(headerParser, maxWaitMs, acknowledging);
+    return action != RequestAction.DEFER;
   }
 
   /** Starts consuming the admitted request. */
   void startFrame() {
     remainingBytes = (long) headerParser.frameBytes() + FrameValidator.LENGTH_BYTES;
+    reads.setWithinRequest(true);
     short apiKey = headerParser.apiKey();
-    var inFlight = connection.inFlight();
-    connection.generation().metrics().recordRequest(apiKey, remainingBytes);
+    state.metrics().recordRequest(apiKey, remainingBytes);
     boolean localResponse = needsLocalResponse();
-    boolean toBroker = !localResponse && action == ConnectionQuiescer.RequestAction.FORWARD;
-    boolean filterable = !localResponse && action != ConnectionQuiescer.RequestAction.DISCARD;
-    filtering = filterable && connection.filters().interceptsRequest(headerParser);
+    boolean toBroker = !localResponse && action == RequestAction.FORWARD;
+    boolean filterable = !localResponse && action != RequestAction.DISCARD;
+    filtering = filterable && filters.interceptsRequest(headerParser);
     streaming = toBroker && !filtering;
     acksZero = toBroker && !headerParser.expectsResponse();
-    if (action == ConnectionQuiescer.RequestAction.DISCARD) {
-      connection.generation().metrics().recordCompleted(1);
+    if (action == RequestAction.DISCARD) {
+      state.metrics().recordCompleted(1);
     } else if (acksZero) {
-      connection.brokerConnection().onAcksZeroRead();
+      broker.onAcksZeroRead();
     } else {
       inFlight.add(
           apiKey,
           headerParser.apiVersion(),
           headerParser.correlationId(),
           !toBroker,
-          connection.lastActivityNanos());
+          timeouts.lastActivityNanos());
       if (maxWaitMs != NOT_A_FETCH && fetchParser != null) {
         inFlight.recordFetch(maxWaitMs, fetchParser.sessionId());
       }
@@ -156,20 +188,18 @@ final class RequestFrameReader {
     if (filtering) {
       buffer = Unpooled.buffer((int) Math.min(remainingBytes, INITIAL_BUFFER_BYTES));
       if (!acksZero) {
-        connection.filters().expectRequest();
+        filters.expectRequest();
       }
-    } else if (action == ConnectionQuiescer.RequestAction.RESPOND_LOCALLY) {
+    } else if (action == RequestAction.RESPOND_LOCALLY) {
       buffer =
-          connection
+          state
               .clientChannel()
               .alloc()
               .buffer((int) Math.min(remainingBytes, INITIAL_BUFFER_BYTES));
-    } else if (localResponse && action == ConnectionQuiescer.RequestAction.FORWARD) {
-      connection
-          .responseWriter()
-          .enqueueLocalResponse(
-              ApiVersionsRewriter.unsupportedVersionResponse(
-                  headerParser.correlationId(), connection.clientChannel().alloc()));
+    } else if (localResponse && action == RequestAction.FORWARD) {
+      responseWriter.enqueueLocalResponse(
+          ApiVersionsRewriter.unsupportedVersionResponse(
+              headerParser.correlationId(), state.clientChannel().alloc()));
     }
   }
 
@@ -180,6 +210,7 @@ final class RequestFrameReader {
     }
     remainingBytes -= count;
     if (remainingBytes == 0) {
+      reads.setWithinRequest(false);
       completeFrame();
     }
   }
@@ -191,7 +222,7 @@ final class RequestFrameReader {
       if (filtering) {
         filter(frame);
       } else {
-        connection.responseWriter().holdRequest(frame);
+        responseWriter.holdRequest(frame);
       }
     }
     if (acksZero) {
@@ -201,22 +232,43 @@ final class RequestFrameReader {
   }
 
   private void filter(ByteBuf frame) {
-    var disposition =
-        action == ConnectionQuiescer.RequestAction.RESPOND_LOCALLY
-            ? ConnectionFilters.Disposition.RESPOND_LOCALLY
-            : acksZero
-                ? ConnectionFilters.Disposition.FORWARD_ACKS_ZERO
-                : ConnectionFilters.Disposition.FORWARD;
+    disposition =
+        action == RequestAction.RESPOND_LOCALLY
+            ? Disposition.RESPOND_LOCALLY
+            : acksZero ? Disposition.FORWARD_ACKS_ZERO : Disposition.FORWARD;
     acksZero = false;
     filtering = false;
-    connection.filters().submitRequest(frame, disposition);
+    filters.submitRequest(frame, disposition == Disposition.FORWARD_ACKS_ZERO, this);
+  }
+
+  @Override
+  public void onForward(ByteBuf request) {
+    switch (disposition) {
+      case FORWARD -> broker.forward(request, 0);
+      case FORWARD_ACKS_ZERO -> broker.forward(request, 1);
+      case RESPOND_LOCALLY -> responseWriter.holdRequest(request);
+    }
+  }
+
+  @Override
+  public void onShortCircuit(long position, ByteBuf response) {
+    switch (disposition) {
+      case FORWARD -> responseWriter.enqueueFilterResponse(position, response);
+      case FORWARD_ACKS_ZERO -> broker.onAcksZeroDropped();
+      case RESPOND_LOCALLY -> responseWriter.holdFilterResponse(position, response);
+    }
+  }
+
+  @Override
+  public void onFilteringComplete() {
+    responseWriter.writeScheduledResponses();
   }
 
   /** Writes bytes to the broker. They must include the ends of all requests completed so far. */
   void forward(ByteBuf bytes) {
     int completed = completedAcksZero;
     completedAcksZero = 0;
-    connection.brokerConnection().forward(bytes, completed);
+    broker.forward(bytes, completed);
   }
 
   void release() {

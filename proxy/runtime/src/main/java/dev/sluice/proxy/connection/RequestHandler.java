@@ -4,6 +4,7 @@ import dev.sluice.protocol.FrameValidator;
 import dev.sluice.protocol.RequestHeaderParser;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.TlsChannels;
 import io.netty.buffer.ByteBuf;
@@ -25,9 +26,25 @@ import org.jspecify.annotations.Nullable;
  */
 final class RequestHandler extends ChannelInboundHandlerAdapter {
 
-  private final ClientConnection connection;
-  private LimitsConfig limits;
+  interface Listener extends ConnectionErrorListener {
+    void onClientReadComplete();
+
+    void onHandshakeFailure(Throwable failure);
+
+    void onClientInputClosed();
+
+    void onClientInactive();
+  }
+
+  private final ConnectionState state;
+  private final InFlightRequests inFlight;
+  private final ConnectionTimeouts timeouts;
+  private final ReadController reads;
+  private final ConnectionFilters filters;
+  private final BrokerConnection broker;
   private final RequestFrameReader frameReader;
+  private final Listener listener;
+  private LimitsConfig limits;
   private final Queue<ByteBuf> bufferedChunks = new ArrayDeque<>(2);
 
   private @Nullable ByteBuf partialHeader;
@@ -38,10 +55,24 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   /** Guards against reentry: a write can fail synchronously and close the connection. */
   private boolean consuming;
 
-  RequestHandler(ClientConnection connection, LimitsConfig limits) {
-    this.connection = connection;
-    this.limits = limits;
-    this.frameReader = new RequestFrameReader(connection, limits.maxFrameSize());
+  RequestHandler(
+      ConnectionState state,
+      InFlightRequests inFlight,
+      ConnectionTimeouts timeouts,
+      ReadController reads,
+      ConnectionFilters filters,
+      BrokerConnection broker,
+      RequestFrameReader frameReader,
+      Listener listener) {
+    this.state = state;
+    this.inFlight = inFlight;
+    this.timeouts = timeouts;
+    this.reads = reads;
+    this.filters = filters;
+    this.broker = broker;
+    this.frameReader = frameReader;
+    this.listener = listener;
+    this.limits = state.limits();
   }
 
   void setLimits(LimitsConfig newLimits) {
@@ -52,11 +83,11 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     var chunk = (ByteBuf) message;
-    if (connection.isClosing()) {
+    if (state.isClosing()) {
       chunk.release();
       return;
     }
-    connection.recordActivity(System.nanoTime());
+    timeouts.recordActivity();
     bufferedChunks.add(chunk);
     if (bufferedChunks.size() == 1) {
       consumeBuffered();
@@ -65,32 +96,45 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) {
-    connection.brokerConnection().flush();
-    connection.onReadComplete();
+    completeRead();
+  }
+
+  /** Parses and forwards the requests that were buffered while reads were paused. */
+  void resume() {
+    consumeBuffered();
+    completeRead();
+  }
+
+  private void completeRead() {
+    broker.flush();
+    reads.updateClientReads();
+    state.interceptor().onReadComplete();
+    listener.onClientReadComplete();
   }
 
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-    connection.responseWriter().onWritabilityChanged(ctx.channel().isWritable());
+    timeouts.recordActivity();
+    reads.updateBrokerReads();
   }
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
     if (TlsChannels.isEndOfInput(event)) {
-      connection.closer().onClientInputClosed();
+      listener.onClientInputClosed();
     } else if (event instanceof SslHandshakeCompletionEvent handshake && !handshake.isSuccess()) {
-      connection.closer().onHandshakeFailure(handshake.cause());
+      listener.onHandshakeFailure(handshake.cause());
     }
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    connection.closer().onClientInactive();
+    listener.onClientInactive();
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
-    connection.closer().onClientError(TlsChannels.unwrap(failure));
+    listener.onClientError(TlsChannels.unwrap(failure));
   }
 
   boolean hasBufferedChunks() {
@@ -102,7 +146,8 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
    */
   boolean isAtFrameBoundary() {
     return frameReader.remainingBytes() == 0
-        && (connection.isQuiescing() || (partialHeader == null && bufferedChunks.isEmpty()));
+        && (reads.isStoppedAtFrameBoundary()
+            || (partialHeader == null && bufferedChunks.isEmpty()));
   }
 
   /** Returns whether a frame has been consumed only in part. */
@@ -110,36 +155,26 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     return frameReader.remainingBytes() > 0;
   }
 
-  /** Returns whether the bytes written to the broker so far may end in the middle of a request. */
-  boolean isStreamingFrame() {
-    return consuming || (isWithinFrame() && frameReader.isStreaming());
-  }
-
   /** Consumes as much of the buffered input as can be forwarded. */
-  void consumeBuffered() {
+  private void consumeBuffered() {
     if (consuming) {
       return;
     }
     consuming = true;
+    broker.setAtFrameBoundary(false);
     try {
-      while (!bufferedChunks.isEmpty()
-          && !connection.isClosing()
-          && consume(bufferedChunks.element())) {
+      while (!bufferedChunks.isEmpty() && !state.isClosing() && consume(bufferedChunks.element())) {
         bufferedChunks.remove().release();
       }
     } finally {
       consuming = false;
-      if (connection.isClosing()) {
+      broker.setAtFrameBoundary(!isWithinFrame() || !frameReader.isStreaming());
+      if (state.isClosing()) {
         release(); // Even if closing threw an exception.
       }
     }
-    connection
-        .requestProgress()
-        .onBytesRead(
-            connection.lastActivityNanos(),
-            partialHeader != null,
-            frameReader.remainingBytes() > 0);
-    connection.generationSwitch().dispatchPending();
+    timeouts.onRequestBytes(partialHeader != null, frameReader.remainingBytes() > 0);
+    state.interceptor().onRequestsParsed();
   }
 
   /** Releases the buffered input. If a chunk is being consumed, this happens afterwards. */
@@ -241,25 +276,23 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
    * that none is left partially forwarded.
    */
   private boolean canStartFrame(ByteBuf in, int index) {
-    if (connection.isClosing() || connection.filters().isFilteringRequest()) {
+    if (state.isClosing() || filters.isFilteringRequest()) {
       return false;
     }
-    if (connection.inFlight().size() >= limits.maxInFlightRequests()) {
-      connection.generation().metrics().recordLimitReached(LimitType.MAX_IN_FLIGHT_REQUESTS);
-      connection.pause(ClientConnection.PauseReason.IN_FLIGHT_FULL);
+    if (inFlight.size() >= limits.maxInFlightRequests()) {
+      state.metrics().recordLimitReached(LimitType.MAX_IN_FLIGHT_REQUESTS);
+      reads.pause(PauseReason.IN_FLIGHT_FULL);
       return false;
     }
     int availableBytes = in.writerIndex() - index;
-    return !connection.isQuiescing()
+    return !reads.isStoppedAtFrameBoundary()
         || (availableBytes >= FrameValidator.LENGTH_BYTES
             && in.getInt(index) <= availableBytes - FrameValidator.LENGTH_BYTES);
   }
 
   private boolean canForward() {
     return frameReader.needsLocalResponse()
-        || connection
-            .brokerConnection()
-            .ensureReady(frameReader.apiKey(), frameReader.apiVersion());
+        || broker.ensureReady(frameReader.apiKey(), frameReader.apiVersion());
   }
 
   private void forward(ByteBuf chunk, int sliceStart, int sliceEnd) {
@@ -272,9 +305,9 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   private void onMalformedRequest(ByteBuf in) {
     int index = in.readerIndex();
     if (FrameValidator.isRequestTooLarge(in, index, in.writerIndex(), limits.maxFrameSize())) {
-      connection.generation().metrics().recordLimitReached(LimitType.MAX_FRAME_SIZE);
+      state.metrics().recordLimitReached(LimitType.MAX_FRAME_SIZE);
     }
-    connection.close(
+    listener.onCloseRequired(
         DisconnectCause.BAD_REQUEST,
         FrameValidator.describeInvalidRequest(in, index, in.writerIndex(), limits.maxFrameSize()));
   }

@@ -7,7 +7,6 @@ import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
 import dev.sluice.protocol.rewrite.NodeEndpointsRewriter;
 import dev.sluice.protocol.rewrite.ThrottleTimeWriter;
-import dev.sluice.proxy.cluster.Generation;
 import dev.sluice.proxy.config.LimitType;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -31,8 +30,12 @@ final class ResponseFrameReader {
 
   private static final long NONE = -1;
 
-  private final ClientConnection connection;
-  private Generation generation;
+  private final ConnectionState state;
+  private final InFlightRequests inFlight;
+  private final ConnectionTimeouts timeouts;
+  private final ConnectionFilters filters;
+  private final ResponseWriter responseWriter;
+  private final Runnable onFiltered;
 
   /** Created lazily, because many connections never need it. */
   private @Nullable NodeEndpointsRewriter endpointsRewriter;
@@ -66,15 +69,27 @@ final class ResponseFrameReader {
   /** The number of responses completed since the last write. */
   private int completedResponses;
 
-  ResponseFrameReader(ClientConnection connection, Generation generation) {
-    this.connection = connection;
-    this.generation = generation;
+  ResponseFrameReader(
+      ConnectionState state,
+      InFlightRequests inFlight,
+      ConnectionTimeouts timeouts,
+      ConnectionFilters filters,
+      ResponseWriter responseWriter,
+      Runnable onFiltered) {
+    this.state = state;
+    this.inFlight = inFlight;
+    this.timeouts = timeouts;
+    this.filters = filters;
+    this.responseWriter = responseWriter;
+    this.onFiltered = onFiltered;
   }
 
-  /** Replaces the generation. Only responses that will be dropped may be outstanding. */
-  void switchGeneration(Generation next) {
+  /**
+   * Discards the previous context's rewriter. Only responses that will be dropped may be
+   * outstanding.
+   */
+  void onContextSwitched() {
     releaseRewriter();
-    generation = next;
   }
 
   /** Returns the unread bytes of the current frame, or zero between frames. */
@@ -85,8 +100,7 @@ final class ResponseFrameReader {
   /** Starts a frame at a complete header. Returns false if the header is invalid or unexpected. */
   boolean startFrame(ByteBuf in, int index) throws MalformedFrameException {
     int bodyBytes = in.getInt(index);
-    var inFlight = connection.inFlight();
-    if (!FrameValidator.isValidResponseLength(bodyBytes, generation.limits().maxFrameSize())
+    if (!FrameValidator.isValidResponseLength(bodyBytes, state.limits().maxFrameSize())
         || !inFlight.awaitsBrokerResponse()
         || in.getInt(index + FrameValidator.LENGTH_BYTES)
             != inFlight.correlationId(inFlight.brokerPosition())) {
@@ -98,14 +112,14 @@ final class ResponseFrameReader {
     version = inFlight.version(position);
     inFlight.onBrokerResponse();
     pendingPrefixBytes = FrameValidator.LENGTH_BYTES;
-    int throttleTimeMs = connection.generationSwitch().onResponseHeader(position, apiKey, version);
-    dropping = throttleTimeMs == ConnectionQuiescer.DROP;
+    int throttleTimeMs = state.interceptor().onResponseHeader(position, apiKey, version);
+    dropping = throttleTimeMs == TrafficInterceptor.DROP;
     decodeMode = dropping ? DecodeMode.OPAQUE : ApiRegistry.responseDecodeMode(apiKey, version);
     throttleWriter = throttleTimeMs > 0 ? new ThrottleTimeWriter() : null;
     if (throttleWriter != null) {
       throttleWriter.start(apiKey, version, bodyBytes, throttleTimeMs);
     }
-    filtered = !dropping && connection.filters().interceptsResponse(apiKey, version);
+    filtered = !dropping && filters.interceptsResponse(apiKey, version);
     if (filtered) {
       buffer = Unpooled.buffer((int) Math.min(remainingBytes, INITIAL_BUFFER_BYTES));
       return true;
@@ -123,12 +137,11 @@ final class ResponseFrameReader {
    * metrics.
    */
   String diagnoseInvalidHeader(ByteBuf in, int index) {
-    var inFlight = connection.inFlight();
-    int maxFrameSize = generation.limits().maxFrameSize();
+    int maxFrameSize = state.limits().maxFrameSize();
     int frameBytes = in.getInt(index);
     if (!FrameValidator.isValidResponseLength(frameBytes, maxFrameSize)) {
       if (FrameValidator.isResponseTooLarge(in, index, in.writerIndex(), maxFrameSize)) {
-        generation.metrics().recordLimitReached(LimitType.MAX_FRAME_SIZE);
+        state.metrics().recordLimitReached(LimitType.MAX_FRAME_SIZE);
       }
       return FrameValidator.describeInvalidResponse(in, index, in.writerIndex(), maxFrameSize);
     }
@@ -163,7 +176,7 @@ final class ResponseFrameReader {
   private NodeEndpointsRewriter endpointsRewriter() {
     if (endpointsRewriter == null) {
       endpointsRewriter =
-          generation.newEndpointsRewriter(connection.gateway(), connection.clientChannel().alloc());
+          state.context().newEndpointsRewriter(state.gateway(), state.clientChannel().alloc());
     }
     return endpointsRewriter;
   }
@@ -187,7 +200,7 @@ final class ResponseFrameReader {
   }
 
   private ByteBuf allocateBuffer(int initialCapacity) {
-    return connection.clientChannel().alloc().buffer(initialCapacity);
+    return state.clientChannel().alloc().buffer(initialCapacity);
   }
 
   /** Consumes the next bytes and returns how many of them can be forwarded unchanged. */
@@ -239,10 +252,9 @@ final class ResponseFrameReader {
   }
 
   private void recordResponse() {
-    var inFlight = connection.inFlight();
-    generation
+    state
         .metrics()
-        .recordLatency(apiKey, connection.lastActivityNanos() - inFlight.receivedNanos(position));
+        .recordLatency(apiKey, timeouts.lastActivityNanos() - inFlight.receivedNanos(position));
     inFlight.markResponded();
     completedResponses++;
   }
@@ -256,7 +268,7 @@ final class ResponseFrameReader {
       forward(frame); // Not in the requested version, so it cannot be decoded for filters.
       return;
     }
-    connection.filters().submitResponse(position, frame, this::onResponseFiltered);
+    filters.submitResponse(position, frame, this::onResponseFiltered);
   }
 
   private ByteBuf takeFrameForFilters() throws MalformedFrameException {
@@ -281,10 +293,10 @@ final class ResponseFrameReader {
   private void onResponseFiltered(ByteBuf bytes) {
     recordResponse();
     forward(bytes);
-    if (connection.responseWriter().mayHaveLocalResponse()) {
+    if (responseWriter.mayHaveLocalResponse()) {
       onFrameForwarded();
     }
-    connection.brokerConnection().resumeResponses();
+    onFiltered.run();
   }
 
   /** Returns the replacement for the withheld bytes, or null if none were withheld. */
@@ -300,7 +312,7 @@ final class ResponseFrameReader {
     }
     buffer = null;
     try {
-      return generation.rewriteResponse(connection.gateway(), apiKey, version, frame);
+      return state.context().rewriteResponse(state.gateway(), apiKey, version, frame);
     } finally {
       frame.release();
     }
@@ -312,18 +324,18 @@ final class ResponseFrameReader {
    */
   void onFrameForwarded() {
     if (position >= 0 && !dropping) {
-      connection.generationSwitch().onResponseQueued(position);
+      state.interceptor().onResponseQueued(position);
     }
     position = NONE;
-    connection.responseWriter().writeLocalResponses();
+    responseWriter.writeLocalResponses();
   }
 
   /** Writes bytes to the client. They must include the ends of all responses completed so far. */
   void forward(ByteBuf bytes) {
     int completed = completedResponses;
     completedResponses = 0;
-    generation.metrics().recordResponseBytes(bytes.readableBytes());
-    connection.responseWriter().write(bytes, completed);
+    state.metrics().recordResponseBytes(bytes.readableBytes());
+    responseWriter.write(bytes, completed);
   }
 
   void release() {

@@ -1,7 +1,7 @@
 package dev.sluice.proxy.connection;
 
 import dev.sluice.protocol.MalformedFrameException;
-import dev.sluice.proxy.cluster.Generation;
+import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.TlsChannels;
 import io.netty.buffer.ByteBuf;
@@ -17,8 +17,22 @@ import org.jspecify.annotations.Nullable;
  */
 final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
-  private final ClientConnection connection;
+  interface Listener extends ConnectionErrorListener {
+    /**
+     * Called for the broker's EOF, after all preceding responses have been queued for the client.
+     */
+    void onUpstreamInputClosed();
+
+    void onUpstreamInactive();
+  }
+
+  private final ConnectionState state;
+  private final ConnectionTimeouts timeouts;
+  private final ReadController reads;
+  private final BrokerConnection broker;
+  private final ResponseWriter responseWriter;
   private final ResponseFrameReader frameReader;
+  private final Listener listener;
 
   private @Nullable ByteBuf partialHeader;
 
@@ -33,14 +47,25 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
   /** Whether the channel was closed or replaced, so that remaining input must be ignored. */
   private boolean removed;
 
-  ResponseHandler(ClientConnection connection, Generation generation) {
-    this.connection = connection;
-    this.frameReader = new ResponseFrameReader(connection, generation);
+  ResponseHandler(
+      ConnectionState state,
+      ConnectionTimeouts timeouts,
+      ReadController reads,
+      BrokerConnection broker,
+      ResponseWriter responseWriter,
+      ResponseFrameReader frameReader,
+      Listener listener) {
+    this.state = state;
+    this.timeouts = timeouts;
+    this.reads = reads;
+    this.broker = broker;
+    this.responseWriter = responseWriter;
+    this.frameReader = frameReader;
+    this.listener = listener;
   }
 
-  /** See {@link ResponseFrameReader#switchGeneration}. */
-  void switchGeneration(Generation next) {
-    frameReader.switchGeneration(next);
+  void onContextSwitched() {
+    frameReader.onContextSwitched();
   }
 
   @Override
@@ -50,12 +75,12 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
       bufferedChunks.add(chunk);
       return;
     }
-    connection.recordActivity(System.nanoTime());
+    timeouts.recordActivity();
     consumeAndRelease(chunk);
   }
 
   private boolean isBlockedByFilter() {
-    return connection.filters().isFilteringResponse() && !connection.isClosing();
+    return reads.isFilteringResponse() && !state.isClosing();
   }
 
   /** Processes the input that was waiting for a filter. */
@@ -63,59 +88,66 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
     while (!consuming && !bufferedChunks.isEmpty() && !isBlockedByFilter()) {
       consumeAndRelease(bufferedChunks.remove());
     }
-    connection.responseWriter().flush();
+    responseWriter.flush();
     if (eofPending && !isBlockedByFilter() && bufferedChunks.isEmpty()) {
       eofPending = false;
-      connection.closer().onUpstreamInputClosed();
+      listener.onUpstreamInputClosed();
+    }
+    reads.updateBrokerReads();
+  }
+
+  /** Releases the input that was waiting for a filter, because the connection is closing. */
+  void discardBuffered() {
+    releaseBufferedChunks();
+    if (eofPending) {
+      eofPending = false;
+      broker.onInputClosed();
     }
   }
 
   private void consumeAndRelease(ByteBuf chunk) {
     consuming = true;
     try {
-      if (!connection.isClosing()) {
+      if (!state.isClosing()) {
         consume(chunk);
       }
     } catch (MalformedFrameException e) {
-      connection.close(DisconnectCause.BAD_RESPONSE, e.getMessage());
+      listener.onCloseRequired(DisconnectCause.BAD_RESPONSE, e.getMessage());
     } finally {
       consuming = false;
       chunk.release();
     }
     if (!removed) {
-      connection
-          .responseProgress()
-          .onBytesRead(
-              connection.lastActivityNanos(),
-              partialHeader != null,
-              frameReader.remainingBytes() > 0);
+      timeouts.onResponseBytes(partialHeader != null, frameReader.remainingBytes() > 0);
     }
   }
 
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) {
-    connection.responseWriter().flush();
+    responseWriter.flush();
   }
 
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-    connection.brokerConnection().onWritabilityChanged(ctx.channel().isWritable());
+    if (ctx.channel().isWritable()) {
+      reads.resume(PauseReason.UPSTREAM_UNWRITABLE);
+    }
   }
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    if (TlsChannels.isEndOfInput(event) && !connection.brokerConnection().maybeCompleteAwait()) {
+    if (TlsChannels.isEndOfInput(event) && !broker.maybeCompleteAwait()) {
       eofPending = isBlockedByFilter();
       if (!eofPending) {
-        connection.closer().onUpstreamInputClosed();
+        listener.onUpstreamInputClosed();
       }
     }
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    if (!connection.brokerConnection().maybeCompleteAwait()) {
-      connection.closer().onUpstreamInactive();
+    if (!broker.maybeCompleteAwait()) {
+      listener.onUpstreamInactive();
     }
   }
 
@@ -126,14 +158,18 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
       partialHeader.release();
       partialHeader = null;
     }
+    releaseBufferedChunks();
+    frameReader.release();
+  }
+
+  private void releaseBufferedChunks() {
     bufferedChunks.forEach(ByteBuf::release);
     bufferedChunks.clear();
-    frameReader.release();
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
-    connection.closer().onUpstreamError(TlsChannels.unwrap(failure));
+    listener.onUpstreamError(TlsChannels.unwrap(failure));
   }
 
   private void consume(ByteBuf chunk) throws MalformedFrameException {
@@ -164,7 +200,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
         bufferRemainder(chunk, index);
         return;
       }
-      if (frameReader.remainingBytes() == 0 && connection.responseWriter().mayHaveLocalResponse()) {
+      if (frameReader.remainingBytes() == 0 && responseWriter.mayHaveLocalResponse()) {
         forward(chunk, sliceStart, index);
         sliceStart = index;
         frameReader.onFrameForwarded();
@@ -197,7 +233,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
   /** Buffers the rest of the current chunk, ahead of any chunks that were read after it. */
   private void bufferRemainder(ByteBuf chunk, int index) {
-    connection.brokerConnection().setReading(false);
+    reads.updateBrokerReads();
     if (index < chunk.writerIndex()) {
       bufferedChunks.addFirst(chunk.retainedSlice(index, chunk.writerIndex() - index));
     }
@@ -259,6 +295,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
   }
 
   private void onInvalidHeader(ByteBuf in, int index) {
-    connection.close(DisconnectCause.BAD_RESPONSE, frameReader.diagnoseInvalidHeader(in, index));
+    listener.onCloseRequired(
+        DisconnectCause.BAD_RESPONSE, frameReader.diagnoseInvalidHeader(in, index));
   }
 }

@@ -1,9 +1,21 @@
 package dev.sluice.proxy.connection;
 
+import static java.util.Objects.requireNonNull;
+
+import dev.sluice.protocol.MalformedFrameException;
+import dev.sluice.protocol.reject.EmptyFetchResponses;
+import dev.sluice.protocol.reject.NotCoordinatorResponses;
+import dev.sluice.protocol.reject.RejectionResponses;
 import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
+import dev.sluice.protocol.rewrite.ThrottleTimeWriter;
+import dev.sluice.proxy.connection.ReadController.PauseReason;
+import dev.sluice.proxy.metrics.DisconnectCause;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.util.ReferenceCountUtil;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,32 +26,61 @@ import org.jspecify.annotations.Nullable;
  */
 final class ResponseWriter {
 
-  private final ClientConnection connection;
-  private final SocketChannel clientChannel;
-  private final InFlightRequests inFlight;
+  interface Listener extends ConnectionErrorListener {
+    /** Called when a complete response is passed to the client channel. */
+    void onServed();
 
-  /** Created lazily, because most connections never get a local response. */
-  private @Nullable LocalResponseScheduler localResponses;
+    /** Called when the number of in-flight requests has decreased. */
+    void onRequestsCompleted();
 
-  private volatile boolean served;
-
-  ResponseWriter(ClientConnection connection) {
-    this.connection = connection;
-    this.clientChannel = connection.clientChannel();
-    this.inFlight = connection.inFlight();
+    /** Called when a filtered response is queued, so that later broker responses can follow. */
+    void onResponseFiltered();
   }
 
-  /** Records that a response was sent or an {@code acks=0} request was forwarded. */
-  void markServed() {
-    if (!served) {
-      served = true;
-      connection.generation().connections().onFirstResponse(connection);
+  /** A response that comes from the proxy or a filter instead of the broker. Owns its buffers. */
+  private static final class LocalResponse {
+    enum Status {
+      /** Written as soon as all earlier responses are. */
+      READY,
+      /** Waits for {@link ResponseWriter#scheduleLocalResponse}. */
+      HELD,
+      /** Written once the filters have finished with its request and the preceding response. */
+      SCHEDULED
+    }
+
+    Status status = Status.HELD;
+    int throttleTimeMs;
+    @Nullable ByteBuf request;
+    @Nullable ByteBuf response;
+
+    void release() {
+      ReferenceCountUtil.release(request);
+      ReferenceCountUtil.release(response);
     }
   }
 
-  /** Returns whether any request has completed. Thread-safe. */
-  boolean wasServed() {
-    return served;
+  private final ConnectionState state;
+  private final InFlightRequests inFlight;
+  private final ReadController reads;
+  private final ConnectionFilters filters;
+  private final Listener listener;
+  private final SocketChannel clientChannel;
+
+  /** The queue of local responses by request position. Bounded by the in-flight requests. */
+  private final SortedMap<Long, LocalResponse> localResponses = new TreeMap<>();
+
+  ResponseWriter(
+      ConnectionState state,
+      InFlightRequests inFlight,
+      ReadController reads,
+      ConnectionFilters filters,
+      Listener listener) {
+    this.state = state;
+    this.inFlight = inFlight;
+    this.reads = reads;
+    this.filters = filters;
+    this.listener = listener;
+    this.clientChannel = state.clientChannel();
   }
 
   /**
@@ -51,7 +92,7 @@ final class ResponseWriter {
     if (completedResponses == 0) {
       clientChannel.write(bytes, clientChannel.voidPromise());
     } else {
-      markServed();
+      listener.onServed();
       long position = inFlight.respondedPosition();
       clientChannel
           .write(bytes)
@@ -59,33 +100,28 @@ final class ResponseWriter {
               (ChannelFuture future) -> onWriteComplete(future, position, completedResponses));
     }
     if (!clientChannel.isWritable()) {
-      connection.brokerConnection().setReading(false);
+      reads.updateBrokerReads();
     }
   }
 
   private void onWriteComplete(ChannelFuture future, long position, int completedResponses) {
     if (future.cause() instanceof OutOfMemoryError failure) {
-      connection.closer().onClientError(failure);
+      listener.onClientError(failure);
     }
-    if (!future.isSuccess() || connection.closer().isDeregistered()) {
+    if (!future.isSuccess() || state.isDeregistered()) {
       return;
     }
     inFlight.markWrittenUpTo(position);
-    connection.generation().metrics().recordCompleted(completedResponses);
-    connection.generationSwitch().onResponseWritten(position);
-    if (inFlight.size() < connection.generation().limits().maxInFlightRequests()) {
-      connection.resume(ClientConnection.PauseReason.IN_FLIGHT_FULL);
+    state.metrics().recordCompleted(completedResponses);
+    state.interceptor().onResponseWritten(position);
+    if (inFlight.size() < state.limits().maxInFlightRequests()) {
+      reads.resume(PauseReason.IN_FLIGHT_FULL);
     }
-    connection.closer().maybeClose();
+    listener.onRequestsCompleted();
   }
 
   void flush() {
     clientChannel.flush();
-  }
-
-  void onWritabilityChanged(boolean writable) {
-    connection.recordActivity(System.nanoTime());
-    connection.brokerConnection().setReading(writable || connection.isClosing());
   }
 
   /** Enqueues a local response to the latest request. */
@@ -95,59 +131,55 @@ final class ResponseWriter {
 
   /** Enqueues a local response, which is written after all earlier responses. */
   void enqueueLocalResponse(long position, ByteBuf response) {
-    if (connection.isClosing()) {
+    if (state.isClosing()) {
       response.release();
       return;
     }
-    localResponses().store().add(position, response);
+    var local = localResponse(position);
+    local.response = response;
+    local.status = LocalResponse.Status.READY;
     writeLocalResponses();
     clientChannel.flush();
   }
 
   /** Writes the local responses that are next in request order. */
   void writeLocalResponses() {
-    if (localResponses == null) {
-      return;
-    }
-    var store = localResponses.store();
-    for (var response = store.pollNext(); response != null; response = store.pollNext()) {
+    while (!localResponses.isEmpty()
+        && hasStatus(inFlight.respondedPosition(), LocalResponse.Status.READY)) {
       long position = inFlight.respondedPosition();
-      connection
-          .generationSwitch()
-          .onResponseHeader(position, ApiVersionsRewriter.API_KEY, (short) 0);
+      var response = requireNonNull(requireNonNull(localResponses.remove(position)).response);
+      state.interceptor().onResponseHeader(position, ApiVersionsRewriter.API_KEY, (short) 0);
       inFlight.markResponded();
       write(response, 1);
-      connection.generationSwitch().onResponseQueued(position);
+      state.interceptor().onResponseQueued(position);
     }
   }
 
   /** Returns whether a local response may have to follow the response that just completed. */
   boolean mayHaveLocalResponse() {
-    return connection.generationSwitch().hasQuiescer() || inFlight.isNextResponseLocal();
+    return state.isIntercepted() || inFlight.isNextResponseLocal();
   }
 
   /** Keeps the complete frame of the latest request in order to respond to it locally. */
   void holdRequest(ByteBuf frame) {
-    if (connection.isClosing() || inFlight.isResponded(inFlight.nextPosition() - 1)) {
+    if (state.isClosing() || inFlight.isResponded(inFlight.nextPosition() - 1)) {
       frame.release();
     } else {
-      localResponses().store().holdRequest(frame);
+      localResponse(inFlight.nextPosition() - 1).request = frame;
     }
   }
 
   /** Keeps a filter's response to a held request until the quiescer schedules it. */
   void holdFilterResponse(long position, ByteBuf response) {
-    localResponses().store().putFilterResponse(position, response);
+    localResponse(position).response = response;
   }
 
   /** Enqueues a filter's response to a request that would otherwise have been forwarded. */
   void enqueueFilterResponse(long position, ByteBuf response) {
     inFlight.markLocalResponse(position);
-    if (localResponses().isScheduled(position)) {
-      connection
-          .generationSwitch()
-          .onResponseHeader(position, inFlight.apiKey(position), (short) 0);
-      localResponses().store().putFilterResponse(position, response);
+    if (hasStatus(position, LocalResponse.Status.SCHEDULED)) {
+      state.interceptor().onResponseHeader(position, inFlight.apiKey(position), (short) 0);
+      localResponse(position).response = response;
     } else {
       enqueueLocalResponse(position, response);
     }
@@ -155,27 +187,105 @@ final class ResponseWriter {
 
   /** Responds to the next request on behalf of the broker. */
   void scheduleLocalResponse(long position, int throttleTimeMs) {
-    localResponses().schedule(position, throttleTimeMs);
+    var local = localResponse(position);
+    local.status = LocalResponse.Status.SCHEDULED;
+    local.throttleTimeMs = throttleTimeMs;
+    writeScheduledResponses();
   }
 
+  /** Writes scheduled responses in request order until one has to wait for a filter. */
   void writeScheduledResponses() {
-    if (localResponses != null) {
-      localResponses.writeReady();
+    while (hasStatus(inFlight.respondedPosition(), LocalResponse.Status.SCHEDULED)
+        && !reads.isFilteringResponse()
+        && !filters.isPending(inFlight.respondedPosition())) {
+      long position = inFlight.respondedPosition();
+      var local = requireNonNull(localResponses.remove(position));
+      try {
+        respond(position, local);
+      } finally {
+        local.release();
+      }
     }
+  }
+
+  private void respond(long position, LocalResponse local) {
+    if (local.response != null) {
+      writeScheduled(withThrottleTime(local.response, position, local.throttleTimeMs).retain());
+      return;
+    }
+    var response = createResponse(position, local.request, local.throttleTimeMs);
+    if (response == null) {
+      listener.onCloseRequired(DisconnectCause.DRAINED, null);
+    } else if (filters.interceptsResponse(inFlight.apiKey(position), inFlight.version(position))) {
+      filters.submitResponse(
+          position,
+          response,
+          filtered -> {
+            writeScheduled(filtered);
+            listener.onResponseFiltered();
+            writeScheduledResponses();
+          });
+    } else {
+      writeScheduled(response);
+    }
+  }
+
+  private void writeScheduled(ByteBuf response) {
+    inFlight.markResponded();
+    write(response, 1);
+    writeLocalResponses();
+    flush();
+  }
+
+  /**
+   * Creates a response on behalf of the broker.
+   *
+   * @param request the held request, or null for a forwarded Fetch, JoinGroup or SyncGroup request
+   * @return the response, or null if there is none that clients handle transparently
+   */
+  private @Nullable ByteBuf createResponse(
+      long position, @Nullable ByteBuf request, int throttleTimeMs) {
+    var allocator = clientChannel.alloc();
+    if (request != null) {
+      return RejectionResponses.create(request, throttleTimeMs, allocator);
+    }
+    short apiKey = inFlight.apiKey(position);
+    short version = inFlight.version(position);
+    int correlationId = inFlight.correlationId(position);
+    return apiKey == RequestClassifier.FETCH
+        ? EmptyFetchResponses.forFetch(
+            version, correlationId, throttleTimeMs, inFlight.sessionId(position), allocator)
+        : NotCoordinatorResponses.create(apiKey, version, correlationId, throttleTimeMs, allocator);
+  }
+
+  /** Sets the drain's throttle time in a response that a filter created. */
+  private ByteBuf withThrottleTime(ByteBuf response, long position, int throttleTimeMs) {
+    if (throttleTimeMs > 0) {
+      var throttleWriter = new ThrottleTimeWriter();
+      int bodyIndex = response.readerIndex() + Integer.BYTES;
+      short apiKey = inFlight.apiKey(position);
+      short version = inFlight.version(position);
+      throttleWriter.start(apiKey, version, response.writerIndex() - bodyIndex, throttleTimeMs);
+      try {
+        throttleWriter.feed(response, bodyIndex, response.writerIndex());
+      } catch (MalformedFrameException e) {
+        throw new IllegalStateException("expected what was just written to be readable", e);
+      }
+    }
+    return response;
+  }
+
+  private LocalResponse localResponse(long position) {
+    return localResponses.computeIfAbsent(position, _ -> new LocalResponse());
+  }
+
+  private boolean hasStatus(long position, LocalResponse.Status status) {
+    var local = localResponses.get(position);
+    return local != null && local.status == status;
   }
 
   void release() {
-    if (localResponses != null) {
-      localResponses.release();
-    }
-  }
-
-  private LocalResponseScheduler localResponses() {
-    if (localResponses == null) {
-      localResponses =
-          new LocalResponseScheduler(
-              connection, new LocalResponseStore(inFlight, clientChannel.alloc()));
-    }
-    return localResponses;
+    localResponses.values().forEach(LocalResponse::release);
+    localResponses.clear();
   }
 }

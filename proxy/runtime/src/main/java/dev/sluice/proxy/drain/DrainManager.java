@@ -1,8 +1,8 @@
 package dev.sluice.proxy.drain;
 
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.proxy.cluster.Generation;
 import dev.sluice.proxy.config.ListFormat;
+import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.RemainingConnection;
 import dev.sluice.proxy.metrics.ClusterMetrics;
 import dev.sluice.proxy.net.NetworkContext;
@@ -34,7 +34,7 @@ public final class DrainManager {
   /** Succeeds once all force-closed connections are counted and all reports are published. */
   private Future<?> reportFuture;
 
-  private @Nullable Generation reconnectTarget;
+  private @Nullable ConnectionRegistry reconnectTarget;
   private volatile @Nullable DrainOperation activeDrain;
   private volatile @Nullable DrainReport lastReport;
 
@@ -82,9 +82,9 @@ public final class DrainManager {
   }
 
   /** Notifies the active drain of clients that reconnect to the given generation. */
-  public void trackReconnectsTo(Generation next) {
+  public void trackReconnectsTo(ConnectionRegistry next) {
     reconnectTarget = next;
-    next.connections().setReconnectListener(activeDrain);
+    next.setReconnectListener(activeDrain);
   }
 
   public void tightenDeadline(Instant deadline) {
@@ -94,18 +94,18 @@ public final class DrainManager {
     }
   }
 
-  public void forceClose(Collection<Generation> generations) {
-    for (var generation : generations) {
-      int connections = generation.connections().size();
+  public void forceClose(Collection<ConnectionRegistry> registries) {
+    for (var registry : registries) {
+      int connections = registry.size();
       if (connections > 0) {
         LOG.atWarn()
             .addKeyValue("virtualCluster", virtualCluster)
-            .addKeyValue("generation", generation.number())
+            .addKeyValue("generation", registry.context().generation())
             .addKeyValue("connections", connections)
             .addKeyValue("requestsInFlight", metrics.inFlight())
             .log("Cutting connections that did not become quiet in time");
       }
-      reportFuture = combine(reportFuture, generation.connections().forceCloseAll());
+      reportFuture = combine(reportFuture, registry.forceCloseAll());
     }
   }
 
@@ -122,7 +122,7 @@ public final class DrainManager {
     }
     drain.complete();
     if (reconnectTarget != null) {
-      reconnectTarget.connections().setReconnectListener(null);
+      reconnectTarget.setReconnectListener(null);
       reconnectTarget = null;
     }
     var endedAt = network.clock().instant();

@@ -3,16 +3,15 @@ package dev.sluice.proxy.drain;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions;
 import dev.sluice.lifecycle.quiesce.QuiesceReport;
-import dev.sluice.proxy.cluster.Generation;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.DrainStrategy;
 import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.RemainingConnection;
+import dev.sluice.proxy.connection.UpstreamReconnectPolicy;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -48,22 +47,20 @@ public final class DrainOperation
     this.deadline = window.deadline();
     this.controlExecutor = controlExecutor;
     this.onDrained = callbacks.onDrained();
-    this.config = scope.generations().getLast().config().drain();
+    this.config = scope.registries().getLast().context().config().drain();
     this.options = createOptions(window.timeout());
     this.scheduler = new DrainScheduler(options, config.reconnectWait(), controlExecutor);
     this.slowDrainMonitor =
         new SlowDrainMonitor(this::connections, controlExecutor, callbacks.onSlow());
-    scope.generations().forEach(generation -> generation.connections().setDrainListener(this));
-    var connections = new ArrayList<ClientConnection>();
-    scope
-        .generations()
-        .forEach(generation -> generation.connections().stream().forEach(connections::add));
+    scope.registries().forEach(registry -> registry.setDrainListener(this));
+    var connections = connections().toList();
     this.initialConnections = connections.size();
     var next = scope.switchTarget();
     if (next == null) {
       start(connections);
     } else {
-      connections.forEach(connection -> connection.switchTo(next, options));
+      connections.forEach(
+          connection -> connection.switchTo(next.registry(), next.reconnectPolicy(), options));
     }
     // Deferred so that the caller can finish its transition first.
     controlExecutor.execute(this::maybeNotifyDrained);
@@ -80,15 +77,19 @@ public final class DrainOperation
   /**
    * The connections to drain and their destination.
    *
-   * @param generations the generations to drain, oldest first
+   * @param registries the connections to drain, oldest generation first
    * @param switchTarget the generation to switch connections to, or null to close them
    */
   public record Scope(
-      SwitchMode mode, List<Generation> generations, @Nullable Generation switchTarget) {
+      SwitchMode mode, List<ConnectionRegistry> registries, @Nullable SwitchTarget switchTarget) {
     public Scope {
-      generations = List.copyOf(generations);
+      registries = List.copyOf(registries);
     }
   }
+
+  /** The generation that takes over the connections in an in-place switch. */
+  public record SwitchTarget(
+      ConnectionRegistry registry, UpstreamReconnectPolicy reconnectPolicy) {}
 
   /**
    * Callbacks that run on the control thread.
@@ -118,12 +119,7 @@ public final class DrainOperation
     deadline = window.deadline();
     options = createOptions(window.timeout());
     scheduler.tightenDeadline(options);
-    scope
-        .generations()
-        .forEach(
-            generation ->
-                generation.connections().stream()
-                    .forEach(connection -> connection.tightenDeadline(options)));
+    connections().forEach(connection -> connection.tightenDeadline(options));
   }
 
   /** Stops scheduling and monitoring. Results that arrive later still count towards the report. */
@@ -148,7 +144,7 @@ public final class DrainOperation
   public void onLateConnection(ClientConnection connection) {
     var next = scope.switchTarget();
     if (next != null) {
-      connection.switchTo(next, options);
+      connection.switchTo(next.registry(), next.reconnectPolicy(), options);
     } else if (config.strategy() == DrainStrategy.QUIESCE) {
       controlExecutor.execute(() -> schedule(connection));
     } else {
@@ -177,26 +173,22 @@ public final class DrainOperation
 
   @Override
   public void onFirstResponse(ClientConnection connection) {
-    var key = connection.clientInfo().connectionKey(0, connection.remoteAddress());
+    var key = connection.key(0);
     controlExecutor.execute(() -> scheduler.onReconnected(key));
   }
 
   private void maybeNotifyDrained() {
-    if (!completed
-        && scope.generations().stream()
-            .allMatch(generation -> generation.connections().isEmpty())) {
+    if (!completed && scope.registries().stream().allMatch(registry -> registry.isEmpty())) {
       onDrained.run();
     }
   }
 
   private Stream<ClientConnection> connections() {
-    return scope.generations().stream().flatMap(generation -> generation.connections().stream());
+    return scope.registries().stream().flatMap(registry -> registry.stream());
   }
 
   int remainingConnections() {
-    return scope.generations().stream()
-        .mapToInt(generation -> generation.connections().size())
-        .sum();
+    return scope.registries().stream().mapToInt(registry -> registry.size()).sum();
   }
 
   /** Returns the current progress. Thread-safe. */
@@ -214,7 +206,7 @@ public final class DrainOperation
   DrainReport report(Instant now) {
     return new DrainReport(
         scope.mode(),
-        scope.generations().getLast().number(),
+        scope.registries().getLast().context().generation(),
         startedAt,
         Duration.between(startedAt, now),
         initialConnections,

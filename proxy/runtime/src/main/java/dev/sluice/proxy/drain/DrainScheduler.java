@@ -68,7 +68,7 @@ final class DrainScheduler {
   }
 
   private ConnectionKey register(ClientConnection connection) {
-    var key = connection.clientInfo().connectionKey(nextConnectionId++, connection.remoteAddress());
+    var key = connection.key(nextConnectionId++);
     connections.put(key.connectionId(), connection);
     keys.put(connection, key);
     return key;

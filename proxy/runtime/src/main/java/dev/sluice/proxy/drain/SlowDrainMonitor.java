@@ -81,7 +81,6 @@ final class SlowDrainMonitor {
     pendingSamples = connections.size();
     for (var connection : connections) {
       connection
-          .clientChannel()
           .eventLoop()
           .execute(
               () -> {

@@ -35,6 +35,7 @@ final class DiscardAndCloseHandler extends ChannelInboundHandlerAdapter {
         new GracefulChannelCloser(
             client, Duration.ofSeconds(GracefulChannelCloser.LINGER_SECONDS), () -> {});
     client.pipeline().addLast(new DiscardAndCloseHandler(closer));
+    client.config().setAutoRead(true);
     closer.close();
   }
 

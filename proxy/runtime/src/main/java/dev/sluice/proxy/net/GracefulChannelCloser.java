@@ -57,7 +57,6 @@ public final class GracefulChannelCloser {
       return;
     }
     closing = true;
-    channel.config().setAutoRead(true);
     shutdownOutput();
     if (inputClosed && TlsChannels.isHandshaking(channel)) {
       TlsChannels.forceClose(channel); // The handshake can never complete, so the flush would hang.

@@ -15,10 +15,12 @@ public final class BrokerConnector {
 
   private final NetworkContext network;
   private final Consumer<LimitType> onLimitReached;
-  private volatile TlsContexts tlsContexts = TlsContexts.PLAINTEXT;
+  private final TlsContexts tlsContexts;
 
-  public BrokerConnector(NetworkContext network, Consumer<LimitType> onLimitReached) {
+  public BrokerConnector(
+      NetworkContext network, TlsContexts tlsContexts, Consumer<LimitType> onLimitReached) {
     this.network = network;
+    this.tlsContexts = tlsContexts;
     this.onLimitReached = onLimitReached;
   }
 
@@ -32,11 +34,6 @@ public final class BrokerConnector {
 
   void recordLimitReached(LimitType limit) {
     onLimitReached.accept(limit);
-  }
-
-  /** Must be called before the first connection is opened. */
-  void setTlsContexts(TlsContexts contexts) {
-    tlsContexts = contexts;
   }
 
   /** Connects to the first reachable endpoint; see {@link ConnectAttempt#start}. */

@@ -4,6 +4,7 @@ import dev.sluice.protocol.MetadataProbe;
 import dev.sluice.protocol.MetadataProbe.ClusterMetadata;
 import dev.sluice.proxy.net.NetworkContext;
 import dev.sluice.proxy.net.TlsChannels;
+import dev.sluice.proxy.net.TlsContexts;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -140,7 +141,7 @@ final class BrokerDiscovery {
       onComplete.run();
       return;
     }
-    new BrokerConnector(network, _ -> {})
+    new BrokerConnector(network, TlsContexts.PLAINTEXT, _ -> {})
         .connect(brokers.bootstrapServers(), network.workerGroup().next())
         .addListener(
             (Future<Channel> attempt) -> {

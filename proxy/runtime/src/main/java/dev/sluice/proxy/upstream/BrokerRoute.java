@@ -1,9 +1,9 @@
 package dev.sluice.proxy.upstream;
 
+import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbe;
 import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
-import dev.sluice.proxy.connection.RequestClassifier;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
 import java.util.Map;
@@ -116,8 +116,7 @@ public final class BrokerRoute {
    */
   public Action actionFor(short apiKey, short apiVersion, boolean metadataAllowed) {
     boolean apiVersions = apiKey == ApiVersionsRewriter.API_KEY;
-    boolean handshake =
-        RequestClassifier.isAuthentication(apiKey) || (apiVersions && !metadataAllowed);
+    boolean handshake = ApiRegistry.isAuthentication(apiKey) || (apiVersions && !metadataAllowed);
     // These let a client that knows only an offline broker find the others.
     boolean bootstrap =
         apiKey == MetadataProbe.API_KEY || (apiVersions && apiVersion < API_VERSIONS_WITH_NODE_ID);

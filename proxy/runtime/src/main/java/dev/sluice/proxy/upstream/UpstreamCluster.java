@@ -26,7 +26,6 @@ import java.util.function.Consumer;
 /** The Kafka cluster behind one generation. Discovers its brokers and opens connections to them. */
 public final class UpstreamCluster {
 
-  private final VirtualClusterConfig config;
   private final NetworkContext network;
   private final BrokerAddressCache brokers;
   private final BrokerDiscovery discovery;
@@ -35,12 +34,12 @@ public final class UpstreamCluster {
   public UpstreamCluster(
       VirtualClusterConfig config,
       List<NodeAddressMapping> gateways,
+      TlsContexts tlsContexts,
       NetworkContext network,
       Consumer<LimitType> onLimitReached) {
-    this.config = config;
     this.network = network;
     this.brokers = new BrokerAddressCache(config.name(), config.bootstrapServers(), gateways);
-    this.connector = new BrokerConnector(network, onLimitReached);
+    this.connector = new BrokerConnector(network, tlsContexts, onLimitReached);
     this.discovery = new BrokerDiscovery(config.name(), network, brokers, connector);
   }
 
@@ -48,7 +47,8 @@ public final class UpstreamCluster {
    * Succeeds if any bootstrap host resolves. An unreachable upstream does not fail a virtual
    * cluster.
    */
-  public Future<Void> resolveBootstrapServers() {
+  public static Future<Void> resolveBootstrapServers(
+      VirtualClusterConfig config, NetworkContext network) {
     Promise<Void> promise = network.controlExecutor().newPromise();
     var servers = config.bootstrapServers();
     var unresolved = new ArrayList<Endpoint>();
@@ -95,11 +95,6 @@ public final class UpstreamCluster {
             .controlExecutor()
             .schedule(() -> promise.trySuccess(null), timeout.toMillis(), TimeUnit.MILLISECONDS);
     return promise.addListener(_ -> timer.cancel(false));
-  }
-
-  /** Must be called before the first connection is opened. */
-  public void setTlsContexts(TlsContexts contexts) {
-    connector.setTlsContexts(contexts);
   }
 
   /** Returns why TLS negotiation failed in the last discovery, if it did. Thread-safe. */

@@ -48,7 +48,7 @@ class ExceptionIsolationTest {
           new GatewayEndpoint(
               new InetSocketAddress(0),
               Optional.empty(),
-              generation.gateways().getFirst(),
+              generation.connections().context().gateways().getFirst(),
               OptionalInt.empty());
       var channel =
           new NioSocketChannel() {
@@ -97,6 +97,8 @@ class ExceptionIsolationTest {
               .orElseThrow()
               .generations()
               .get(1)
+              .connections()
+              .context()
               .logLimiter();
       await().until(() -> warnings.tryAcquire(DisconnectCause.BAD_REQUEST).isEmpty());
       await().untilTrue(thrown);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestNetworkContexts;
 import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.net.Transport;
 import dev.sluice.proxy.upstream.BrokerConnector;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -34,6 +35,7 @@ class ClientInfoTest {
       Future<Channel> connectFuture =
           new BrokerConnector(
                   TestNetworkContexts.create(transport, eventLoopGroup, new SimpleMeterRegistry()),
+                  TlsContexts.PLAINTEXT,
                   _ -> {})
               .connect(List.of(peer.endpoint()), eventLoopGroup.next());
       assertThat(connectFuture.await(10, TimeUnit.SECONDS)).isTrue();

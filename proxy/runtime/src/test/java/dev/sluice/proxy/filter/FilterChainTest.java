@@ -22,6 +22,7 @@ import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.ConfigFingerprinter;
 import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.connection.ConnectionChannels;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -496,12 +497,11 @@ class FilterChainTest {
       }
       await().until(() -> proxy.status().requestsInFlight() == responses.length);
       var connection = proxy.onlyConnection();
-      var loop = connection.clientChannel().eventLoop();
+      var loop = connection.eventLoop();
       // A TLS decoder delivers further chunks like this after autoRead has been turned off.
       loop.submit(
               () ->
-                  Objects.requireNonNull(connection.brokerConnection().upstream())
-                      .channel()
+                  ConnectionChannels.broker(connection)
                       .pipeline()
                       .fireChannelRead(
                           Unpooled.copiedBuffer(responses[0], responses[1], responses[2]))

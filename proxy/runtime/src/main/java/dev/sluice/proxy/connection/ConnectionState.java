@@ -1,0 +1,129 @@
+package dev.sluice.proxy.connection;
+
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.listener.GatewayEndpoint;
+import dev.sluice.proxy.metrics.ClusterMetrics;
+import dev.sluice.proxy.net.AcceptedConnection;
+import io.netty.channel.EventLoop;
+import io.netty.channel.socket.SocketChannel;
+import java.net.InetSocketAddress;
+import java.util.OptionalInt;
+
+/**
+ * The values that all layers of a client connection read. Contains no logic.
+ *
+ * <p>Written only on the connection's event loop. Volatile fields may be read from any thread.
+ */
+final class ConnectionState {
+
+  private final SocketChannel clientChannel;
+  private final OptionalInt nodeId;
+  private volatile ConnectionContext context;
+  private NodeAddressMapping gateway;
+  private volatile InetSocketAddress remoteAddress;
+  private TrafficInterceptor interceptor = TrafficInterceptor.NONE;
+  private volatile boolean served;
+  private volatile boolean clientInputClosed;
+  private boolean closing;
+  private boolean deregistered;
+
+  ConnectionState(
+      ConnectionContext context, GatewayEndpoint endpoint, AcceptedConnection accepted) {
+    this.clientChannel = accepted.channel();
+    this.nodeId = endpoint.nodeIdFor(accepted);
+    this.context = context;
+    this.gateway = endpoint.gateway();
+    this.remoteAddress = accepted.remoteAddress();
+  }
+
+  SocketChannel clientChannel() {
+    return clientChannel;
+  }
+
+  EventLoop eventLoop() {
+    return clientChannel.eventLoop();
+  }
+
+  /** Returns the requested node, or empty for a bootstrap connection. */
+  OptionalInt nodeId() {
+    return nodeId;
+  }
+
+  ConnectionContext context() {
+    return context;
+  }
+
+  ClusterMetrics metrics() {
+    return context.metrics();
+  }
+
+  LimitsConfig limits() {
+    return context.limits();
+  }
+
+  NodeAddressMapping gateway() {
+    return gateway;
+  }
+
+  void switchContext(ConnectionContext context, NodeAddressMapping gateway) {
+    this.context = context;
+    this.gateway = gateway;
+  }
+
+  /** Returns the client's address, from the PROXY protocol header if present. */
+  InetSocketAddress remoteAddress() {
+    return remoteAddress;
+  }
+
+  void setRemoteAddress(InetSocketAddress remoteAddress) {
+    this.remoteAddress = remoteAddress;
+  }
+
+  TrafficInterceptor interceptor() {
+    return interceptor;
+  }
+
+  boolean isIntercepted() {
+    return !TrafficInterceptor.NONE.equals(interceptor);
+  }
+
+  void setInterceptor(TrafficInterceptor interceptor) {
+    this.interceptor = interceptor;
+  }
+
+  /** Returns whether any response was sent or any {@code acks=0} request was forwarded. */
+  boolean wasServed() {
+    return served;
+  }
+
+  void markServed() {
+    served = true;
+  }
+
+  boolean isClientInputClosed() {
+    return clientInputClosed;
+  }
+
+  void markClientInputClosed() {
+    clientInputClosed = true;
+  }
+
+  /** Returns whether both channels are being closed, so that further input is discarded. */
+  boolean isClosing() {
+    return closing;
+  }
+
+  void markClosing() {
+    closing = true;
+  }
+
+  /** Returns whether the connection has left its registry and must no longer update metrics. */
+  boolean isDeregistered() {
+    return deregistered;
+  }
+
+  void markDeregistered() {
+    deregistered = true;
+  }
+}
