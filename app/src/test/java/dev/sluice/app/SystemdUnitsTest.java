@@ -73,6 +73,6 @@ class SystemdUnitsTest {
   }
 
   private static String readUnit(String name) throws IOException {
-    return Files.readString(Path.of("src/main/distribution/systemd", name + ".service"));
+    return Files.readString(Path.of("../deploy/systemd", name + ".service"));
   }
 }

@@ -39,7 +39,11 @@ class GuideTestReferencesTest {
   }
 
   private static List<String> methods(String test) throws IOException {
-    var source = Files.readString(TESTS.resolve(test + ".java"));
-    return METHOD.matcher(source).results().map((MatchResult match) -> match.group(1)).toList();
+    try (var files = Files.walk(TESTS)) {
+      var matches = files.filter(file -> file.endsWith(test + ".java")).toList();
+      assertThat(matches).as("source of %s", test).hasSize(1);
+      var source = Files.readString(matches.getFirst());
+      return METHOD.matcher(source).results().map((MatchResult match) -> match.group(1)).toList();
+    }
   }
 }

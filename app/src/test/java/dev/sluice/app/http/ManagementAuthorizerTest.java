@@ -195,7 +195,7 @@ class ManagementAuthorizerTest {
 
   @Test
   void shouldLogChangesWithRemoteAddress() throws Exception {
-    var logger = (Logger) LoggerFactory.getLogger(ManagementServer.class.getPackageName());
+    var logger = (Logger) LoggerFactory.getLogger(ManagementAuthorizer.class);
     var appender = new ListAppender<ILoggingEvent>();
     appender.start();
     logger.addAppender(appender);
