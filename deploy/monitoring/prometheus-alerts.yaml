@@ -12,7 +12,7 @@ groups:
           description: "`sluice status {{ $labels.virtual_cluster }}` says why. Nothing of it is held any more; the others are not concerned."
           runbook: docs/guide/troubleshooting.md#a-virtual-cluster-has-failed
 
-      - alert: SluiceVirtualClusterFailsAgainAndAgain
+      - alert: SluiceVirtualClusterFailingRepeatedly
         expr: sum by (instance, virtual_cluster) (increase(sluice_virtual_cluster_transitions_total{to="failed"}[30m])) > 3
         labels: { severity: warning }
         annotations:
@@ -43,7 +43,7 @@ groups:
           summary: "No virtual cluster of {{ $labels.instance }} serves"
           runbook: docs/guide/troubleshooting.md#the-proxy-is-not-ready
 
-      - alert: SluiceGone
+      - alert: SluiceDown
         # The metrics disappear when the proxy exits, for example after a failure with `serve: none`.
         expr: up == 0 and on (job, instance) last_over_time(sluice_proxy_state{state="serving"}[1d])
         for: 2m
@@ -53,14 +53,14 @@ groups:
           description: "The last lines of its log say why it ended; with `serve: none` it does so when one virtual cluster has failed."
           runbook: docs/guide/troubleshooting.md#the-proxy-ends-with-status-1
 
-      - alert: SluiceDrainClosedByForce
-        expr: sum by (instance, virtual_cluster) (increase(sluice_drain_connections_total{how="force_closed"}[15m])) > 0
+      - alert: SluiceDrainForceClosedConnections
+        expr: sum by (instance, virtual_cluster) (increase(sluice_drain_connections_total{outcome="force_closed"}[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "A drain of {{ $labels.virtual_cluster }} cut connections with requests in flight"
           runbook: docs/guide/troubleshooting.md#a-drain-closed-connections-by-force
 
-      - alert: SluiceDrainLeftRequestsUnanswered
+      - alert: SluiceDrainUnansweredRequests
         # A series is created by its first event, which increase() does not count.
         expr: >-
           sum by (instance, virtual_cluster) (increase(sluice_drain_unanswered_requests_total[15m])) > 0
@@ -70,7 +70,7 @@ groups:
           summary: "A drain of {{ $labels.virtual_cluster }} left requests without an answer"
           runbook: docs/guide/troubleshooting.md#a-drain-closed-connections-by-force
 
-      - alert: SluiceCertificateExpires
+      - alert: SluiceCertificateExpiring
         expr: sluice_gateway_certificate_expiration_timestamp_seconds - time() < 7 * 86400
         labels: { severity: warning }
         annotations:
@@ -78,7 +78,7 @@ groups:
           description: "`sluice status {{ $labels.virtual_cluster }}` says when. A file that is replaced is taken within seconds; no restart is needed."
           runbook: docs/guide/troubleshooting.md#a-certificate-expires
 
-      - alert: SluiceManagementCertificateExpires
+      - alert: SluiceManagementCertificateExpiring
         expr: sluice_management_certificate_expiration_timestamp_seconds - time() < 7 * 86400
         labels: { severity: warning }
         annotations:
@@ -108,7 +108,7 @@ groups:
           summary: "{{ $labels.virtual_cluster }} has as many connections as it may have, and turns clients away"
           runbook: docs/guide/troubleshooting.md#clients-connect-and-are-closed-at-once
 
-      - alert: SluiceConnectionsNearTheirLimit
+      - alert: SluiceConnectionsNearLimit
         expr: sluice_client_connections / ignoring(limit) sluice_limit{limit="maxConnections"} > 0.9
         for: 5m
         labels: { severity: warning }
@@ -148,7 +148,7 @@ groups:
           summary: "A roll of Kafka has halted: it is not safe to go on"
           runbook: docs/guide/troubleshooting.md#a-roll-has-halted
 
-      - alert: SluiceRollWaits
+      - alert: SluiceRollWaiting
         expr: sluice_roll_state{state="Waiting"} == 1
         for: 30m
         labels: { severity: warning }
@@ -164,7 +164,7 @@ groups:
           summary: "{{ $value }} partitions have forbidden any action for half an hour"
           runbook: docs/guide/troubleshooting.md#a-roll-waits
 
-      - alert: SluiceRollServerAway
+      - alert: SluiceRollNodeNotReady
         expr: sluice_roll_node_state{state=~"NotRunning|NotReady"} == 1
         for: 10m
         labels: { severity: critical }

@@ -23,8 +23,8 @@ tests:
     input_series:
       - { series: 'sluice_virtual_cluster_transitions_total{instance="a:9190",virtual_cluster="orders",from="initializing",to="failed"}', values: "1+1x10" }
     alert_rule_test:
-      - { alertname: SluiceVirtualClusterFailsAgainAndAgain, eval_time: 5m, exp_alerts: [] }
-      - alertname: SluiceVirtualClusterFailsAgainAndAgain
+      - { alertname: SluiceVirtualClusterFailingRepeatedly, eval_time: 5m, exp_alerts: [] }
+      - alertname: SluiceVirtualClusterFailingRepeatedly
         eval_time: 40m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
@@ -79,8 +79,8 @@ tests:
       - { series: 'sluice_proxy_state{job="sluice",instance="b:9190",state="serving"}', values: "1x14" }
       - { series: 'up{job="node",instance="c:9100"}', values: "0x14" }
     alert_rule_test:
-      - { alertname: SluiceGone, eval_time: 6m, exp_alerts: [] }
-      - alertname: SluiceGone
+      - { alertname: SluiceDown, eval_time: 6m, exp_alerts: [] }
+      - alertname: SluiceDown
         eval_time: 8m
         exp_alerts:
           - exp_labels: { severity: critical, job: sluice, instance: "a:9190" }
@@ -116,24 +116,24 @@ tests:
       - { series: 'sluice_drain_connections_total{instance="a:9190",virtual_cluster="orders",outcome="quiesced"}', values: "0x4 50x30" }
       - { series: 'sluice_drain_unanswered_requests_total{instance="a:9190",virtual_cluster="orders",api="PRODUCE"}', values: "_x4 1x30" }
     alert_rule_test:
-      - { alertname: SluiceDrainClosedByForce, eval_time: 4m, exp_alerts: [] }
-      - { alertname: SluiceDrainLeftRequestsUnanswered, eval_time: 3m, exp_alerts: [] }
-      - alertname: SluiceDrainClosedByForce
+      - { alertname: SluiceDrainForceClosedConnections, eval_time: 4m, exp_alerts: [] }
+      - { alertname: SluiceDrainUnansweredRequests, eval_time: 3m, exp_alerts: [] }
+      - alertname: SluiceDrainForceClosedConnections
         eval_time: 6m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
               summary: "A drain of orders cut connections with requests in flight"
               runbook: docs/guide/troubleshooting.md#a-drain-closed-connections-by-force
-      - alertname: SluiceDrainLeftRequestsUnanswered
+      - alertname: SluiceDrainUnansweredRequests
         eval_time: 6m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
               summary: "A drain of orders left requests without an answer"
               runbook: docs/guide/troubleshooting.md#a-drain-closed-connections-by-force
-      - { alertname: SluiceDrainClosedByForce, eval_time: 30m, exp_alerts: [] }
-      - { alertname: SluiceDrainLeftRequestsUnanswered, eval_time: 30m, exp_alerts: [] }
+      - { alertname: SluiceDrainForceClosedConnections, eval_time: 30m, exp_alerts: [] }
+      - { alertname: SluiceDrainUnansweredRequests, eval_time: 30m, exp_alerts: [] }
 
   - name: one reload is applied, one is refused
     interval: 1m
@@ -181,7 +181,7 @@ tests:
       - { series: 'sluice_client_connections{instance="a:9190",virtual_cluster="payments"}', values: "95x10" }
       - { series: 'sluice_limit{instance="a:9190",virtual_cluster="payments",limit="maxConnections"}', values: "10000x10" }
     alert_rule_test:
-      - alertname: SluiceConnectionsNearTheirLimit
+      - alertname: SluiceConnectionsNearLimit
         eval_time: 6m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
@@ -219,8 +219,8 @@ tests:
       - { series: 'sluice_gateway_certificate_expiration_timestamp_seconds{instance="a:9190",virtual_cluster="orders",gateway="tls"}', values: "691200x48" }
       - { series: 'sluice_management_certificate_expiration_timestamp_seconds{instance="a:9190"}', values: "691200x48" }
     alert_rule_test:
-      - { alertname: SluiceCertificateExpires, eval_time: 23h, exp_alerts: [] }
-      - alertname: SluiceCertificateExpires
+      - { alertname: SluiceCertificateExpiring, eval_time: 23h, exp_alerts: [] }
+      - alertname: SluiceCertificateExpiring
         eval_time: 25h
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders, gateway: tls }
@@ -228,7 +228,7 @@ tests:
               summary: "What orders shows its clients at gateway tls expires within a week"
               description: "`sluice status orders` says when. A file that is replaced is taken within seconds; no restart is needed."
               runbook: docs/guide/troubleshooting.md#a-certificate-expires
-      - alertname: SluiceManagementCertificateExpires
+      - alertname: SluiceManagementCertificateExpiring
         eval_time: 25h
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190" }
@@ -264,8 +264,8 @@ tests:
       - { series: 'sluice_roll_node_state{instance="r:9191",node_id="2",state="NotReady"}', values: "1x40" }
       - { series: 'sluice_roll_node_state{instance="r:9191",node_id="1",state="Steady"}', values: "1x40" }
     alert_rule_test:
-      - { alertname: SluiceRollWaits, eval_time: 29m, exp_alerts: [] }
-      - alertname: SluiceRollWaits
+      - { alertname: SluiceRollWaiting, eval_time: 29m, exp_alerts: [] }
+      - alertname: SluiceRollWaiting
         eval_time: 30m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "r:9191", state: Waiting }
@@ -279,8 +279,8 @@ tests:
             exp_annotations:
               summary: "3 partitions have forbidden any action for half an hour"
               runbook: docs/guide/troubleshooting.md#a-roll-waits
-      - { alertname: SluiceRollServerAway, eval_time: 9m, exp_alerts: [] }
-      - alertname: SluiceRollServerAway
+      - { alertname: SluiceRollNodeNotReady, eval_time: 9m, exp_alerts: [] }
+      - alertname: SluiceRollNodeNotReady
         eval_time: 10m
         exp_alerts:
           - exp_labels: { severity: critical, instance: "r:9191", node_id: "2", state: NotReady }

@@ -54,7 +54,7 @@ public final class ProxyServer implements AutoCloseable {
               "sluice.management.certificate.expiration.timestamp",
               "Until when the certificate is good that callers of the management API are shown, in"
                   + " seconds since 1970; only where it speaks TLS.",
-              "Before it passes: `SluiceManagementCertificateExpires` fires a week earlier.")
+              "Before it passes: `SluiceManagementCertificateExpiring` fires a week earlier.")
           .withUnit("seconds");
 
   /** The metrics that this class registers. */

@@ -40,14 +40,14 @@ final class DrainConfigParser {
   }
 
   private static DrainStrategy strategy() {
-    var name = System.getProperty(STRATEGY_PROPERTY, "quiet");
+    var name = System.getProperty(STRATEGY_PROPERTY, "quiesce");
     return switch (name) {
-      case "quiet" -> DrainStrategy.QUIESCE;
-      case "unread" -> DrainStrategy.SUSPEND_READS;
-      case "at-once" -> DrainStrategy.FORCE_CLOSE;
+      case "quiesce" -> DrainStrategy.QUIESCE;
+      case "suspend-reads" -> DrainStrategy.SUSPEND_READS;
+      case "force-close" -> DrainStrategy.FORCE_CLOSE;
       default ->
           throw new IllegalStateException(
-              "expected the system property %s to be quiet, unread or at-once, found '%s'"
+              "expected the system property %s to be quiesce, suspend-reads or force-close, found '%s'"
                   .formatted(STRATEGY_PROPERTY, name));
     };
   }

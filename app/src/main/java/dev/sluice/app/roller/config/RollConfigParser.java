@@ -72,7 +72,7 @@ final class RollConfigParser {
               reason ->
                   root.error(
                       "platform",
-                      "expected a command of its own for each server, with {id} or one of its values, found that "
+                      "expected a command of its own for each server, with {id} or one of its variables, found that "
                           + reason));
     }
     var policySection = root.child("policy");

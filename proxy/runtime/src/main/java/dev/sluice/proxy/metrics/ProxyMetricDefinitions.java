@@ -190,7 +190,7 @@ public final class ProxyMetricDefinitions {
               "sluice.gateway.certificate.expiration.timestamp",
               "Until when the certificate is good that clients of a gateway are shown, in seconds"
                   + " since 1970; only of gateways that speak TLS.",
-              "Before it passes: `SluiceCertificateExpires` fires a week earlier.",
+              "Before it passes: `SluiceCertificateExpiring` fires a week earlier.",
               CLUSTER_LABEL,
               Label.dynamic("gateway", "the name of one of the virtual cluster"))
           .withUnit("seconds");

@@ -31,10 +31,10 @@ import org.junit.jupiter.api.io.TempDir;
 class LatencyUnderAbuseIT {
 
   /** Samples per probe and phase. */
-  private static final int SAMPLES = Integer.getInteger("abuse.answers", 1_000);
+  private static final int SAMPLES = Integer.getInteger("abuse.samples", 1_000);
 
   /** Samples to discard per scenario while the JIT compiler competes for the proxy's CPU. */
-  private static final int WARMUP_SAMPLES = Integer.getInteger("abuse.warming", 5_000);
+  private static final int WARMUP_SAMPLES = Integer.getInteger("abuse.warmupSamples", 5_000);
 
   /** Trials per scenario. */
   private static final int ROUNDS = Integer.getInteger("abuse.rounds", 5);
@@ -44,7 +44,7 @@ class LatencyUnderAbuseIT {
    * a shared machine.
    */
   private static final double MAX_SLOWDOWN =
-      Double.parseDouble(System.getProperty("abuse.most", "Infinity"));
+      Double.parseDouble(System.getProperty("abuse.maxRatio", "Infinity"));
 
   @TempDir Path dir;
 
