@@ -58,7 +58,7 @@ class CommandLineFactoryTest {
 
     assertThat(run("roll", "plan", "-c", file)).isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString())
-        .contains(file + ":1:22: platform.process: expected the key 'folder', which is missing");
+        .contains(file + ":1:22: platform.process: expected the key 'dir', which is missing");
   }
 
   @Test

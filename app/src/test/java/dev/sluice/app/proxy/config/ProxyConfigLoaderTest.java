@@ -326,8 +326,8 @@ class ProxyConfigLoaderTest {
 
     assertThat(issues(MINIMAL_CONFIG.replace("gateways:", drain)))
         .containsExactly(
-            "f:4:21: virtualClusters[0].drain.throttleTime: expected 50ms to 200ms, found '49ms'",
-            "f:4:42: virtualClusters[0].drain.reconnectWait: expected 0s to 2s, found '2001ms'");
+            "f:4:28: virtualClusters[0].drain.throttleTime: expected 50ms to 200ms, found '49ms'",
+            "f:4:49: virtualClusters[0].drain.reconnectWait: expected 0s to 2s, found '2001ms'");
   }
 
   @Test

@@ -123,7 +123,7 @@ class RollConfigLoaderTest {
                 """))
         .anyMatch(issue -> issue.contains("f:1:11: platform: expected exactly one of process"))
         .anyMatch(issue -> issue.contains("did you mean 'bootstrapServers'?"))
-        .anyMatch(issue -> issue.startsWith("f:3:23: policy.minReadyTime: expected a duration"))
+        .anyMatch(issue -> issue.startsWith("f:3:25: policy.minReadyTime: expected a duration"))
         .anyMatch(issue -> issue.contains("did you mean 'maxParallel'?"))
         .anyMatch(issue -> issue.contains("nodes[1].id: expected an id that no other server has"));
   }

@@ -44,7 +44,7 @@ class LatencyUnderAbuseIT {
    * a shared machine.
    */
   private static final double MAX_SLOWDOWN =
-      Double.parseDouble(System.getProperty("abuse.maxRatio", "Infinity"));
+      Double.parseDouble(System.getProperty("abuse.maxSlowdown", "Infinity"));
 
   @TempDir Path dir;
 

@@ -31,7 +31,9 @@ class CommandPlatformRollIT {
   void shouldReportStatusOfHaltedRunningAndFinishedRolls() throws Exception {
     try (var harness = RollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
       harness.configure(
-          platformYaml(harness), RollTestHarness.POLICY.replace("Budget: 90s", "Budget: 20s"));
+          platformYaml(harness),
+          RollTestHarness.POLICY.replace(
+              "restartProgressTimeout: 90s", "restartProgressTimeout: 20s"));
       assertThat(harness.status()).contains("no roll of this cluster is in the journal");
 
       setSegmentBytes(harness, "1");
