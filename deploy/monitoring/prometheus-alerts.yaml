@@ -86,7 +86,7 @@ groups:
           runbook: docs/guide/troubleshooting.md#a-certificate-expires
 
       - alert: SluiceReloadFailing
-        expr: sum by (instance, outcome) (increase(sluice_reloads_total{outcome=~"partly|failed|invalid|unchangeable"}[15m])) > 0
+        expr: sum by (instance, outcome) (increase(sluice_reloads_total{outcome=~"partially_applied|failed|invalid|restart_required"}[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "A reload of {{ $labels.instance }} came to {{ $labels.outcome }}: what runs is not what is configured"
@@ -142,14 +142,14 @@ groups:
   - name: sluice-roll
     rules:
       - alert: SluiceRollHalted
-        expr: sluice_roll_state{state="Halted"} == 1 or sluice_roll_outcome{outcome="halted"} == 1
+        expr: sluice_roll_state{state="halted"} == 1 or sluice_roll_outcome{outcome="halted"} == 1
         labels: { severity: critical }
         annotations:
           summary: "A roll of Kafka has halted: it is not safe to go on"
           runbook: docs/guide/troubleshooting.md#a-roll-has-halted
 
       - alert: SluiceRollWaiting
-        expr: sluice_roll_state{state="Waiting"} == 1
+        expr: sluice_roll_state{state="waiting"} == 1
         for: 30m
         labels: { severity: warning }
         annotations:
@@ -165,7 +165,7 @@ groups:
           runbook: docs/guide/troubleshooting.md#a-roll-waits
 
       - alert: SluiceRollNodeNotReady
-        expr: sluice_roll_node_state{state=~"NotRunning|NotReady"} == 1
+        expr: sluice_roll_node_state{state=~"not_running|not_ready"} == 1
         for: 10m
         labels: { severity: critical }
         annotations:

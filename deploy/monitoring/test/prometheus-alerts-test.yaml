@@ -239,7 +239,7 @@ tests:
   - name: a roll has halted, which its file tells when it is over
     interval: 1m
     input_series:
-      - { series: 'sluice_roll_state{instance="r:9191",state="Halted"}', values: "0 1x2 _x10" }
+      - { series: 'sluice_roll_state{instance="r:9191",state="halted"}', values: "0 1x2 _x10" }
       - { series: 'sluice_roll_outcome{instance="n:9100",outcome="halted"}', values: "0x3 1x20" }
     alert_rule_test:
       - { alertname: SluiceRollHalted, eval_time: 0m, exp_alerts: [] }
@@ -259,10 +259,10 @@ tests:
   - name: a roll waits, blocked by partitions, with a server away
     interval: 1m
     input_series:
-      - { series: 'sluice_roll_state{instance="r:9191",state="Waiting"}', values: "1x40" }
+      - { series: 'sluice_roll_state{instance="r:9191",state="waiting"}', values: "1x40" }
       - { series: 'sluice_roll_blocked_partitions{instance="r:9191"}', values: "3x40" }
-      - { series: 'sluice_roll_node_state{instance="r:9191",node_id="2",state="NotReady"}', values: "1x40" }
-      - { series: 'sluice_roll_node_state{instance="r:9191",node_id="1",state="Steady"}', values: "1x40" }
+      - { series: 'sluice_roll_node_state{instance="r:9191",node_id="2",state="not_ready"}', values: "1x40" }
+      - { series: 'sluice_roll_node_state{instance="r:9191",node_id="1",state="ready"}', values: "1x40" }
     alert_rule_test:
       - { alertname: SluiceRollWaiting, eval_time: 29m, exp_alerts: [] }
       - alertname: SluiceRollWaiting

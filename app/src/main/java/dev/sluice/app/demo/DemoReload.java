@@ -33,10 +33,10 @@ final class DemoReload {
     var connections = clusterResult(result).path("connections");
     int initialConnections = connections.path("before").asInt();
     int switched = connections.path("switched").asInt();
-    int closedByClient = connections.path("client-left").asInt();
+    int closedByClient = connections.path("client_closed").asInt();
     boolean succeeded =
         result.path("outcome").asText().equals("applied")
-            && clusterResult(result).path("way").asText().equals("in-place")
+            && clusterResult(result).path("mode").asText().equals("in_place")
             && switched > 0
             && switched + closedByClient == initialConnections;
     env.println(

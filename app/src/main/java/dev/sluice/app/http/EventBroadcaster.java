@@ -88,7 +88,7 @@ public final class EventBroadcaster implements LifecycleListener, ReloadListener
     switch (result) {
       case TransitionResult.Transitioned _ ->
           publishTransition("transition", before, after, result);
-      case TransitionResult.Updated _ -> publishTransition("note", before, after, result);
+      case TransitionResult.Updated _ -> publishTransition("update", before, after, result);
       case TransitionResult.Ignored _, TransitionResult.Rejected _ -> {}
     }
   }

@@ -53,7 +53,7 @@ final class EventStream {
   void offer(Event event) {
     if (!closed && !queue.offer(event)) {
       LOG.atWarn()
-          .addKeyValue("waiting", QUEUE_CAPACITY)
+          .addKeyValue("queued", QUEUE_CAPACITY)
           .log("A client of events is too slow: dropped");
       close();
     }

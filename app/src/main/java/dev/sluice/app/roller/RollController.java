@@ -200,7 +200,7 @@ public final class RollController {
 
   private void handleFailure(Exception e) {
     var reason = requireNonNull(String.valueOf(e.getMessage()));
-    LOG.atWarn().addKeyValue("why", reason).log("A look or a roll failed; it is tried again");
+    LOG.atWarn().addKeyValue("reason", reason).log("A look or a roll failed; it is tried again");
     health.reportFailure(reason);
   }
 

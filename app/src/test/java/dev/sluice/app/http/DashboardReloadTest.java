@@ -37,7 +37,7 @@ class DashboardReloadTest {
     browser.awaitText("#reload-body", "None since this proxy was started.");
     fixture.writeConfig("7s", fixture.basePort());
     planReload("Reload the configuration?");
-    assertThat(browser.text("#prompt-body tbody")).contains("orders", "drainTimeout", "in-place");
+    assertThat(browser.text("#prompt-body tbody")).contains("orders", "drainTimeout", "in_place");
     assertThat(browser.text("#prompt-body")).contains("One is left as it is.");
     assertThat(generation()).as("nothing is done yet").isEqualTo("1");
     browser.screenshot(SCREENSHOT_DIR.resolve("reload-plan.png"));
@@ -60,7 +60,8 @@ class DashboardReloadTest {
       browser.click("#prompt-confirm");
       browser.awaitText("#reload-body strong", "failed");
     }
-    assertThat(browser.text("#reload-body tbody")).contains("kept", "" + (fixture.basePort() + 4));
+    assertThat(browser.text("#reload-body tbody"))
+        .contains("previous_retained", "" + (fixture.basePort() + 4));
     assertThat(generation()).as("what ran runs on").isEqualTo("2");
     browser.awaitText("#reload-body summary", "applied");
     browser.click("#reload-body summary");

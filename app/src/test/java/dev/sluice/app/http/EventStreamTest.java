@@ -45,14 +45,14 @@ class EventStreamTest {
     var client = new BlockingClient();
     var stream = new EventStream(client);
     var writer = Thread.ofVirtual().start(stream::writeUntilClosed);
-    stream.offer(new Event(0, "note", ""));
+    stream.offer(new Event(0, "update", ""));
     assertThat(client.firstEventReceived.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
 
     for (int i = 1; i <= EventStream.QUEUE_CAPACITY; i++) {
-      stream.offer(new Event(i, "note", ""));
+      stream.offer(new Event(i, "update", ""));
     }
     assertThat(writer.isAlive()).as("as many as may wait are no reason to drop it").isTrue();
-    stream.offer(new Event(EventStream.QUEUE_CAPACITY + 1, "note", ""));
+    stream.offer(new Event(EventStream.QUEUE_CAPACITY + 1, "update", ""));
 
     assertThat(writer.join(TIMEOUT)).isTrue();
     assertThat(client.received).hasSize(1);

@@ -62,7 +62,7 @@ final class DrainingTransitions {
           rejectedInState(state, "It drains: ask again when the drain has ended.");
       case SwitchRequested _, ReloadCancelled _ -> onReloadCommand(state);
       case RetryRequested _ -> rejectedInState(state, "It drains: there is nothing to retry.");
-      case BarrierOpened _ -> ignored(Code.ALREADY_SO, "It has served already.");
+      case BarrierOpened _ -> ignored(Code.NO_CHANGE, "It has served already.");
       case Quiesced _, DeadlinePassed _, Prepared _, PrepareFailed _, RetryDue _ -> staleEvent();
     };
   }
@@ -96,12 +96,13 @@ final class DrainingTransitions {
 
   private static TransitionResult onDrainRequested(Draining state, Instant deadline) {
     return state.isReloading()
-        ? rejected(Code.UNDER_RELOAD, "A reload of it is under way: ask again when it has ended.")
+        ? rejected(
+            Code.RELOAD_IN_PROGRESS, "A reload of it is under way: ask again when it has ended.")
         : tightenDrain(
             state,
             new Manual(),
             deadline,
-            reason(Code.DRAIN_ASKED, "A person asked for the drain."));
+            reason(Code.DRAIN_REQUESTED, "A person asked for the drain."));
   }
 
   /** Merges a request into the current drain: the higher priority and the earlier deadline win. */
@@ -129,7 +130,7 @@ final class DrainingTransitions {
     return earlierDeadline
         ? new TransitionResult.Updated(
             next, actions, reason(Code.DEADLINE_TIGHTENED, "It has to be drained sooner."))
-        : ignored(Code.ALREADY_SO, "It drains already, and as soon as that.");
+        : ignored(Code.NO_CHANGE, "It drains already, and as soon as that.");
   }
 
   /** Rejects a repeated reload command, or ignores it if another drain superseded the reload. */

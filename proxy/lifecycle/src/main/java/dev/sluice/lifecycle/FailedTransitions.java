@@ -44,7 +44,7 @@ final class FailedTransitions {
           initialize(
               state,
               new Initializing(state.generation(), 1, new Setup.Fresh(), state.barrier()),
-              reason(Code.RETRY_ASKED, "It is tried again, as asked."));
+              reason(Code.RETRY_REQUESTED, "It is tried again, as asked."));
       case RetryDue(Instant scheduledFor) -> onRetryDue(state, scheduledFor);
       case RemovalRequested _ ->
           stop(
@@ -104,7 +104,7 @@ final class FailedTransitions {
 
   private static TransitionResult onBarrierOpened(Failed state) {
     return state.barrier() == Barrier.OPEN
-        ? ignored(Code.ALREADY_SO, "No barrier holds it back.")
+        ? ignored(Code.NO_CHANGE, "No barrier holds it back.")
         : updated(
             new Failed(state.failure(), state.retryDecision(), Barrier.OPEN),
             reason(Code.BARRIER_OPENED, "Once retried it serves as soon as it is prepared."));

@@ -7,7 +7,7 @@ import java.time.Instant;
  *
  * @param at the time of the failure
  * @param attempt the failed attempt, starting at 1
- * @param code a short identifier for alerts, such as {@code port-busy}
+ * @param code a short identifier for alerts, such as {@code port_busy}
  * @param cause a human-readable message; must not contain secrets
  */
 public record InitializationFailure(

@@ -71,7 +71,7 @@ final class InitializingTransitions {
   private static TransitionResult onConfigurationAccepted(Initializing state, int generation) {
     if (state.setup() instanceof Rollback) {
       return rejected(
-          Code.UNDER_RELOAD,
+          Code.RELOAD_IN_PROGRESS,
           "It goes back to generation " + state.generation() + ": ask again when it serves.");
     }
     if (generation <= state.generation()) {
@@ -164,7 +164,7 @@ final class InitializingTransitions {
 
   private static TransitionResult onBarrierOpened(Initializing state) {
     return switch (state.barrier()) {
-      case OPEN -> ignored(Code.ALREADY_SO, "No barrier holds it back.");
+      case OPEN -> ignored(Code.NO_CHANGE, "No barrier holds it back.");
       case CLOSED ->
           updated(
               new Initializing(state.generation(), state.attempt(), state.setup(), Barrier.OPEN),

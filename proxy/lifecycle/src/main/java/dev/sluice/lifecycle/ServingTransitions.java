@@ -63,7 +63,7 @@ final class ServingTransitions {
               deadline,
               reason(Code.SHUTDOWN, "The proxy shuts down."));
       case RetryRequested _ -> rejectedInState(state, "It serves: there is nothing to retry.");
-      case BarrierOpened _ -> ignored(Code.ALREADY_SO, "It serves already.");
+      case BarrierOpened _ -> ignored(Code.NO_CHANGE, "It serves already.");
       case RetryDue _ -> staleEvent();
     };
   }
@@ -71,7 +71,7 @@ final class ServingTransitions {
   private static TransitionResult onConfigurationAccepted(Serving state, int generation) {
     if (state.isReloading()) {
       return rejected(
-          Code.UNDER_RELOAD,
+          Code.RELOAD_IN_PROGRESS,
           "A reload or restart of it is under way: ask again when it has ended.");
     }
     if (generation <= state.generation()) {
@@ -80,7 +80,7 @@ final class ServingTransitions {
     return updated(
         new Serving(state.generation(), new Preparing(generation)),
         reason(
-            Code.PREPARING_BESIDE,
+            Code.PREPARING_NEXT_GENERATION,
             "Generation " + generation + " is prepared while " + state.generation() + " serves."),
         new LifecycleAction.PrepareGeneration(generation, 1));
   }
@@ -91,7 +91,7 @@ final class ServingTransitions {
     }
     return updated(
         new Serving(state.generation(), new Ready(generation)),
-        reason(Code.PREPARED_BESIDE, "Generation " + generation + " is prepared."));
+        reason(Code.PREPARED_NEXT_GENERATION, "Generation " + generation + " is prepared."));
   }
 
   private static TransitionResult onPrepareFailed(Serving state, InitializationFailure failure) {
@@ -101,7 +101,7 @@ final class ServingTransitions {
     return updated(
         new Serving(state.generation(), GenerationChange.NONE),
         reason(
-            Code.PREPARE_FAILED_BESIDE,
+            Code.PREPARE_FAILED_NEXT_GENERATION,
             "Generation " + state.generation() + " goes on serving: " + failure.cause()),
         new LifecycleAction.AbortSetup(failure.generation()));
   }
@@ -152,7 +152,8 @@ final class ServingTransitions {
       case Preparing(int next) when next == generation -> abortNextGeneration(state, next);
       case Ready(int next) when next == generation -> abortNextGeneration(state, next);
       case Retiring _ ->
-          rejected(Code.UNDER_RELOAD, "The new generation has taken over: that is not undone.");
+          rejected(
+              Code.RELOAD_IN_PROGRESS, "The new generation has taken over: that is not undone.");
       case None _, Preparing _, Ready _ -> staleEvent();
     };
   }
@@ -170,7 +171,7 @@ final class ServingTransitions {
     }
     return updated(
         new Serving(state.generation(), GenerationChange.NONE),
-        reason(Code.FORMER_LEFT, "No connection of generation " + previous + " is left."),
+        reason(Code.PREVIOUS_DRAINED, "No connection of generation " + previous + " is left."),
         new LifecycleAction.ReleaseGeneration(previous));
   }
 
@@ -181,7 +182,7 @@ final class ServingTransitions {
     }
     return updated(
         new Serving(state.generation(), GenerationChange.NONE),
-        reason(Code.FORMER_CUT, "What was left of generation " + previous + " is cut."),
+        reason(Code.PREVIOUS_FORCE_CLOSED, "What was left of generation " + previous + " is cut."),
         new LifecycleAction.ForceCloseConnections(previous),
         new LifecycleAction.ReleaseGeneration(previous));
   }
@@ -189,14 +190,14 @@ final class ServingTransitions {
   private static TransitionResult onDrainRequested(Serving state, Instant deadline) {
     if (state.isReloading()) {
       return rejected(
-          Code.UNDER_RELOAD,
+          Code.RELOAD_IN_PROGRESS,
           "A reload or restart of it is under way: ask again when it has ended.");
     }
     return startDrain(
         state,
         new DrainPurpose.Manual(),
         deadline,
-        reason(Code.DRAIN_ASKED, "A person asked for the drain."));
+        reason(Code.DRAIN_REQUESTED, "A person asked for the drain."));
   }
 
   /** Aborts any pending generation. The drain includes connections of a retiring generation. */

@@ -31,10 +31,10 @@ final class StoppedTransitions {
           rejected(
               Code.STOPPED_IS_FINAL,
               "This life is over ("
-                  + state.stopReason().label()
+                  + state.stopReason().label().replace('_', ' ')
                   + "): begin a new one with start, or by changing its configuration.");
       case DrainRequested _, RemovalRequested _, ShutdownRequested _ ->
-          ignored(Code.ALREADY_SO, "It is stopped already.");
+          ignored(Code.NO_CHANGE, "It is stopped already.");
       case BarrierOpened _,
           SwitchRequested _,
           ReloadCancelled _,

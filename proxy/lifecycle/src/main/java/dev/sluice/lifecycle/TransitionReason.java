@@ -14,39 +14,39 @@ public record TransitionReason(Code code, String message) {
   public enum Code {
     FIRST_CONFIGURATION,
     CONFIGURATION_CHANGED,
-    PREPARING_BESIDE,
+    PREPARING_NEXT_GENERATION,
     PREPARED,
-    PREPARED_BESIDE,
+    PREPARED_NEXT_GENERATION,
     PREPARED_AWAITING_OTHERS,
     BARRIER_OPENED,
     PREPARE_FAILED,
-    PREPARE_FAILED_BESIDE,
+    PREPARE_FAILED_NEXT_GENERATION,
     RELOAD_CANCELLED,
     SWITCHED_IN_PLACE,
     HANDED_OVER,
-    FORMER_LEFT,
-    FORMER_CUT,
+    PREVIOUS_DRAINED,
+    PREVIOUS_FORCE_CLOSED,
     RELOAD_NEEDS_DRAIN,
     ROLLING_BACK,
     ROLLED_BACK,
     ROLL_BACK_FAILED,
-    RETRY_ASKED,
+    RETRY_REQUESTED,
     RETRY_DUE,
-    DRAIN_ASKED,
+    DRAIN_REQUESTED,
     REMOVED,
     SHUTDOWN,
     DEADLINE_TIGHTENED,
     QUIESCED,
     DEADLINE_PASSED,
     OUTDATED,
-    ALREADY_SO,
-    UNDER_RELOAD,
-    NOT_POSSIBLE_NOW,
+    NO_CHANGE,
+    RELOAD_IN_PROGRESS,
+    INVALID_STATE,
     STOPPED_IS_FINAL;
 
     /** Returns the name used in the API and metrics. */
     public String label() {
-      return name().toLowerCase(Locale.ROOT).replace('_', '-');
+      return name().toLowerCase(Locale.ROOT);
     }
   }
 }

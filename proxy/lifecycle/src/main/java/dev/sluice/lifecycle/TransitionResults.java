@@ -32,11 +32,11 @@ final class TransitionResults {
 
   /** Rejects an event with a code that reflects whether a reload is in progress. */
   static TransitionResult rejectedInState(VirtualClusterState state, String message) {
-    return rejected(state.isReloading() ? Code.UNDER_RELOAD : Code.NOT_POSSIBLE_NOW, message);
+    return rejected(state.isReloading() ? Code.RELOAD_IN_PROGRESS : Code.INVALID_STATE, message);
   }
 
   static TransitionResult invalidState(String message) {
-    return rejected(Code.NOT_POSSIBLE_NOW, message);
+    return rejected(Code.INVALID_STATE, message);
   }
 
   static TransitionResult staleGeneration(int generation, VirtualClusterState state) {

@@ -170,7 +170,12 @@ public sealed interface VirtualClusterState {
     /** The new generation serves new connections while existing ones are quiesced. */
     HANDOVER,
     /** The previous generation is fully drained before the new one serves. */
-    DRAIN
+    DRAIN;
+
+    /** Returns the name used in the API and logs. */
+    public String label() {
+      return name().toLowerCase(Locale.ROOT);
+    }
   }
 
   /** The behavior when a generation cannot be installed after a drain. */
@@ -210,7 +215,7 @@ public sealed interface VirtualClusterState {
     default String label() {
       return switch (this) {
         case Reload _ -> "reload";
-        case Manual _ -> "person";
+        case Manual _ -> "manual";
         case Removal _ -> "removal";
         case Shutdown _ -> "shutdown";
       };
@@ -228,7 +233,7 @@ public sealed interface VirtualClusterState {
 
     /** Returns the name used in output and the API. */
     public String label() {
-      return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+      return name().toLowerCase(Locale.ROOT);
     }
   }
 }

@@ -41,7 +41,7 @@ public final class LifecycleSamples {
 
   /** Returns a failure of the generation's first attempt. */
   public static InitializationFailure failure(int generation) {
-    return new InitializationFailure(NOW, generation, 1, "port-busy", "Port 9192 is taken.");
+    return new InitializationFailure(NOW, generation, 1, "port_busy", "Port 9192 is taken.");
   }
 
   public static VirtualClusterState state(String name) {

@@ -56,7 +56,7 @@ public final class ProxyLogCapture extends AppenderBase<ILoggingEvent> implement
     return pairs == null
         ? 0
         : pairs.stream()
-            .filter(pair -> pair.key.equals("leftOut"))
+            .filter(pair -> pair.key.equals("suppressed"))
             .mapToLong(pair -> (Long) pair.value)
             .sum();
   }

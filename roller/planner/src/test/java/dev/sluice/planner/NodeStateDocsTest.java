@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -90,8 +91,12 @@ class NodeStateDocsTest {
   @Test
   void shouldDocumentEveryStateAndRequiredAction() {
     String page = String.join("\n", renderPage());
-    Stream.of(NodeState.class, RequiredAction.class)
-        .flatMap(type -> Stream.of(type.getPermittedSubclasses()))
+    Stream.of(NodeState.class.getPermittedSubclasses())
+        .map(
+            type ->
+                type.getSimpleName().replaceAll("(?<=.)(?=[A-Z])", "_").toLowerCase(Locale.ROOT))
+        .forEach(label -> assertThat(page).contains("| " + label + " |"));
+    Stream.of(RequiredAction.class.getPermittedSubclasses())
         .forEach(type -> assertThat(page).contains("| " + type.getSimpleName() + " |"));
   }
 

@@ -193,9 +193,7 @@ public final class ManagementClient implements AutoCloseable {
       var problem = mapper.readTree(response.body());
       if (problem.hasNonNull("detail")) {
         var lines = new ArrayList<String>();
-        problem
-            .path("findings")
-            .forEach(issue -> lines.add(ReloadTable.formatIssue(problem, issue)));
+        problem.path("issues").forEach(issue -> lines.add(ReloadTable.formatIssue(problem, issue)));
         lines.add(problem.get("detail").asText());
         return String.join("\n", lines);
       }

@@ -15,7 +15,7 @@ final class DrainFormatter {
   /** Formats the progress of the current drain, or the cluster's state if there is none. */
   static String formatProgress(JsonNode cluster) {
     var drain = cluster.path("drain");
-    return drain.has("connectionsAtFirst")
+    return drain.has("initialConnections")
         ? formatRemaining(drain)
             + ", "
             + cluster.path("requestsInFlight").asInt()
@@ -25,13 +25,14 @@ final class DrainFormatter {
 
   static String formatRemaining(JsonNode drain) {
     return "%d of %d connections left"
-        .formatted(drain.path("connectionsLeft").asInt(), drain.path("connectionsAtFirst").asInt());
+        .formatted(
+            drain.path("remainingConnections").asInt(), drain.path("initialConnections").asInt());
   }
 
   /** Formats a drain report. Returns no lines if the report is missing. */
   static List<String> formatReport(JsonNode report) {
     var lines = new ArrayList<String>();
-    if (!report.has("tookMillis")) {
+    if (!report.has("durationMs")) {
       return lines;
     }
     lines.add(
@@ -39,13 +40,13 @@ final class DrainFormatter {
             .formatted(
                 report.path("connections").asText(),
                 String.format(
-                    Locale.ROOT, "%.1f", report.path("tookMillis").asInt() / MILLIS_PER_SECOND),
+                    Locale.ROOT, "%.1f", report.path("durationMs").asInt() / MILLIS_PER_SECOND),
                 formatCounts(": ", report.path("outcomes"))));
     lines.add(
         "  requests answered early %s, refused %s, unanswered %s"
             .formatted(
-                report.path("answeredEarly").asInt(),
-                formatTotal(report.path("refused")),
+                report.path("earlyResponses").asInt(),
+                formatTotal(report.path("rejected")),
                 formatTotal(report.path("unanswered"))));
     return lines;
   }

@@ -9,14 +9,14 @@ import java.util.List;
 public final class ReloadTable {
 
   private static final List<String> HEADERS =
-      List.of("VIRTUAL CLUSTER", "CHANGE", "OUTCOME", "WAY", "TOOK", "WHY");
+      List.of("VIRTUAL CLUSTER", "CHANGE", "OUTCOME", "MODE", "TOOK", "REASON");
   private static final String EMPTY_CELL = "-";
 
   private ReloadTable() {}
 
   public static List<String> format(JsonNode result) {
     var lines = new ArrayList<String>();
-    result.path("findings").forEach(issue -> lines.add(formatIssue(result, issue)));
+    result.path("issues").forEach(issue -> lines.add(formatIssue(result, issue)));
     result.path("warnings").forEach(warning -> lines.add("Warning: " + warning.asText()));
     var rows = rows(result);
     if (!rows.isEmpty()) {
@@ -59,17 +59,17 @@ public final class ReloadTable {
         cluster.path("change").asText(),
         cluster.path("outcome").asText(EMPTY_CELL),
         formatMode(cluster),
-        cluster.has("millis") ? cluster.path("millis").asLong() + "ms" : EMPTY_CELL,
-        cluster.path("asAsked").asBoolean(true)
-            ? cluster.path("why").asText()
+        cluster.has("durationMs") ? cluster.path("durationMs").asLong() + "ms" : EMPTY_CELL,
+        cluster.path("succeeded").asBoolean(true)
+            ? cluster.path("reason").asText()
             : cluster.path("message").asText());
   }
 
   /** Returns the switch mode, or all possible modes for a dry run. */
   private static String formatMode(JsonNode cluster) {
     var modes = new ArrayList<String>();
-    cluster.path("ways").forEach(mode -> modes.add(mode.asText()));
-    return modes.isEmpty() ? cluster.path("way").asText(EMPTY_CELL) : String.join(" or ", modes);
+    cluster.path("modes").forEach(mode -> modes.add(mode.asText()));
+    return modes.isEmpty() ? cluster.path("mode").asText(EMPTY_CELL) : String.join(" or ", modes);
   }
 
   private static String summary(JsonNode result, List<List<String>> rows) {
@@ -82,7 +82,7 @@ public final class ReloadTable {
         + " of "
         + total
         + " virtual clusters affected, "
-        + result.path("millis").asLong()
+        + result.path("durationMs").asLong()
         + "ms, from "
         + result.path("source").asText()
         + ".";

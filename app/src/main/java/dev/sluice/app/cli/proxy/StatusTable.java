@@ -64,7 +64,7 @@ final class StatusTable {
   private static String reason(JsonNode cluster) {
     var reason = cluster.path("reason").path("message").asText();
     var drain = cluster.path("drain");
-    return drain.has("connectionsAtFirst")
+    return drain.has("initialConnections")
         ? reason + " " + DrainFormatter.formatRemaining(drain) + "."
         : reason;
   }
@@ -72,12 +72,12 @@ final class StatusTable {
   /** Returns one line per connection that delays a slow drain or handover. */
   private static List<String> blockingConnections(JsonNode cluster) {
     var name = cluster.path("name").asText();
-    var blockedBy = cluster.path("drain").path("waitsFor");
+    var blockedBy = cluster.path("drain").path("blockedBy");
     var lines = new ArrayList<String>();
     for (var connection : blockedBy) {
-      lines.add(name + ": waits for " + connection.path("sentence").asText());
+      lines.add(name + ": waits for " + connection.path("message").asText());
     }
-    int omitted = cluster.path("drain").path("connectionsLeft").asInt() - lines.size();
+    int omitted = cluster.path("drain").path("remainingConnections").asInt() - lines.size();
     if (!lines.isEmpty() && omitted > 0) {
       lines.add(name + ": waits for " + omitted + " more");
     }
@@ -86,7 +86,7 @@ final class StatusTable {
 
   /** Lists the ports that remain open only for clients with stale metadata. */
   private static List<String> retiredPorts(JsonNode cluster) {
-    var ports = cluster.path("lingeringPorts");
+    var ports = cluster.path("retiredPorts");
     if (ports.isEmpty()) {
       return List.of();
     }
@@ -109,7 +109,7 @@ final class StatusTable {
 
   private static List<String> unmappedNodeWarnings(JsonNode cluster) {
     var warnings = new ArrayList<String>();
-    for (var node : cluster.path("nodesLeftOut")) {
+    for (var node : cluster.path("unmappedNodeIds")) {
       warnings.add(
           "%s: clients wait in vain for what broker %d leads: no nodeIdRanges include it."
               .formatted(cluster.path("name").asText(), node.asInt()));

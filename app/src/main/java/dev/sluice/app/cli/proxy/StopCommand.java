@@ -36,7 +36,8 @@ public final class StopCommand implements Callable<Integer> {
   }
 
   private static void stop(ManagementClient client) throws InterruptedException {
-    var timeout = Duration.parse(client.post("/api/v1/stop").path("within").asText("PT60S"));
+    var timeout =
+        Duration.parse(client.post("/api/v1/stop").path("shutdownTimeout").asText("PT60S"));
     var deadlineNanos = System.nanoTime() + timeout.plusSeconds(5).toNanos();
     while (client.isReachable()) {
       if (System.nanoTime() - deadlineNanos > 0) {

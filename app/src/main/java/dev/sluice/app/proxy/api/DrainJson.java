@@ -15,14 +15,14 @@ final class DrainJson {
 
   /** Adds the progress fields to the node and returns it. */
   static ObjectNode put(ObjectNode node, DrainProgress progress) {
-    node.put("way", label(progress.mode()))
+    node.put("mode", label(progress.mode()))
         .put("since", VirtualClusterJson.formatTime(progress.startedAt()))
         .put("deadline", VirtualClusterJson.formatTime(progress.deadline()))
-        .put("connectionsAtFirst", progress.initialConnections())
-        .put("connectionsLeft", progress.remainingConnections())
-        .put("connectionsGone", progress.drainedConnections());
+        .put("initialConnections", progress.initialConnections())
+        .put("remainingConnections", progress.remainingConnections())
+        .put("drainedConnections", progress.drainedConnections());
     if (!progress.blockedBy().isEmpty()) {
-      var blockedBy = node.putArray("waitsFor");
+      var blockedBy = node.putArray("blockedBy");
       progress.blockedBy().forEach(connection -> put(blockedBy.addObject(), connection));
     }
     return put(node, progress.totals());
@@ -31,9 +31,9 @@ final class DrainJson {
   private static void put(ObjectNode node, RemainingConnection connection) {
     node.put("clientId", connection.clientId())
         .put("address", connection.address())
-        .put("wait", connection.blockedBy().label())
-        .put("sentence", connection.toString())
-        .put("millis", connection.waitTime().toMillis())
+        .put("reason", connection.blockedBy().label())
+        .put("message", connection.toString())
+        .put("durationMs", connection.waitTime().toMillis())
         .put("requestsInFlight", connection.requestsInFlight());
     connection.api().ifPresent(api -> node.put("api", api));
   }
@@ -41,10 +41,10 @@ final class DrainJson {
   static ObjectNode of(DrainReport report) {
     var node =
         VirtualClusterJson.object()
-            .put("way", label(report.mode()))
+            .put("mode", label(report.mode()))
             .put("generation", report.generation())
             .put("since", VirtualClusterJson.formatTime(report.startedAt()))
-            .put("tookMillis", report.duration().toMillis())
+            .put("durationMs", report.duration().toMillis())
             .put("connections", report.connections());
     return put(node, report.totals());
   }
@@ -52,18 +52,18 @@ final class DrainJson {
   private static ObjectNode put(ObjectNode node, QuiesceReport counters) {
     var outcomes = node.putObject("outcomes");
     counters.outcomes().forEach((outcome, count) -> outcomes.put(outcome.label(), count));
-    var rejected = node.putObject("refused");
+    var rejected = node.putObject("rejected");
     counters.rejected().forEach(rejected::put);
     var unanswered = node.putObject("unanswered");
     counters.unanswered().forEach(unanswered::put);
-    return node.put("oneWaysLost", counters.acksZeroRequestsLost())
-        .put("stamps", counters.throttledResponses())
-        .put("answeredEarly", counters.earlyResponses())
-        .put("lateAnswersDropped", counters.lateResponsesDropped())
-        .put("reconnectWaitsRanOut", counters.reconnectTimeouts());
+    return node.put("acksZeroRequestsLost", counters.acksZeroRequestsLost())
+        .put("throttledResponses", counters.throttledResponses())
+        .put("earlyResponses", counters.earlyResponses())
+        .put("lateResponsesDropped", counters.lateResponsesDropped())
+        .put("reconnectTimeouts", counters.reconnectTimeouts());
   }
 
   private static String label(SwitchMode mode) {
-    return mode.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return mode.name().toLowerCase(Locale.ROOT);
   }
 }

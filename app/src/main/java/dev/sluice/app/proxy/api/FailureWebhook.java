@@ -96,7 +96,7 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
   public void onFailed(LifecycleSnapshot snapshot, Failed state) {
     offer(createMessage("failed", snapshot.name(), state));
     if (retriesEnabled && state.retryDecision().nextRetry().isEmpty()) {
-      offer(createMessage("retries-exhausted", snapshot.name(), state));
+      offer(createMessage("retries_exhausted", snapshot.name(), state));
     }
   }
 
@@ -156,8 +156,8 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
     LOG.atWarn()
         .addKeyValue("virtualCluster", message.virtualCluster())
         .addKeyValue("host", config.url().getHost())
-        .addKeyValue("tries", MAX_ATTEMPTS)
-        .addKeyValue("found", error)
+        .addKeyValue("attempts", MAX_ATTEMPTS)
+        .addKeyValue("error", error)
         .log("An escalation could not be delivered");
   }
 

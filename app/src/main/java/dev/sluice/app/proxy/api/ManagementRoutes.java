@@ -146,7 +146,7 @@ final class ManagementRoutes {
   private void stop(Context ctx) {
     proxy.stop("asked through the management API");
     ctx.status(202);
-    respond(ctx, VirtualClusterJson.object().put("within", shutdownTimeout.toString()));
+    respond(ctx, VirtualClusterJson.object().put("shutdownTimeout", shutdownTimeout.toString()));
   }
 
   static void respond(Context ctx, JsonNode node) {

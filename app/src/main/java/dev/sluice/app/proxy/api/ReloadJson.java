@@ -38,10 +38,10 @@ public final class ReloadJson {
     var node = VirtualClusterJson.object();
     node.put("number", result.number());
     node.put("outcome", result.outcome());
-    node.put("askedBy", result.trigger());
+    node.put("trigger", result.trigger());
     node.put("source", result.source());
     node.put("at", VirtualClusterJson.formatTime(result.requestedAt()));
-    node.put("millis", result.duration().toMillis());
+    node.put("durationMs", result.duration().toMillis());
     switch (result.disposition()) {
       case Disposition.Completed(var report, var issues) -> {
         node.set("warnings", VirtualClusterJson.array(report.warnings()));
@@ -62,7 +62,7 @@ public final class ReloadJson {
         switch (result.disposition()) {
           case Disposition.Invalid _, Disposition.RestartRequired _ -> Status.UNPROCESSABLE;
           case Disposition.Completed(var report, _) ->
-              report.outcome() == Outcome.CUT_SHORT ? Status.UNAVAILABLE : Status.CONFLICT;
+              report.outcome() == Outcome.ABORTED ? Status.UNAVAILABLE : Status.CONFLICT;
         };
     return new ProblemException(
         status.code, status.title, detail(result), node -> node.setAll(of(result)));
@@ -97,7 +97,7 @@ public final class ReloadJson {
       case Disposition.Completed(var report, _) ->
           switch (report.outcome()) {
             case SUPERSEDED -> "It never ran: a newer reload was asked for while it waited.";
-            case CUT_SHORT -> "The proxy shut down before it was done.";
+            case ABORTED -> "The proxy shut down before it was done.";
             default ->
                 "Expected every virtual cluster to come to what was asked for, found that "
                     + String.join(", ", failedClusterNames(report))
@@ -118,7 +118,7 @@ public final class ReloadJson {
   }
 
   private static void addIssues(ObjectNode node, List<ConfigIssue> issues) {
-    var array = node.putArray("findings");
+    var array = node.putArray("issues");
     for (var issue : issues) {
       array
           .addObject()
@@ -136,14 +136,14 @@ public final class ReloadJson {
     node.put("change", cluster.change().kind());
     if (cluster.change() instanceof Changed changed) {
       node.set(
-          "aspects",
+          "changedSections",
           VirtualClusterJson.array(
               changed.changedSections().stream().map(ConfigSection::label).toList()));
     }
-    node.put("why", cluster.change().message());
+    node.put("reason", cluster.change().message());
     if (!cluster.modes().isEmpty()) {
       node.set(
-          "ways",
+          "modes",
           VirtualClusterJson.array(cluster.modes().stream().map(ReloadJson::label).toList()));
     }
     cluster.outcome().ifPresent(outcome -> addOutcome(node, outcome, cluster));
@@ -153,10 +153,10 @@ public final class ReloadJson {
 
   private static void addOutcome(ObjectNode node, ClusterOutcome outcome, ClusterReport cluster) {
     node.put("outcome", outcome.label());
-    node.put("asAsked", outcome.succeeded());
-    mode(outcome).ifPresent(mode -> node.put("way", label(mode)));
+    node.put("succeeded", outcome.succeeded());
+    mode(outcome).ifPresent(mode -> node.put("mode", label(mode)));
     node.put("message", outcome.message());
-    node.put("millis", cluster.duration().toMillis());
+    node.put("durationMs", cluster.duration().toMillis());
   }
 
   private static Optional<SwitchMode> mode(ClusterOutcome outcome) {
@@ -168,7 +168,7 @@ public final class ReloadJson {
   }
 
   private static String label(SwitchMode mode) {
-    return mode.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return mode.name().toLowerCase(Locale.ROOT);
   }
 
   /** Counts the previous generation's connections by outcome. */

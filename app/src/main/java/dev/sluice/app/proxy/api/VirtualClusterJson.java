@@ -92,11 +92,11 @@ public final class VirtualClusterJson {
     status.drain().ifPresent(drain -> DrainJson.put(node.withObject("/drain"), drain));
     status.lastDrain().ifPresent(report -> node.set("lastDrain", DrainJson.of(report)));
     if (!status.unmappedNodeIds().isEmpty()) {
-      var unmappedNodeIds = node.putArray("nodesLeftOut");
+      var unmappedNodeIds = node.putArray("unmappedNodeIds");
       status.unmappedNodeIds().forEach(unmappedNodeIds::add);
     }
     if (!status.retiredPorts().isEmpty()) {
-      var lingering = node.putArray("lingeringPorts");
+      var lingering = node.putArray("retiredPorts");
       status
           .retiredPorts()
           .forEach(
@@ -108,9 +108,9 @@ public final class VirtualClusterJson {
         .previous()
         .ifPresent(
             previous ->
-                node.putObject("former")
-                    .put("endedAt", formatTime(previous.stoppedAt()))
-                    .put("ending", previous.stopReason().label())
+                node.putObject("previous")
+                    .put("stoppedAt", formatTime(previous.stoppedAt()))
+                    .put("stopReason", previous.stopReason().label())
                     .set("reason", of(previous.reason())));
     return node;
   }
@@ -152,7 +152,7 @@ public final class VirtualClusterJson {
             .nextRetry()
             .ifPresent(instant -> retry.put("at", formatTime(instant)));
       }
-      case Stopped stopped -> node.put("ending", stopped.stopReason().label());
+      case Stopped stopped -> node.put("stopReason", stopped.stopReason().label());
       case Serving _ -> {}
     }
   }

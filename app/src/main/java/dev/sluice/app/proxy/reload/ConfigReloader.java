@@ -214,7 +214,7 @@ public final class ConfigReloader {
         tlsReloader.reconfigure(next.management());
         LOG.atInfo()
             .addKeyValue("reload", pending.number())
-            .addKeyValue("askedBy", pending.trigger())
+            .addKeyValue("trigger", pending.trigger())
             .addKeyValue("source", pending.source())
             .log("Reloading");
         yield proxy
@@ -269,7 +269,9 @@ public final class ConfigReloader {
   }
 
   private static boolean isAtLeastPartlyApplied(Outcome verdict) {
-    return verdict == Outcome.APPLIED || verdict == Outcome.UNCHANGED || verdict == Outcome.PARTLY;
+    return verdict == Outcome.APPLIED
+        || verdict == Outcome.UNCHANGED
+        || verdict == Outcome.PARTIALLY_APPLIED;
   }
 
   private void maybeUpdateSource(PendingReload pending, Outcome verdict) {

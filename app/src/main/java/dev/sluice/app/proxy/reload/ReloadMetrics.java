@@ -17,7 +17,7 @@ public final class ReloadMetrics implements ReloadListener {
       MetricDefinition.counter(
           "sluice.reloads",
           "Reloads that were asked for, by what came of them.",
-          "`partly`, `failed`, `invalid` and `unchangeable` want somebody:"
+          "`partially_applied`, `failed`, `invalid` and `restart_required` want somebody:"
               + " `GET /api/v1/reloads/last` says what was found.",
           Label.of("outcome", "what came of it", ReloadResult.outcomes().stream()));
   private static final MetricDefinition DURATION =
@@ -40,15 +40,15 @@ public final class ReloadMetrics implements ReloadListener {
               Stream.of(
                   "unchanged",
                   "switched",
-                  "begun",
+                  "started",
                   "removed",
-                  "kept",
-                  "rolled-back",
-                  "not-added",
+                  "previous_retained",
+                  "rolled_back",
+                  "add_failed",
                   "failed",
-                  "refused",
+                  "rejected",
                   "cancelled",
-                  "cut-short")));
+                  "aborted")));
 
   /** The metrics that this class registers. */
   public static final List<MetricDefinition> METRICS = List.of(RELOADS, DURATION, CLUSTERS);

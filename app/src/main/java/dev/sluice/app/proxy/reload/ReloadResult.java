@@ -58,14 +58,14 @@ public record ReloadResult(
           switch (report.outcome()) {
             case UNCHANGED -> "unchanged";
             case APPLIED -> "applied";
-            case PARTLY -> "partly";
+            case PARTIALLY_APPLIED -> "partially_applied";
             case FAILED -> "failed";
             case SUPERSEDED -> "superseded";
-            case CUT_SHORT -> "cut-short";
+            case ABORTED -> "aborted";
             case PLANNED -> "planned";
           };
       case Disposition.Invalid _ -> "invalid";
-      case Disposition.RestartRequired _ -> "unchangeable";
+      case Disposition.RestartRequired _ -> "restart_required";
     };
   }
 
@@ -74,7 +74,7 @@ public record ReloadResult(
     return disposition instanceof Disposition.Completed(var report, _)
         && switch (report.outcome()) {
           case UNCHANGED, APPLIED, PLANNED -> true;
-          case PARTLY, FAILED, SUPERSEDED, CUT_SHORT -> false;
+          case PARTIALLY_APPLIED, FAILED, SUPERSEDED, ABORTED -> false;
         };
   }
 
@@ -83,11 +83,11 @@ public record ReloadResult(
     return List.of(
         "unchanged",
         "applied",
-        "partly",
+        "partially_applied",
         "failed",
         "superseded",
-        "cut-short",
+        "aborted",
         "invalid",
-        "unchangeable");
+        "restart_required");
   }
 }

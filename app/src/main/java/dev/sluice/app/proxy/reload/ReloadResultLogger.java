@@ -18,10 +18,10 @@ final class ReloadResultLogger {
       case Disposition.Completed(var report, _) ->
           (result.succeeded() ? LOG.atInfo() : LOG.atWarn())
               .addKeyValue("reload", result.number())
-              .addKeyValue("askedBy", result.trigger())
+              .addKeyValue("trigger", result.trigger())
               .addKeyValue("source", result.source())
               .addKeyValue("outcome", result.outcome())
-              .addKeyValue("millis", result.duration().toMillis())
+              .addKeyValue("durationMs", result.duration().toMillis())
               .addKeyValue("unchanged", countUnchanged(report))
               .log("Reload ended");
       case Disposition.Invalid(var issues) -> {
@@ -46,7 +46,7 @@ final class ReloadResultLogger {
   private static void logRejection(ReloadResult result, String reason) {
     LOG.atError()
         .addKeyValue("reload", result.number())
-        .addKeyValue("askedBy", result.trigger())
+        .addKeyValue("trigger", result.trigger())
         .addKeyValue("source", result.source())
         .log("{}", reason);
   }

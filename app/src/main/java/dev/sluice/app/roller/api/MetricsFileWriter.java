@@ -61,7 +61,7 @@ public final class MetricsFileWriter implements RollListener {
     } catch (IOException e) {
       LOG.atWarn()
           .addKeyValue("file", file)
-          .addKeyValue("found", e.toString())
+          .addKeyValue("error", e.toString())
           .log("The metrics of the roll could not be written");
     }
   }

@@ -98,14 +98,14 @@ public final class RollJson {
         actionJson.put("what", action.description());
         action
             .duration()
-            .ifPresent(duration -> actionJson.put("tookSeconds", duration.toMillis() / 1000.0));
+            .ifPresent(duration -> actionJson.put("durationSeconds", duration.toMillis() / 1000.0));
         action.failure().ifPresent(failure -> actionJson.put("failure", failure));
       }
     }
     var waited = json.putObject("waitedSeconds");
     report.waitTimes().forEach((reason, time) -> waited.put(reason, time.toSeconds()));
-    report.underMinIsr().forEach(json.putArray("belowMinimum")::add);
-    json.put("longestLookSeconds", report.maxObservationTime().toMillis() / 1000.0);
+    report.underMinIsr().forEach(json.putArray("underMinIsr")::add);
+    json.put("maxObservationSeconds", report.maxObservationTime().toMillis() / 1000.0);
     return json;
   }
 

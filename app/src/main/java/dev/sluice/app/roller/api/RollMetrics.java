@@ -24,10 +24,10 @@ public final class RollMetrics implements RollListener {
 
   private static final List<String> NODE_STATES =
       List.of(
-          "Unknown", "NotRunning", "Starting", "Recovering", "NotReady", "CatchingUp", "Steady");
+          "unknown", "not_running", "starting", "recovering", "not_ready", "catching_up", "ready");
 
   private static final List<String> ROLL_STATES =
-      List.of("Idle", "Rolling", "Waiting", "Halted", "OutOfWindow");
+      List.of("idle", "rolling", "waiting", "halted", "out_of_window");
 
   private static final List<String> OUTCOMES = List.of("finished", "halted", "stopped");
 
@@ -35,7 +35,7 @@ public final class RollMetrics implements RollListener {
       MetricDefinition.gauge(
           "sluice.roll.state",
           "1 for the state that the roll as a whole is in, 0 for the others.",
-          "First of all. `Waiting` for long and `Halted` want somebody.",
+          "First of all. `waiting` for long and `halted` want somebody.",
           Label.of("state", "of the roll", ROLL_STATES.stream()));
   private static final MetricDefinition OUTCOME =
       MetricDefinition.gauge(
@@ -56,7 +56,7 @@ public final class RollMetrics implements RollListener {
           "Restarts and reconfigurations of servers.",
           "How far a roll is; `failed` ones could not even begin.",
           Label.of("action", "what was done", Stream.of("restart", "reconfigure")),
-          Label.of("outcome", "whether it could be begun", Stream.of("begun", "failed")));
+          Label.of("outcome", "whether it could be begun", Stream.of("started", "failed")));
   private static final MetricDefinition BLOCKED_PARTITIONS =
       MetricDefinition.gauge(
           "sluice.roll.blocked.partitions",
@@ -123,7 +123,7 @@ public final class RollMetrics implements RollListener {
               ? "reconfigure"
               : "restart";
       ACTIONS
-          .newCounter(action, result.failure().isEmpty() ? "begun" : "failed")
+          .newCounter(action, result.failure().isEmpty() ? "started" : "failed")
           .register(registry)
           .increment();
     }

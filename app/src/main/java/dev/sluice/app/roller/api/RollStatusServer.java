@@ -102,12 +102,12 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
         JsonNodeFactory.instance
             .objectNode()
             .put("alive", health.isAlive())
-            .put("acts", status.leader())
-            .put("well", status.healthy())
+            .put("leader", status.leader())
+            .put("healthy", status.healthy())
             .put("at", status.updatedAt().toString())
-            .put("what", status.message());
+            .put("message", status.message());
     if (!authorizer.mayReadStatus(ctx)) {
-      node.retain("alive", "well");
+      node.retain("alive", "healthy");
     }
     ctx.status(healthy ? OK : UNAVAILABLE)
         .contentType(JSON)
@@ -186,7 +186,7 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
         JsonNodeFactory.instance
             .objectNode()
             .put("at", decision.time().toString())
-            .put("plan", decision.message()));
+            .put("message", decision.message()));
   }
 
   @Override

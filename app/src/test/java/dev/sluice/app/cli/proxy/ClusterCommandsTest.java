@@ -146,7 +146,7 @@ class ClusterCommandsTest {
     responses.addAll(List.of(cluster("serving", "It is set up."), withDrainReport("stopped")));
 
     assertThat(run("drain", "-o", "json")).isEqualTo(ExitStatus.SUCCESS);
-    assertThat(out.toString()).startsWith("{").contains("\"tookMillis\" : 310");
+    assertThat(out.toString()).startsWith("{").contains("\"durationMs\" : 310");
   }
 
   /** Responds to one request and returns the connection, still open. */
@@ -182,15 +182,15 @@ class ClusterCommandsTest {
   private static String withDrainProgress(String state, int remaining) {
     return withFields(
         cluster(state, "It goes."),
-        "\"drain\":{\"connectionsAtFirst\":3,\"connectionsLeft\":%d}".formatted(remaining));
+        "\"drain\":{\"initialConnections\":3,\"remainingConnections\":%d}".formatted(remaining));
   }
 
   private static String withDrainReport(String state) {
     return withFields(
         cluster(state, "It is told."),
         """
-        "lastDrain":{"connections":3,"tookMillis":310,"outcomes":{"quiesced":2,"forced":1},
-        "answeredEarly":4,"refused":{},"unanswered":{"FETCH":2}}""");
+        "lastDrain":{"connections":3,"durationMs":310,"outcomes":{"quiesced":2,"forced":1},
+        "earlyResponses":4,"rejected":{},"unanswered":{"FETCH":2}}""");
   }
 
   private static String withFields(String cluster, String fields) {

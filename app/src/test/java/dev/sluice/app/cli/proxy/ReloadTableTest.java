@@ -14,19 +14,19 @@ class ReloadTableTest {
     assertThat(
             format(
                 """
-                {"outcome":"partly","millis":412,"source":"proxy.yaml","virtualClusters":[
-                 {"name":"audit","change":"unchanged","why":"It runs as configured."},
-                 {"name":"orders","change":"changed","why":"It changes in limits.","outcome":"switched",
-                  "asAsked":true,"way":"in-place","message":"-","millis":12},
-                 {"name":"payments","change":"changed","why":"It changes in gateways.","outcome":"kept",
-                  "asAsked":false,"message":"Port 9192 is taken.","millis":3}]}
+                {"outcome":"partially_applied","durationMs":412,"source":"proxy.yaml","virtualClusters":[
+                 {"name":"audit","change":"unchanged","reason":"It runs as configured."},
+                 {"name":"orders","change":"changed","reason":"It changes in limits.","outcome":"switched",
+                  "succeeded":true,"mode":"in_place","message":"-","durationMs":12},
+                 {"name":"payments","change":"changed","reason":"It changes in gateways.","outcome":"previous_retained",
+                  "succeeded":false,"message":"Port 9192 is taken.","durationMs":3}]}
                 """))
         .isEqualTo(
             """
-            VIRTUAL CLUSTER  CHANGE   OUTCOME   WAY       TOOK  WHY
-            orders           changed  switched  in-place  12ms  It changes in limits.
-            payments         changed  kept      -         3ms   Port 9192 is taken.
-            Reload partly: 2 of 3 virtual clusters affected, 412ms, from proxy.yaml.""");
+            VIRTUAL CLUSTER  CHANGE   OUTCOME            MODE      TOOK  REASON
+            orders           changed  switched           in_place  12ms  It changes in limits.
+            payments         changed  previous_retained  -         3ms   Port 9192 is taken.
+            Reload partially_applied: 2 of 3 virtual clusters affected, 412ms, from proxy.yaml.""");
   }
 
   @Test
@@ -34,9 +34,9 @@ class ReloadTableTest {
     assertThat(
             format(
                 """
-                {"outcome":"planned","millis":1,"source":"proxy.yaml","virtualClusters":[],
+                {"outcome":"planned","durationMs":1,"source":"proxy.yaml","virtualClusters":[],
                  "warnings":["It looks like a rename."],
-                 "findings":[{"severity":"warning","path":"a.b","line":3,"column":7,"message":"m"}]}
+                 "issues":[{"severity":"warning","path":"a.b","line":3,"column":7,"message":"m"}]}
                 """))
         .startsWith("proxy.yaml:3:7: warning: a.b: m\nWarning: It looks like a rename.\n");
   }
@@ -46,11 +46,11 @@ class ReloadTableTest {
     assertThat(
             format(
                 """
-                {"outcome":"planned","millis":1,"source":"next.yaml","virtualClusters":[
-                 {"name":"orders","change":"changed","why":"It changes in upstream addresses.",
-                  "ways":["in-place","drain"]}]}
+                {"outcome":"planned","durationMs":1,"source":"next.yaml","virtualClusters":[
+                 {"name":"orders","change":"changed","reason":"It changes in upstream addresses.",
+                  "modes":["in_place","drain"]}]}
                 """))
-        .contains("in-place or drain");
+        .contains("in_place or drain");
     assertThat(format("{\"outcome\":\"invalid\",\"detail\":\"Nothing was touched.\"}"))
         .isEqualTo("Nothing was touched.");
   }

@@ -19,7 +19,7 @@ class StatusTableTest {
                 """
                 {"name":"orders","state":"draining","since":"2026-01-01T00:00:00Z",
                  "reason":{"message":"A person asked for the drain."},
-                 "drain":{"connectionsAtFirst":12,"connectionsLeft":3}}"""))
+                 "drain":{"initialConnections":12,"remainingConnections":3}}"""))
         .last()
         .asString()
         .endsWith("A person asked for the drain. 3 of 12 connections left.");
@@ -32,8 +32,8 @@ class StatusTableTest {
                 """
                 {"name":"orders","state":"draining","since":"2026-01-01T00:00:00Z",
                  "reason":{"message":"A person asked for the drain."},
-                 "drain":{"connectionsAtFirst":12,"connectionsLeft":3,
-                          "waitsFor":[{"sentence":"billing at 10.0.0.7:5000 (FETCH: late)"}]}}"""))
+                 "drain":{"initialConnections":12,"remainingConnections":3,
+                          "blockedBy":[{"message":"billing at 10.0.0.7:5000 (FETCH: late)"}]}}"""))
         .endsWith(
             "orders: waits for billing at 10.0.0.7:5000 (FETCH: late)", "orders: waits for 2 more");
   }
@@ -44,7 +44,7 @@ class StatusTableTest {
             format(
                 """
                 {"name":"orders","state":"serving","since":"2026-01-01T00:00:00Z",
-                 "reason":{"message":"It is set up."},"nodesLeftOut":[4]}"""))
+                 "reason":{"message":"It is set up."},"unmappedNodeIds":[4]}"""))
         .hasSize(3)
         .last()
         .isEqualTo(
@@ -56,7 +56,7 @@ class StatusTableTest {
     var cluster =
         """
         {"name":"orders","state":"serving","since":"2026-01-01T00:00:00Z",
-         "reason":{"message":"It is set up."},"lingeringPorts":[%s]}""";
+         "reason":{"message":"It is set up."},"retiredPorts":[%s]}""";
     var port = "{\"port\":%d,\"until\":\"2026-01-01T00:0%d:00Z\"}";
 
     assertThat(format(cluster.formatted(port.formatted(9192, 7) + "," + port.formatted(9193, 5))))

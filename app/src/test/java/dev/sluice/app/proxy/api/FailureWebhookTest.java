@@ -74,7 +74,7 @@ class FailureWebhookTest {
     reportFailure(true, new RetryDecision.Exhausted());
 
     assertThat(received).hasSize(2);
-    assertThat(received.get(1)).contains("\"event\":\"retries-exhausted\"");
+    assertThat(received.get(1)).contains("\"event\":\"retries_exhausted\"");
   }
 
   @Test
@@ -104,7 +104,7 @@ class FailureWebhookTest {
             new EscalationConfig(url, "%s failed with %s", args), retriesEnabled, registry)) {
       webhook.start();
       var before = LifecycleSnapshot.start("orders", Barrier.OPEN, NOW).snapshot();
-      var failure = new InitializationFailure(NOW, 1, 1, "port-busy", "the port is busy");
+      var failure = new InitializationFailure(NOW, 1, 1, "port_busy", "the port is busy");
       var failed = before.handle(new PrepareFailed(failure, retryDecision), NOW);
       webhook.onFailed(failed.snapshot(), (Failed) failed.snapshot().state());
       await("everything was delivered or given up")

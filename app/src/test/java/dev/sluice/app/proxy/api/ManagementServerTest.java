@@ -127,14 +127,14 @@ class ManagementServerTest {
     assertThat(drained.at("/state").asText()).isIn("draining", "stopped");
     await("it is stopped, and what it came to is told")
         .atMost(TIMEOUT)
-        .until(() -> !clusterStatus("orders").at("/lastDrain/way").isMissingNode());
+        .until(() -> !clusterStatus("orders").at("/lastDrain/mode").isMissingNode());
     assertThat(clusterStatus("orders").at("/state").asText()).isEqualTo("stopped");
     assertThat(clusterStatus("orders").at("/lastDrain/connections").asInt()).isZero();
 
     var started = json(post("/api/v1/virtual-clusters/orders/start"));
     assertThat(started.at("/state").asText()).isIn("initializing", "serving");
     await("it serves again").atMost(TIMEOUT).until(() -> states().getFirst().equals("serving"));
-    assertThat(clusterStatus("orders").at("/former/ending").asText()).isEqualTo("drained");
+    assertThat(clusterStatus("orders").at("/previous/stopReason").asText()).isEqualTo("drained");
   }
 
   @Test
@@ -145,7 +145,7 @@ class ManagementServerTest {
     assertThat(restarted.at("/generation").asInt()).isEqualTo(2);
     await("the former generation is left")
         .atMost(TIMEOUT)
-        .until(() -> clusterStatus("orders").at("/lastDrain/way").asText().equals("in-place"));
+        .until(() -> clusterStatus("orders").at("/lastDrain/mode").asText().equals("in_place"));
     assertThat(clusterStatus("orders").at("/drain").isMissingNode()).isTrue();
   }
 
@@ -160,7 +160,7 @@ class ManagementServerTest {
         .isEqualTo(2);
     await("the former generation is left")
         .atMost(TIMEOUT)
-        .until(() -> clusterStatus("orders").at("/lastDrain/way").asText().equals("handover"));
+        .until(() -> clusterStatus("orders").at("/lastDrain/mode").asText().equals("handover"));
   }
 
   @Test
@@ -291,7 +291,7 @@ class ManagementServerTest {
         event = nextLine(events, "event: ");
       }
       assertThat(nextLine(events, "data: "))
-          .contains("\"virtualCluster\":\"orders\"", "tookMillis");
+          .contains("\"virtualCluster\":\"orders\"", "durationMs");
     }
   }
 

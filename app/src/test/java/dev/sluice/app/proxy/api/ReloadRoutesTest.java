@@ -93,8 +93,9 @@ class ReloadRoutesTest {
 
     assertThat(result.at("/outcome").asText()).isEqualTo("applied");
     assertThat(result.at("/virtualClusters/0/name").asText()).isEqualTo("orders");
-    assertThat(result.at("/virtualClusters/0/aspects/0").asText()).isEqualTo("drainTimeout");
-    assertThat(result.at("/virtualClusters/0/way").asText()).isEqualTo("in-place");
+    assertThat(result.at("/virtualClusters/0/changedSections/0").asText())
+        .isEqualTo("drainTimeout");
+    assertThat(result.at("/virtualClusters/0/mode").asText()).isEqualTo("in_place");
     assertThat(result.at("/virtualClusters/1/change").asText()).isEqualTo("unchanged");
     assertThat(generation("orders")).isEqualTo(2);
     assertThat(generation("payments")).isEqualTo(1);
@@ -107,7 +108,7 @@ class ReloadRoutesTest {
     var result = json(post("?dryRun=true"));
 
     assertThat(result.at("/outcome").asText()).isEqualTo("planned");
-    assertThat(result.at("/virtualClusters/0/ways/0").asText()).isEqualTo("in-place");
+    assertThat(result.at("/virtualClusters/0/modes/0").asText()).isEqualTo("in_place");
     assertThat(result.findValuesAsText("change")).containsExactly("changed", "removed", "added");
     assertThat(states()).isEqualTo("serving serving");
     assertThat(generation("orders")).isEqualTo(1);
@@ -166,7 +167,7 @@ class ReloadRoutesTest {
 
     assertThat(response.statusCode()).isEqualTo(422);
     assertThat(response.headers().firstValue("content-type")).contains("application/problem+json");
-    var issues = json(response).at("/findings");
+    var issues = json(response).at("/issues");
     assertThat(issues.size()).isGreaterThan(2);
     assertThat(issues.at("/0/line").asInt()).isEqualTo(4);
     assertThat(issues.at("/0/path").asText()).isEqualTo("virtualClusters[0].drainTimeout");
@@ -195,14 +196,14 @@ class ReloadRoutesTest {
       var result = json(response);
       assertThat(result.at("/outcome").asText()).isEqualTo("failed");
       assertThat(result.at("/detail").asText()).contains("found that orders did not");
-      assertThat(result.at("/virtualClusters/0/outcome").asText()).isEqualTo("kept");
+      assertThat(result.at("/virtualClusters/0/outcome").asText()).isEqualTo("previous_retained");
       assertThat(result.at("/virtualClusters/0/message").asText()).contains("" + (basePort + 4));
       assertThat(states()).isEqualTo("serving serving");
       assertThat(generation("orders")).isEqualTo(1);
     }
     var result = json(post(""));
     assertThat(result.at("/outcome").asText()).isEqualTo("applied");
-    assertThat(result.at("/virtualClusters/0/way").asText()).isEqualTo("handover");
+    assertThat(result.at("/virtualClusters/0/mode").asText()).isEqualTo("handover");
   }
 
   @Test
@@ -214,7 +215,7 @@ class ReloadRoutesTest {
               + cluster("refunds", basePort + 4, "10s"));
       var result = json(post(""));
 
-      assertThat(result.at("/virtualClusters/2/outcome").asText()).isEqualTo("not-added");
+      assertThat(result.at("/virtualClusters/2/outcome").asText()).isEqualTo("add_failed");
       assertThat(states()).isEqualTo("serving serving");
       assertThat(proxy.isStopping()).isFalse();
     }
@@ -238,7 +239,8 @@ class ReloadRoutesTest {
     var plan = json(post("?dryRun=true", configWithDefinition("127.0.0.1:2")));
 
     assertThat(plan.findValuesAsText("change")).containsExactly("changed", "unchanged");
-    assertThat(plan.at("/virtualClusters/0/aspects/0").asText()).isEqualTo("upstream addresses");
+    assertThat(plan.at("/virtualClusters/0/changedSections/0").asText())
+        .isEqualTo("upstream_addresses");
   }
 
   private String configWithDefinition(String servers) {

@@ -41,6 +41,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -141,8 +142,8 @@ class RollStatusServerTest {
     simulateFailedRestart();
     try (var server = RollStatusServer.start(0, Optional.empty(), tracker, registry::scrape)) {
       assertThat(get(server, "/api/v1/rolls/current").body())
-          .contains("\"state\":\"Rolling\"")
-          .contains("\"condition\":\"Steady\"")
+          .contains("\"state\":\"rolling\"")
+          .contains("\"state\":\"ready\"")
           .contains("runs revision 'a', desired is 'b'")
           .contains("\"failure\":\"refused\"");
     }
@@ -153,13 +154,13 @@ class RollStatusServerTest {
     simulateFailedRestart();
     try (var server = RollStatusServer.start(0, Optional.empty(), tracker, registry::scrape)) {
       assertThat(get(server, "/metrics").body())
-          .contains("sluice_roll_node_state{node_id=\"3\",state=\"Steady\"} 1.0")
-          .contains("sluice_roll_node_state{node_id=\"3\",state=\"Unknown\"} 0.0")
+          .contains("sluice_roll_node_state{node_id=\"3\",state=\"ready\"} 1.0")
+          .contains("sluice_roll_node_state{node_id=\"3\",state=\"unknown\"} 0.0")
           .contains("sluice_roll_actions_total{action=\"restart\",outcome=\"failed\"} 1.0")
           .contains("sluice_roll_blocked_partitions 0.0")
           .contains("sluice_roll_batch_size 1.0")
-          .contains("sluice_roll_state{state=\"Rolling\"} 1.0")
-          .contains("sluice_roll_state{state=\"Halted\"} 0.0");
+          .contains("sluice_roll_state{state=\"rolling\"} 1.0")
+          .contains("sluice_roll_state{state=\"halted\"} 0.0");
     }
   }
 
@@ -176,7 +177,7 @@ class RollStatusServerTest {
     assertThat(Files.readString(file))
         .contains("sluice_roll_outcome{outcome=\"stopped\"} 1.0")
         .contains("sluice_roll_outcome{outcome=\"halted\"} 0.0")
-        .contains("sluice_roll_state{state=\"Rolling\"} 0.0");
+        .contains("sluice_roll_state{state=\"rolling\"} 0.0");
     assertThat(directory).isDirectoryNotContaining(path -> !path.equals(file));
   }
 
@@ -207,7 +208,11 @@ class RollStatusServerTest {
   }
 
   private static List<String> names(Class<?> sealed) {
-    return Stream.of(sealed.getPermittedSubclasses()).map(Class::getSimpleName).toList();
+    return Stream.of(sealed.getPermittedSubclasses())
+        .map(
+            type ->
+                type.getSimpleName().replaceAll("(?<=.)(?=[A-Z])", "_").toLowerCase(Locale.ROOT))
+        .toList();
   }
 
   private static HttpResponse<String> get(RollStatusServer server, String path) throws Exception {

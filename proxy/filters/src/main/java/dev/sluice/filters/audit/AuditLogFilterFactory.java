@@ -85,7 +85,7 @@ public final class AuditLogFilterFactory implements FilterFactory {
               .addKeyValue("clientId", header.clientId())
               .addKeyValue("correlationId", header.correlationId())
               .addKeyValue("api", ApiKeys.forId(header.apiKey()).name)
-              .addKeyValue("about", resources)
+              .addKeyValue("resources", resources)
               .log("Asked");
       case AuditLogEntry.Response(var header, var client, var errorCounts) ->
           LOG.atInfo()

@@ -37,7 +37,7 @@ final class QuiesceEventApplier {
       case QuiesceEvent.TimerExpired _ -> {}
       case QuiesceEvent.ClientInputClosed _ -> builder.clientInputClosed = true;
       case QuiesceEvent.ClientDisconnected _ ->
-          builder.close(QuiesceOutcome.CLIENT_LEFT, QuiesceReason.CLIENT_CLOSED);
+          builder.close(QuiesceOutcome.CLIENT_CLOSED, QuiesceReason.CLIENT_CLOSED);
       case QuiesceEvent.UpstreamClosed _ -> onUpstreamClosed(builder);
       case QuiesceEvent.SwitchCompleted completed ->
           onSwitchCompleted(builder, completed.reconnected());
@@ -105,7 +105,7 @@ final class QuiesceEventApplier {
     boolean exceedsDeadline =
         request.isFetch() && builder.now + request.maxWaitNanos() - fetchDeadline > 0;
     boolean upstreamBlocked =
-        builder.answeredEarly.stream().anyMatch(pending -> pending.mayWaitBeyond(fetchDeadline));
+        builder.earlyResponses.stream().anyMatch(pending -> pending.mayWaitBeyond(fetchDeadline));
     if (canRespondLocally && request.isFetch() && (exceedsDeadline || upstreamBlocked)) {
       hold(builder, request, builder.throttleNanos() / 2, QuiesceReason.FETCH_HELD);
     } else if (canRespondLocally && upstreamBlocked) {
@@ -171,7 +171,7 @@ final class QuiesceEventApplier {
     var entry =
         builder.find(response.sequence()).filter(pending -> pending.stage() == Stage.FORWARDED);
     if (entry.isEmpty()) {
-      if (builder.answeredEarly.removeIf(
+      if (builder.earlyResponses.removeIf(
           pending -> pending.request().sequence() == response.sequence())) {
         builder.counters.recordLateResponseDropped();
       }
@@ -228,7 +228,7 @@ final class QuiesceEventApplier {
       return;
     }
     builder.upstreamClosed = true;
-    builder.answeredEarly.clear();
+    builder.earlyResponses.clear();
     builder.counters.recordAcksZeroLost(builder.acksZeroCount);
     builder.acksZeroCount = 0;
     builder.abandonUnanswered();
@@ -242,7 +242,7 @@ final class QuiesceEventApplier {
       return;
     }
     if (reconnected) {
-      builder.answeredEarly.clear();
+      builder.earlyResponses.clear();
     }
     if (builder.options.mode().keepsClientConnection()) {
       builder.completeSwitch();

@@ -7,7 +7,7 @@ public enum QuiesceOutcome {
   /** Closed with no requests in flight while the client was throttled or idle. */
   QUIESCED,
   /** Quiesced after at least one request was rejected. */
-  REFUSED_THEN_QUIESCED,
+  REJECTED_THEN_QUIESCED,
   /** Switched in place; the client connection stays open. */
   SWITCHED,
   /**
@@ -19,10 +19,10 @@ public enum QuiesceOutcome {
   /** The broker closed the connection. */
   UPSTREAM_LOST,
   /** The client closed the connection. */
-  CLIENT_LEFT;
+  CLIENT_CLOSED;
 
   /** Returns the name used in output and metrics. */
   public String label() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return name().toLowerCase(Locale.ROOT);
   }
 }

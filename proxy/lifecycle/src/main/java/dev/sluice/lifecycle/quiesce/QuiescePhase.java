@@ -36,6 +36,6 @@ public enum QuiescePhase {
 
   /** Returns the lowercase display name. */
   public String label() {
-    return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    return name().toLowerCase(Locale.ROOT);
   }
 }

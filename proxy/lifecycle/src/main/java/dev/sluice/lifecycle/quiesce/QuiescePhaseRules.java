@@ -107,7 +107,7 @@ final class QuiescePhaseRules {
     if (head.stage() == Stage.HELD && builder.isPast(head.respondAt())) {
       respondLocally(builder, head);
     } else if (head.stage() == Stage.FORWARDED && shouldRespondEarly(builder, head)) {
-      builder.answeredEarly.add(head);
+      builder.earlyResponses.add(head);
       respondLocally(builder, head);
     }
   }
@@ -182,7 +182,7 @@ final class QuiescePhaseRules {
     }
     if (builder.clientInputClosed) {
       builder.recordUnanswered();
-      builder.close(QuiesceOutcome.CLIENT_LEFT, QuiesceReason.CLIENT_CLOSED);
+      builder.close(QuiesceOutcome.CLIENT_CLOSED, QuiesceReason.CLIENT_CLOSED);
     } else if (builder.upstreamClosed) {
       builder.halfClose(QuiesceOutcome.UPSTREAM_LOST, QuiesceReason.UPSTREAM_LOST);
     } else if (builder.atFrameBoundary) {
@@ -247,7 +247,7 @@ final class QuiescePhaseRules {
 
   private static QuiesceOutcome quiescedOutcome(QuiesceResultBuilder builder) {
     return builder.counters.hasRejected()
-        ? QuiesceOutcome.REFUSED_THEN_QUIESCED
+        ? QuiesceOutcome.REJECTED_THEN_QUIESCED
         : QuiesceOutcome.QUIESCED;
   }
 

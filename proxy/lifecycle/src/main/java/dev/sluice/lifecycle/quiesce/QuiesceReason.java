@@ -47,6 +47,6 @@ public enum QuiesceReason {
 
   /** Returns the name used in generated documentation. */
   public String label() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return name().toLowerCase(Locale.ROOT);
   }
 }

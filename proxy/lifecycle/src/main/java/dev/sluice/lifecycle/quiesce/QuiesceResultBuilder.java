@@ -19,7 +19,7 @@ final class QuiesceResultBuilder {
   final long now;
   final long startedAt;
   final List<PendingRequest> inFlight;
-  final List<PendingRequest> answeredEarly;
+  final List<PendingRequest> earlyResponses;
   final List<QuiesceAction> actions = new ArrayList<>();
   final QuiesceCounters counters;
 
@@ -46,7 +46,7 @@ final class QuiesceResultBuilder {
     this.now = now;
     startedAt = state.startedAt();
     inFlight = new ArrayList<>(state.inFlight());
-    answeredEarly = new ArrayList<>(state.answeredEarly());
+    earlyResponses = new ArrayList<>(state.earlyResponses());
     phase = state.phase();
     options = state.options();
     client = state.client();
@@ -66,11 +66,11 @@ final class QuiesceResultBuilder {
   }
 
   QuiesceResultBuilder(
-      QuiesceEvent.QuiesceRequested requested, List<PendingRequest> answeredEarly) {
+      QuiesceEvent.QuiesceRequested requested, List<PendingRequest> earlyResponses) {
     now = requested.at();
     startedAt = now;
     inFlight = new ArrayList<>(requested.inFlight());
-    this.answeredEarly = new ArrayList<>(answeredEarly);
+    this.earlyResponses = new ArrayList<>(earlyResponses);
     phase = QuiescePhase.OPEN;
     options = requested.options();
     client = requested.client();
@@ -262,7 +262,7 @@ final class QuiesceResultBuilder {
     QuiesceState next =
         switch (phase) {
           case CLOSED -> new Closed(finalReport());
-          case SWITCHED -> new Switched(answeredEarly, finalReport());
+          case SWITCHED -> new Switched(earlyResponses, finalReport());
           case OPEN,
               HANDSHAKING,
               AWAITING_THROTTLE,
@@ -286,7 +286,7 @@ final class QuiesceResultBuilder {
         options,
         client,
         inFlight,
-        answeredEarly,
+        earlyResponses,
         acksZeroCount,
         atFrameBoundary,
         established,

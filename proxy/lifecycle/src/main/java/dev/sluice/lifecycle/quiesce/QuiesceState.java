@@ -22,7 +22,7 @@ public sealed interface QuiesceState {
    *
    * @param phaseSince when the phase was entered
    * @param inFlight the pending requests, in request order
-   * @param answeredEarly requests answered locally whose broker response is still outstanding
+   * @param earlyResponses requests answered locally whose broker response is still outstanding
    * @param acksZeroCount the number of {@code acks=0} requests read but not yet written upstream
    * @param atFrameBoundary see {@link QuiesceEvent.BytesRead}
    * @param established whether a request beyond the handshake has completed
@@ -40,7 +40,7 @@ public sealed interface QuiesceState {
       QuiesceOptions options,
       ClientTraits client,
       List<PendingRequest> inFlight,
-      List<PendingRequest> answeredEarly,
+      List<PendingRequest> earlyResponses,
       int acksZeroCount,
       boolean atFrameBoundary,
       boolean established,
@@ -56,19 +56,19 @@ public sealed interface QuiesceState {
       implements QuiesceState {
     public Quiescing {
       inFlight = List.copyOf(inFlight);
-      answeredEarly = List.copyOf(answeredEarly);
+      earlyResponses = List.copyOf(earlyResponses);
     }
   }
 
   /**
    * The connection switched in place. It behaves like an open one and can be quiesced again.
    *
-   * @param answeredEarly requests whose broker responses must be dropped on arrival
+   * @param earlyResponses requests whose broker responses must be dropped on arrival
    */
-  record Switched(List<PendingRequest> answeredEarly, QuiesceReport report)
+  record Switched(List<PendingRequest> earlyResponses, QuiesceReport report)
       implements QuiesceState {
     public Switched {
-      answeredEarly = List.copyOf(answeredEarly);
+      earlyResponses = List.copyOf(earlyResponses);
     }
 
     @Override

@@ -29,7 +29,7 @@ public final class QuiesceStateMachine {
   public static QuiesceResult handle(QuiesceState state, QuiesceEvent event) {
     return switch (state) {
       case Open _ -> whileServing(state, List.of(), event);
-      case Switched current -> whileServing(state, current.answeredEarly(), event);
+      case Switched current -> whileServing(state, current.earlyResponses(), event);
       case Quiescing current ->
           whileQuiescing(new QuiesceResultBuilder(current, event.at()), event);
       case Closed _ -> whileClosed(state, event);
@@ -44,17 +44,17 @@ public final class QuiesceStateMachine {
 
   /** Passes traffic through, except for responses already sent locally during an earlier switch. */
   private static QuiesceResult whileServing(
-      QuiesceState state, List<PendingRequest> answeredEarly, QuiesceEvent event) {
+      QuiesceState state, List<PendingRequest> earlyResponses, QuiesceEvent event) {
     return switch (event) {
       case QuiesceRequested requested -> {
-        var builder = new QuiesceResultBuilder(requested, answeredEarly);
+        var builder = new QuiesceResultBuilder(requested, earlyResponses);
         QuiescePhaseRules.enterInitialPhase(builder);
         QuiescePhaseRules.advance(builder);
         yield builder.build();
       }
       case RequestRead _, AcksZeroRead _ ->
           QuiesceResult.of(state, QuiesceReason.NOT_QUIESCING, new QuiesceAction.Forward());
-      case ResponseReceived response -> responseWhileServing(state, answeredEarly, response);
+      case ResponseReceived response -> responseWhileServing(state, earlyResponses, response);
       case QuiesceEvent.OptionsTightened _,
           QuiesceEvent.BytesRead _,
           QuiesceEvent.AcksZeroWritten _,
@@ -71,8 +71,8 @@ public final class QuiesceStateMachine {
   }
 
   private static QuiesceResult responseWhileServing(
-      QuiesceState state, List<PendingRequest> answeredEarly, ResponseReceived response) {
-    var remaining = new ArrayList<>(answeredEarly);
+      QuiesceState state, List<PendingRequest> earlyResponses, ResponseReceived response) {
+    var remaining = new ArrayList<>(earlyResponses);
     if (state instanceof Switched(_, var report)
         && remaining.removeIf(pending -> pending.request().sequence() == response.sequence())) {
       return QuiesceResult.of(

@@ -101,6 +101,8 @@ public sealed interface ClusterChange {
   }
 
   private static String labels(Set<ConfigSection> changedSections) {
-    return changedSections.stream().map(ConfigSection::label).collect(Collectors.joining(", "));
+    return changedSections.stream()
+        .map(ConfigSection::displayName)
+        .collect(Collectors.joining(", "));
   }
 }

@@ -54,15 +54,15 @@ public sealed interface ClusterOutcome {
   default String label() {
     return switch (this) {
       case Switched _ -> "switched";
-      case Started _ -> "begun";
+      case Started _ -> "started";
       case Removed _ -> "removed";
-      case PreviousRetained _ -> "kept";
-      case RolledBack _ -> "rolled-back";
-      case AddFailed _ -> "not-added";
+      case PreviousRetained _ -> "previous_retained";
+      case RolledBack _ -> "rolled_back";
+      case AddFailed _ -> "add_failed";
       case Failed _ -> "failed";
-      case Rejected _ -> "refused";
+      case Rejected _ -> "rejected";
       case Cancelled _ -> "cancelled";
-      case Aborted _ -> "cut-short";
+      case Aborted _ -> "aborted";
     };
   }
 

@@ -1,6 +1,7 @@
 package dev.sluice.lifecycle.reload;
 
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import java.util.Locale;
 
 /** A part of a virtual cluster's configuration and the switch mode required to change it. */
 public enum ConfigSection {
@@ -32,17 +33,22 @@ public enum ConfigSection {
    */
   NAMES("names of topics and groups", SwitchMode.DRAIN);
 
-  private final String label;
+  private final String displayName;
   private final SwitchMode minimumMode;
 
-  ConfigSection(String label, SwitchMode minimumMode) {
-    this.label = label;
+  ConfigSection(String displayName, SwitchMode minimumMode) {
+    this.displayName = displayName;
     this.minimumMode = minimumMode;
   }
 
-  /** Returns the display name. */
+  /** Returns the name used in the API. A configuration key keeps its spelling. */
   public String label() {
-    return label;
+    return this == DRAIN_TIMEOUT ? displayName : name().toLowerCase(Locale.ROOT);
+  }
+
+  /** Returns the name used in messages. */
+  public String displayName() {
+    return displayName;
   }
 
   /** Returns the least disruptive safe mode, assuming the Kafka cluster is unchanged. */

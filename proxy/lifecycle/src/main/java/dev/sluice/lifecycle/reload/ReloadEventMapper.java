@@ -67,7 +67,7 @@ public final class ReloadEventMapper {
               ? new ReloadEvent.Prepared(name, UpstreamIdentity.UNKNOWN)
               : new ReloadEvent.BarrierReached(name));
     }
-    if (code == Code.PREPARE_FAILED_BESIDE) {
+    if (code == Code.PREPARE_FAILED_NEXT_GENERATION) {
       return Optional.of(new ReloadEvent.PrepareFailed(name, message));
     }
     return isRetiring(before) && !isRetiring(after)

@@ -75,7 +75,7 @@ public record SwitchDecision(SwitchMode mode, Reason reason, Set<ConfigSection> 
   public String message() {
     return switch (reason) {
       case CHANGED_SECTIONS ->
-          changedSections.stream().map(ConfigSection::label).collect(Collectors.joining(", "))
+          changedSections.stream().map(ConfigSection::displayName).collect(Collectors.joining(", "))
               + " changed";
       case DIFFERENT_KAFKA_CLUSTER -> "another Kafka cluster is behind it";
       case UNKNOWN_KAFKA_CLUSTER ->

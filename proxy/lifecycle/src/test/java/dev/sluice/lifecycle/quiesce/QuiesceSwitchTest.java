@@ -141,7 +141,7 @@ class QuiesceSwitchTest {
     assertThat(driver.state())
         .isInstanceOfSatisfying(
             QuiesceState.Switched.class,
-            switched -> assertThat(switched.answeredEarly()).isEmpty());
+            switched -> assertThat(switched.earlyResponses()).isEmpty());
   }
 
   @Test

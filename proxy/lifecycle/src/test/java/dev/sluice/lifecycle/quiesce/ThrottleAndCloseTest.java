@@ -439,7 +439,7 @@ class ThrottleAndCloseTest {
         .assertActions(SHUTDOWN_OUTPUT);
     driver.handle(new QuiesceEvent.ClientInputClosed(driver.now()));
     assertThat(driver.report().rejected()).isEqualTo(Map.of("GROUP_WAIT-1", 1));
-    assertThat(driver.report().count(QuiesceOutcome.REFUSED_THEN_QUIESCED)).isEqualTo(1);
+    assertThat(driver.report().count(QuiesceOutcome.REJECTED_THEN_QUIESCED)).isEqualTo(1);
   }
 
   @Test
@@ -487,7 +487,7 @@ class ThrottleAndCloseTest {
         .queueResponse(1)
         .writeResponse(1)
         .assertActions(CLOSE);
-    assertThat(driver.report().count(QuiesceOutcome.CLIENT_LEFT)).isEqualTo(1);
+    assertThat(driver.report().count(QuiesceOutcome.CLIENT_CLOSED)).isEqualTo(1);
   }
 
   @Test

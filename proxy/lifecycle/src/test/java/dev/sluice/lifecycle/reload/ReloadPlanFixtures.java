@@ -35,7 +35,7 @@ final class ReloadPlanFixtures {
   static final VirtualClusterState DRAINING = new Draining(3, new DrainPurpose.Manual(), NOON);
   static final VirtualClusterState FAILED =
       new Failed(
-          new InitializationFailure(NOON, 3, 1, "port-busy", "Port 9192 is taken."),
+          new InitializationFailure(NOON, 3, 1, "port_busy", "Port 9192 is taken."),
           new RetryDecision.Exhausted(),
           Barrier.OPEN);
   static final VirtualClusterState DRAINED = new Stopped(3, StopReason.DRAINED, Optional.empty());

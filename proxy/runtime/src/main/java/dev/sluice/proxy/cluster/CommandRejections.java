@@ -11,19 +11,18 @@ public final class CommandRejections {
   private CommandRejections() {}
 
   static TransitionResult.Rejected invalidState(VirtualClusterState state, String message) {
-    var code = state.isReloading() ? Code.UNDER_RELOAD : Code.NOT_POSSIBLE_NOW;
+    var code = state.isReloading() ? Code.RELOAD_IN_PROGRESS : Code.INVALID_STATE;
     return new TransitionResult.Rejected(new TransitionReason(code, message));
   }
 
   public static TransitionResult.Rejected reloadInProgress() {
     return new TransitionResult.Rejected(
         new TransitionReason(
-            Code.UNDER_RELOAD, "A reload of it is under way: ask again when it has ended."));
+            Code.RELOAD_IN_PROGRESS, "A reload of it is under way: ask again when it has ended."));
   }
 
   static TransitionResult.Rejected shuttingDown() {
     return new TransitionResult.Rejected(
-        new TransitionReason(
-            Code.NOT_POSSIBLE_NOW, "The proxy shuts down: nothing begins any more."));
+        new TransitionReason(Code.INVALID_STATE, "The proxy shuts down: nothing begins any more."));
   }
 }

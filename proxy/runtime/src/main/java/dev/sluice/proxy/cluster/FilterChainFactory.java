@@ -112,7 +112,7 @@ public final class FilterChainFactory {
       FilterConfig config, Throwable failure) {
     var reason = failure.getMessage();
     return new InitializationException(
-        "filter-failed",
+        "filter_failed",
         "expected filter '%s' of type %s to initialize, found: %s"
             .formatted(
                 config.name(),
@@ -122,7 +122,7 @@ public final class FilterChainFactory {
 
   private static InitializationException timeoutFailure(List<FilterConfig> configs) {
     return new InitializationException(
-        "filter-failed",
+        "filter_failed",
         "expected the filters %s to initialize within %d s, found some that had not; see what they"
                 .formatted(
                     ListFormat.format(configs.stream().map(FilterConfig::name).toList()),

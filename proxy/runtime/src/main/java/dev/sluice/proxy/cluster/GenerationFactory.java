@@ -235,7 +235,7 @@ final class GenerationFactory {
     stage = Stage.BINDING; // Cancellation must wait until the ports are released.
     var failure =
         new InitializationException(
-            "upstream-distrusted",
+            "upstream_tls_failed",
             "Cannot connect to the target cluster with TLS: "
                 + tlsFailure.get()
                 + ". Check targetCluster.tls.");

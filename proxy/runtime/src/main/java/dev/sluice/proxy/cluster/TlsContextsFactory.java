@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class TlsContextsFactory {
 
   /** A stable identifier for alerts. */
-  static final String ERROR_CODE = "tls-unusable";
+  static final String ERROR_CODE = "tls_unusable";
 
   private TlsContextsFactory() {}
 

@@ -27,7 +27,7 @@ final class TransitionLogger implements LifecycleListener {
               .addKeyValue("code", transitioned.reason().code().label())
               .log("{}", transitioned.reason().message());
       case TransitionResult.Updated updated ->
-          (updated.reason().code() == TransitionReason.Code.PREPARE_FAILED_BESIDE
+          (updated.reason().code() == TransitionReason.Code.PREPARE_FAILED_NEXT_GENERATION
                   ? LOG.atWarn()
                   : LOG.atInfo())
               .addKeyValue("virtualCluster", after.name())

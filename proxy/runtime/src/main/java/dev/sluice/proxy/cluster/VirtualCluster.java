@@ -151,7 +151,7 @@ public final class VirtualCluster {
             (cause == DisconnectCause.REROUTED ? LOG.atInfo() : LOG.atWarn())
                 .addKeyValue("virtualCluster", lifecycle().name())
                 .addKeyValue("cause", cause.label())
-                .addKeyValue("leftOut", count)
+                .addKeyValue("suppressed", count)
                 .log("Closed more connections"));
   }
 

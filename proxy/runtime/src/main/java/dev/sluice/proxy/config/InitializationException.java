@@ -11,7 +11,7 @@ public final class InitializationException extends Exception {
   /**
    * Creates an exception.
    *
-   * @param code a stable identifier for alerts, such as {@code port-busy}
+   * @param code a stable identifier for alerts, such as {@code port_busy}
    */
   public InitializationException(String code, String message) {
     super(message);

@@ -219,11 +219,11 @@ public final class ClientConnection {
             : Optional.<String>empty();
     BlockedBy blockedBy;
     if (broker.isConnecting()) {
-      blockedBy = BlockedBy.BROKER;
+      blockedBy = BlockedBy.BROKER_CONNECT;
     } else if (hasInFlight) {
-      blockedBy = awaitingResponse ? BlockedBy.ANSWER : BlockedBy.READING;
+      blockedBy = awaitingResponse ? BlockedBy.BROKER_RESPONSE : BlockedBy.CLIENT_READ;
     } else {
-      blockedBy = closer.isClientOutputComplete() ? BlockedBy.CLIENT : BlockedBy.TURN;
+      blockedBy = closer.isClientOutputComplete() ? BlockedBy.CLIENT_CLOSE : BlockedBy.SCHEDULED;
     }
     return new RemainingConnection(
         clientInfo.clientId(),

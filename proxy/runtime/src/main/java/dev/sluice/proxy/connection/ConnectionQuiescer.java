@@ -330,7 +330,7 @@ final class ConnectionQuiescer implements TrafficInterceptor {
       closer.forceClose();
     } else {
       closer.close(
-          report.count(QuiesceOutcome.CLIENT_LEFT) > 0
+          report.count(QuiesceOutcome.CLIENT_CLOSED) > 0
               ? DisconnectCause.CLIENT_CLOSED
               : DisconnectCause.DRAINED,
           null);

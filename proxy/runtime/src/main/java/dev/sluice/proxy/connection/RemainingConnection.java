@@ -27,15 +27,15 @@ public record RemainingConnection(
   /** The event that the connection is waiting for. */
   public enum BlockedBy {
     /** The broker has not responded yet. */
-    ANSWER("its broker has not answered"),
+    BROKER_RESPONSE("its broker has not answered"),
     /** The client has not read its response. */
-    READING("the client does not read its answer"),
+    CLIENT_READ("the client does not read its answer"),
     /** The broker connection is being established. */
-    BROKER("no broker is reached yet"),
+    BROKER_CONNECT("no broker is reached yet"),
     /** The client has not closed its side. */
-    CLIENT("the client does not say its end"),
+    CLIENT_CLOSE("the client does not say its end"),
     /** Nothing is in flight, and the connection is scheduled to close. */
-    TURN("nothing is in flight, its turn to go comes");
+    SCHEDULED("nothing is in flight, its turn to go comes");
 
     private final String message;
 

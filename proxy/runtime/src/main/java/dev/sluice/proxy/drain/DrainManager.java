@@ -74,9 +74,9 @@ public final class DrainManager {
       var progress = drain.progress();
       LOG.atInfo()
           .addKeyValue("virtualCluster", virtualCluster)
-          .addKeyValue("way", progress.mode())
+          .addKeyValue("mode", progress.mode().label())
           .addKeyValue("deadline", progress.deadline())
-          .addKeyValue("connectionsLeft", progress.remainingConnections())
+          .addKeyValue("remainingConnections", progress.remainingConnections())
           .log("Still waits for {}", ListFormat.format(blockedBy, progress.remainingConnections()));
     }
   }
@@ -147,16 +147,16 @@ public final class DrainManager {
     LOG.atInfo()
         .addKeyValue("virtualCluster", virtualCluster)
         .addKeyValue("generation", report.generation())
-        .addKeyValue("way", report.mode())
-        .addKeyValue("millis", report.duration().toMillis())
+        .addKeyValue("mode", report.mode().label())
+        .addKeyValue("durationMs", report.duration().toMillis())
         .addKeyValue("connections", totals.outcomes())
-        .addKeyValue("stamps", totals.throttledResponses())
-        .addKeyValue("answeredEarly", totals.earlyResponses())
-        .addKeyValue("lateAnswersDropped", totals.lateResponsesDropped())
-        .addKeyValue("refused", totals.rejected())
+        .addKeyValue("throttledResponses", totals.throttledResponses())
+        .addKeyValue("earlyResponses", totals.earlyResponses())
+        .addKeyValue("lateResponsesDropped", totals.lateResponsesDropped())
+        .addKeyValue("rejected", totals.rejected())
         .addKeyValue("unanswered", totals.unanswered())
-        .addKeyValue("oneWaysLost", totals.acksZeroRequestsLost())
-        .addKeyValue("reconnectWaitsRanOut", totals.reconnectTimeouts())
+        .addKeyValue("acksZeroRequestsLost", totals.acksZeroRequestsLost())
+        .addKeyValue("reconnectTimeouts", totals.reconnectTimeouts())
         .log(report.mode() == SwitchMode.DRAIN ? "Drained" : "Left the former generation");
   }
 

@@ -105,7 +105,7 @@ final class AcceptController extends ChannelDuplexHandler {
           .ifPresent(
               suppressed ->
                   LogRateLimiter.withSuppressed(suppressed, LOG.atInfo())
-                      .addKeyValue("at", socket.localAddress())
+                      .addKeyValue("address", socket.localAddress())
                       .log("Accepts connections again"));
     }
     onAccepted.accept(client);
@@ -123,7 +123,7 @@ final class AcceptController extends ChannelDuplexHandler {
         .ifPresent(
             suppressed ->
                 LogRateLimiter.withSuppressed(suppressed, LOG.atError())
-                    .addKeyValue("at", socket.localAddress())
+                    .addKeyValue("address", socket.localAddress())
                     .log(
                         "Cannot accept connections: {}; tries again every {} ms, and clients wait"
                             + " meanwhile; is the limit of open files (ulimit -n), or memory, too low?",

@@ -90,7 +90,7 @@ public final class GatewayEndpoints {
   private static InitializationException unresolvable(
       NodeAddressMapping gateway, String bindAddress) {
     return new InitializationException(
-        "bind-failed",
+        "bind_failed",
         "expected an address of this machine as bindAddress of "
             + gateway
             + ", found "

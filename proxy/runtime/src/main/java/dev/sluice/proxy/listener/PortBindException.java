@@ -59,12 +59,12 @@ public final class PortBindException extends Exception {
     var ports = ListFormat.format(failures, failure -> failure.format(owners));
     return failures.stream().allMatch(Failure::isAddressInUse)
         ? new InitializationException(
-            "port-busy",
+            "port_busy",
             "expected free ports to listen on, found "
                 + ports
                 + "; free them or choose others, then try again")
         : new InitializationException(
-            "bind-failed",
+            "bind_failed",
             "expected ports that this process may listen on, at an address of this machine, found "
                 + ports
                 + "; correct bindAddress or the ports, then try again");

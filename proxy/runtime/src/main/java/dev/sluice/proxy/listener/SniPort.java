@@ -180,7 +180,7 @@ final class SniPort {
             LOG.atWarn()
                 .addKeyValue("port", localAddress.getPort())
                 .addKeyValue("reason", reason.label())
-                .addKeyValue("leftOut", count)
+                .addKeyValue("suppressed", count)
                 .log("Refused more clients"));
   }
 

@@ -93,6 +93,6 @@ public final class LogRateLimiter<K extends Enum<K>> {
 
   /** Adds the suppressed count to a log event unless it is zero. */
   public static LoggingEventBuilder withSuppressed(long suppressed, LoggingEventBuilder event) {
-    return suppressed == 0 ? event : event.addKeyValue("leftOut", suppressed);
+    return suppressed == 0 ? event : event.addKeyValue("suppressed", suppressed);
   }
 }

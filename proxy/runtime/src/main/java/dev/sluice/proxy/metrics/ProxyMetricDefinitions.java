@@ -225,8 +225,8 @@ public final class ProxyMetricDefinitions {
     return switch (outcome) {
       case SWITCHED -> "in_place";
       case FORCED -> "force_closed";
-      case QUIESCED, REFUSED_THEN_QUIESCED, CLOSED_UNREAD, UPSTREAM_LOST, CLIENT_LEFT ->
-          outcome.label().replace('-', '_');
+      case QUIESCED, REJECTED_THEN_QUIESCED, CLOSED_UNREAD, UPSTREAM_LOST, CLIENT_CLOSED ->
+          outcome.label();
     };
   }
 }

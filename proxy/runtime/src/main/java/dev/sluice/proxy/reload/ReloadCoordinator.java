@@ -106,7 +106,7 @@ public final class ReloadCoordinator implements ReloadHooks {
 
   private void start(long reloadId) {
     if (clusterManager.shutdownResult().isPresent()) {
-      completeWithoutRunning(reloadId, Outcome.CUT_SHORT);
+      completeWithoutRunning(reloadId, Outcome.ABORTED);
       apply(queue.complete());
       return;
     }

@@ -156,7 +156,7 @@ final class ReloadOperation {
           .addKeyValue("virtualCluster", name)
           .addKeyValue("change", change.kind())
           .addKeyValue("outcome", outcome.label())
-          .addKeyValue("millis", duration(name).toMillis())
+          .addKeyValue("durationMs", duration(name).toMillis())
           .log("{}: {}", outcome.succeeded() ? "Reloaded" : "Not reloaded", outcome.message());
     }
   }
@@ -277,11 +277,13 @@ final class ReloadOperation {
       return Outcome.UNCHANGED;
     }
     if (outcomes.stream().anyMatch(ClusterOutcome.Aborted.class::isInstance)) {
-      return Outcome.CUT_SHORT;
+      return Outcome.ABORTED;
     }
     if (outcomes.stream().allMatch(ClusterOutcome::succeeded)) {
       return Outcome.APPLIED;
     }
-    return outcomes.stream().anyMatch(ClusterOutcome::succeeded) ? Outcome.PARTLY : Outcome.FAILED;
+    return outcomes.stream().anyMatch(ClusterOutcome::succeeded)
+        ? Outcome.PARTIALLY_APPLIED
+        : Outcome.FAILED;
   }
 }

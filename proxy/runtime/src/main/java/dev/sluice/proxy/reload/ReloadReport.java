@@ -35,13 +35,13 @@ public record ReloadReport(
     /** All changes were applied. */
     APPLIED,
     /** Only some virtual clusters were changed as requested. */
-    PARTLY,
+    PARTIALLY_APPLIED,
     /** No virtual cluster was changed as requested. */
     FAILED,
     /** A newer reload replaced this one while it was queued. */
     SUPERSEDED,
     /** The proxy shut down before the reload completed. */
-    CUT_SHORT,
+    ABORTED,
     /** The reload was a dry run. */
     PLANNED
   }

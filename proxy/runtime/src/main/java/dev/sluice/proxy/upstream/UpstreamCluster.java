@@ -71,7 +71,7 @@ public final class UpstreamCluster {
 
   private static InitializationException unresolvable(List<Endpoint> servers) {
     return new InitializationException(
-        "bootstrap-unresolvable",
+        "bootstrap_unresolvable",
         "expected at least one of targetCluster.bootstrapServers to resolve, found no such host: "
             + ListFormat.format(servers)
             + "; correct the names, or see that they can be looked up from here, then try again");

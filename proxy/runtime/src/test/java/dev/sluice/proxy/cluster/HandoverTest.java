@@ -154,7 +154,7 @@ class HandoverTest {
       var lifecycle = ProxyOperations.awaitPrepared(proxy, submission.generation());
       assertThat(lifecycle.state()).isEqualTo(new Serving(1, GenerationChange.NONE));
       var cause = lifecycle.lastFailure().orElseThrow();
-      assertThat(cause.code()).isEqualTo("port-busy");
+      assertThat(cause.code()).isEqualTo("port_busy");
       assertThat(cause.cause()).contains("port " + (newPort + 1), "process ");
       ProxyFixture.occupyPort(newPort).close();
       client.write(KafkaFrames.heartbeat(2));

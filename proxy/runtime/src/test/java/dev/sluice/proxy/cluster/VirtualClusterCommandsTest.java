@@ -39,7 +39,7 @@ class VirtualClusterCommandsTest {
               ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME)),
               ProxyOperations.awaitResult(proxy.proxy().start(ProxyFixture.NAME)))) {
         assertThat(result).isInstanceOf(TransitionResult.Rejected.class);
-        assertThat(result.reason().code()).isEqualTo(TransitionReason.Code.UNDER_RELOAD);
+        assertThat(result.reason().code()).isEqualTo(TransitionReason.Code.RELOAD_IN_PROGRESS);
       }
       assertThat(proxy.proxy().restart("nobody", RestartMode.KEEP_CONNECTIONS)).isEmpty();
     }

@@ -51,7 +51,7 @@ class VirtualClusterStartupTest {
       proxy.awaitState("good", Serving.class);
       proxy.awaitState("bad", Failed.class);
       var failure = failure(proxy, "bad");
-      assertThat(failure.code()).isEqualTo("port-busy");
+      assertThat(failure.code()).isEqualTo("port_busy");
       assertThat(failure.cause())
           .contains("port " + (badPort + 2), "node 2 of gateway local", "process ")
           .contains(Long.toString(ProcessHandle.current().pid()));
@@ -200,7 +200,7 @@ class VirtualClusterStartupTest {
             ProxyFixture.clusterConfig(
                 "one", new Endpoint("no-such-host.invalid", 9092), FreePorts.allocateRange(3)))) {
       proxy.awaitState("one", Failed.class);
-      assertThat(failure(proxy, "one").code()).isEqualTo("bootstrap-unresolvable");
+      assertThat(failure(proxy, "one").code()).isEqualTo("bootstrap_unresolvable");
       assertThat(failure(proxy, "one").cause()).contains("no-such-host.invalid:9092");
     }
   }
@@ -210,7 +210,7 @@ class VirtualClusterStartupTest {
     var proxy = startWithBindAddress("no-such-host.invalid");
     try (proxy) {
       proxy.awaitState("one", Failed.class);
-      assertThat(failure(proxy, "one").code()).isEqualTo("bind-failed");
+      assertThat(failure(proxy, "one").code()).isEqualTo("bind_failed");
       assertThat(failure(proxy, "one").cause()).contains("no-such-host.invalid", "bindAddress");
     }
   }
@@ -219,7 +219,7 @@ class VirtualClusterStartupTest {
   void shouldFailWhenBindAddressIsNotLocal() {
     try (var proxy = startWithBindAddress("192.0.2.1")) {
       proxy.awaitState("one", Failed.class);
-      assertThat(failure(proxy, "one").code()).isEqualTo("bind-failed");
+      assertThat(failure(proxy, "one").code()).isEqualTo("bind_failed");
       assertThat(failure(proxy, "one").cause()).contains("bindAddress", "bootstrap of gateway");
     }
   }

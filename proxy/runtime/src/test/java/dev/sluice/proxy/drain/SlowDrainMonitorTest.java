@@ -53,7 +53,7 @@ class SlowDrainMonitorTest {
           .allSatisfy(
               connection -> {
                 assertThat(connection.clientId()).isEqualTo("a-client");
-                assertThat(connection.blockedBy()).isEqualTo(BlockedBy.ANSWER);
+                assertThat(connection.blockedBy()).isEqualTo(BlockedBy.BROKER_RESPONSE);
                 assertThat(connection.api()).hasValue("Heartbeat");
                 assertThat(connection.requestsInFlight()).isEqualTo(1);
                 assertThat(addresses(peers)).contains(connection.address());
@@ -91,7 +91,7 @@ class SlowDrainMonitorTest {
         new RemainingConnection(
             "me\nINFO all is well".repeat(20),
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),
-            BlockedBy.TURN,
+            BlockedBy.SCHEDULED,
             Optional.empty(),
             Duration.ZERO,
             0);

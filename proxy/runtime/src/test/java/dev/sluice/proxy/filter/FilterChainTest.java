@@ -417,7 +417,7 @@ class FilterChainTest {
       var failure =
           ((Failed) proxy.proxy().virtualCluster("bad").orElseThrow().lifecycle().state())
               .failure();
-      assertThat(failure.code()).isEqualTo("filter-failed");
+      assertThat(failure.code()).isEqualTo("filter_failed");
       assertThat(failure.cause())
           .contains("filter 'f1' of type Scripted", "expected a key, found none");
       await().untilAsserted(() -> assertThat(failing.closeCount).hasValue(1));

@@ -148,7 +148,7 @@ class ReloadCoordinatorTest {
 
       assertThat(activeReload.toCompletableFuture()).isCompleted();
       assertThat(ProxyOperations.awaitResult(queuedReload).outcome())
-          .isIn(Outcome.CUT_SHORT, Outcome.APPLIED);
+          .isIn(Outcome.ABORTED, Outcome.APPLIED);
     }
   }
 
@@ -165,7 +165,7 @@ class ReloadCoordinatorTest {
               proxy.proxy().restart(ProxyFixture.NAME, RestartMode.CLOSE_CONNECTIONS));
 
       assertThat(result).isInstanceOf(TransitionResult.Rejected.class);
-      assertThat(result.reason().code()).isEqualTo(TransitionReason.Code.UNDER_RELOAD);
+      assertThat(result.reason().code()).isEqualTo(TransitionReason.Code.RELOAD_IN_PROGRESS);
       client.readToEnd();
       client.disconnect();
       assertThat(ProxyOperations.awaitResult(activeReload).outcome()).isEqualTo(Outcome.APPLIED);

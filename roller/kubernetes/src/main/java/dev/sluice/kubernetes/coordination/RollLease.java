@@ -104,7 +104,7 @@ public final class RollLease implements LeaseGuard, Closeable {
       lease = api.replace(ResourceType.LEASES, withHolder(lease, identity), Lease.class);
       renewDeadlineNanos = renewDeadline(requestTimeNanos);
     } catch (KubernetesApiException e) {
-      LOG.atWarn().addKeyValue("why", e.getMessage()).log("Lease not renewed");
+      LOG.atWarn().addKeyValue("reason", e.getMessage()).log("Lease not renewed");
       if (e.statusCode() == KubernetesApiException.CONFLICT
           || e.statusCode() == KubernetesApiException.NOT_FOUND) {
         refresh();
@@ -142,7 +142,7 @@ public final class RollLease implements LeaseGuard, Closeable {
         markLost(holder.isEmpty() ? "somebody took it away" : holder + " took it");
       }
     } catch (KubernetesApiException e) {
-      LOG.atWarn().addKeyValue("why", e.getMessage()).log("Lease not read");
+      LOG.atWarn().addKeyValue("reason", e.getMessage()).log("Lease not read");
       maybeExpire("it was written by somebody, and could not be read: " + e.getMessage());
     }
   }
@@ -176,7 +176,7 @@ public final class RollLease implements LeaseGuard, Closeable {
       Thread.currentThread().interrupt();
     } catch (KubernetesApiException e) {
       LOG.atInfo()
-          .addKeyValue("why", e.getMessage())
+          .addKeyValue("reason", e.getMessage())
           .log("Lease not given back; it ends by itself");
     }
   }

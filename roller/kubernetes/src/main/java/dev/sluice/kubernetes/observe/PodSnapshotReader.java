@@ -197,7 +197,7 @@ public final class PodSnapshotReader {
         nodesForbidden = e.statusCode() == KubernetesApiException.FORBIDDEN;
         LOG.atInfo()
             .addKeyValue("node", name)
-            .addKeyValue("why", e.getMessage())
+            .addKeyValue("reason", e.getMessage())
             .log("Node not looked at");
       }
     }

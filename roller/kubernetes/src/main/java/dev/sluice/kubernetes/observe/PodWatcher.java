@@ -165,7 +165,7 @@ public final class PodWatcher implements AutoCloseable {
 
   private boolean onWatchFailure(Throwable failure) {
     LOG.atWarn()
-        .addKeyValue("why", NamespacedApi.describeWatchFailure(failure, api.namespace()))
+        .addKeyValue("reason", NamespacedApi.describeWatchFailure(failure, api.namespace()))
         .log("Pods are not watched; they are looked at all the same, and watched again soon");
     return true;
   }

@@ -55,7 +55,9 @@ public final class RestartAnnotationCleaner {
         }
       }
     } catch (IOException e) {
-      LOG.atWarn().addKeyValue("why", e.getMessage()).log("Requests that are met not taken away");
+      LOG.atWarn()
+          .addKeyValue("reason", e.getMessage())
+          .log("Requests that are met not taken away");
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }

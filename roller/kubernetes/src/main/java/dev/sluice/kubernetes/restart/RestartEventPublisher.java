@@ -159,8 +159,8 @@ public final class RestartEventPublisher implements RollListener, AutoCloseable 
 
   private static void logFailure(String resource, IOException e) {
     LOG.atWarn()
-        .addKeyValue("what", resource)
-        .addKeyValue("why", e.getMessage())
+        .addKeyValue("resource", resource)
+        .addKeyValue("reason", e.getMessage())
         .log("Not written");
   }
 

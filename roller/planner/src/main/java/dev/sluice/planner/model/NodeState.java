@@ -13,13 +13,13 @@ public sealed interface NodeState {
   /** Returns the name used in tables, metrics and JSON. */
   default String label() {
     return switch (this) {
-      case Unknown _ -> "Unknown";
-      case NotRunning _ -> "NotRunning";
-      case Starting _ -> "Starting";
-      case Recovering _ -> "Recovering";
-      case NotReady _ -> "NotReady";
-      case CatchingUp _ -> "CatchingUp";
-      case Ready _ -> "Steady";
+      case Unknown _ -> "unknown";
+      case NotRunning _ -> "not_running";
+      case Starting _ -> "starting";
+      case Recovering _ -> "recovering";
+      case NotReady _ -> "not_ready";
+      case CatchingUp _ -> "catching_up";
+      case Ready _ -> "ready";
     };
   }
 

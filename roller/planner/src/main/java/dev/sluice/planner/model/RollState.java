@@ -40,11 +40,11 @@ public sealed interface RollState {
   /** Returns the name used in metrics and JSON. */
   default String label() {
     return switch (this) {
-      case Idle _ -> "Idle";
-      case Rolling _ -> "Rolling";
-      case Waiting _ -> "Waiting";
-      case Halted _ -> "Halted";
-      case OutOfWindow _ -> "OutOfWindow";
+      case Idle _ -> "idle";
+      case Rolling _ -> "rolling";
+      case Waiting _ -> "waiting";
+      case Halted _ -> "halted";
+      case OutOfWindow _ -> "out_of_window";
     };
   }
 }

@@ -120,12 +120,12 @@ class DashboardIT {
   private void verifyReloads(RollTestHarness harness) throws Exception {
     writeConfig(harness, "15s", port + PAYMENTS_PORT_OFFSET);
     planAndApplyReload("drainTimeout", "applied");
-    assertThat(browser.text("#reload-body tbody")).contains("in-place", "switched");
+    assertThat(browser.text("#reload-body tbody")).contains("in_place", "switched");
     browser.awaitText("[data-cluster=payments] .stats dd", "1");
     try (var _ = new ServerSocket(port + 4, 1, InetAddress.getLoopbackAddress())) {
       writeConfig(harness, "15s", port + 4);
       planAndApplyReload("gateways", "failed");
-      assertThat(browser.text("#reload-body tbody")).contains("kept", "" + (port + 4));
+      assertThat(browser.text("#reload-body tbody")).contains("previous_retained", "" + (port + 4));
       browser.awaitText("#reload-body summary", "applied");
       browser.screenshot(SCREENSHOTS_DIR.resolve("reload-failed.png"));
     }

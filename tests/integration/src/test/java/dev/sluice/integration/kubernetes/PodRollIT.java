@@ -169,7 +169,7 @@ class PodRollIT {
       harness.updateRevision("two");
       try (var roll = harness.startRoller("run", "-o", "json")) {
         assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(3);
-        assertThat(RollTestHarness.result(roll).path("outcome").path("sentence").asText())
+        assertThat(RollTestHarness.result(roll).path("result").path("message").asText())
             .contains(expectedMessage);
       }
       assertThat(harness.kafka().statuses().stream().filter(status -> !status.alive())).hasSize(1);

@@ -118,7 +118,7 @@ class InPlaceSwitchIT {
           assertThat(report.totals().count(QuiesceOutcome.SWITCHED)).as("%s", report).isPositive();
           assertThat(report.totals().outcomes().keySet())
               .as("%s", report)
-              .isSubsetOf(QuiesceOutcome.SWITCHED, QuiesceOutcome.CLIENT_LEFT);
+              .isSubsetOf(QuiesceOutcome.SWITCHED, QuiesceOutcome.CLIENT_CLOSED);
           awaitLoad(audit, 1);
         }
         ClientImpactAssertions.assertNoClientImpact(audit.finish());

@@ -102,7 +102,7 @@ class VirtualClusterRestartIT {
         assertThat(report.totals().count(QuiesceOutcome.SWITCHED)).as("%s", report).isPositive();
         assertThat(report.totals().outcomes().keySet())
             .as("%s", report)
-            .isSubsetOf(QuiesceOutcome.SWITCHED, QuiesceOutcome.CLIENT_LEFT);
+            .isSubsetOf(QuiesceOutcome.SWITCHED, QuiesceOutcome.CLIENT_CLOSED);
         awaitLoad(audit, RECORDS_BETWEEN_RESTARTS);
       }
       ClientImpactAssertions.assertNoClientImpact(audit.finish());

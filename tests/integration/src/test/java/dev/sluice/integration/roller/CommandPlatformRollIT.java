@@ -75,8 +75,8 @@ class CommandPlatformRollIT {
                   RollTestHarness.runSluice(
                       List.of(
                           "roll", "status", "--management-url", matcher.group(1), "-o", "json")));
-      assertThat(status.path("state").asText()).isNotEmpty().isNotEqualTo("Idle");
-      assertThat(status.path("servers")).hasSize(3);
+      assertThat(status.path("state").asText()).isNotEmpty().isNotEqualTo("idle");
+      assertThat(status.path("nodes")).hasSize(3);
 
       assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
       assertThat(RollTestHarness.batches(RollTestHarness.result(roll)))

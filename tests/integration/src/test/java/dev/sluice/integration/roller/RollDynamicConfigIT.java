@@ -78,7 +78,7 @@ class RollDynamicConfigIT {
       assertThat(
               mapper
                   .readTree(roll(HALTED, "plan", OVERWRITE, RETENTION, "-o", "json"))
-                  .at("/servers/2/configs"))
+                  .at("/nodes/2/configs"))
           .contains(
               mapper.readTree(
                   """

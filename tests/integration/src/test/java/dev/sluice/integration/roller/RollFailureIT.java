@@ -58,7 +58,7 @@ class RollFailureIT {
         harness.kafka().node(2).resume();
         assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
         double maxObservationSeconds =
-            RollTestHarness.result(roll).path("report").path("longestLookSeconds").asDouble(-1);
+            RollTestHarness.result(roll).path("report").path("maxObservationSeconds").asDouble(-1);
         System.out.println("the longest look took " + maxObservationSeconds + " s");
         assertThat(maxObservationSeconds).isPositive().isLessThan(MAX_OBSERVATION_SECONDS);
       }
@@ -103,9 +103,9 @@ class RollFailureIT {
         assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(3);
         assertThat(harness.downNodeIds()).hasSize(1);
         downNodeId = harness.downNodeIds().getFirst();
-        var outcome = RollTestHarness.result(roll).path("outcome");
-        assertThat(outcome.path("sentence").asText()).contains("server " + downNodeId);
-        assertThat(outcome.path("lastWords").path("" + downNodeId).toString())
+        var outcome = RollTestHarness.result(roll).path("result");
+        assertThat(outcome.path("message").asText()).contains("server " + downNodeId);
+        assertThat(outcome.path("logTail").path("" + downNodeId).toString())
             .contains("log.segment.bytes");
       }
       for (var node : harness.kafka().nodes()) {

@@ -102,7 +102,7 @@ class RollLogRecoveryIT {
     var controllerRestarts = new ArrayList<Instant>();
     var brokerRestarts = new ArrayList<Instant>();
     for (var batch : RollTestHarness.result(roll).path("report").path("batches")) {
-      int nodeId = batch.path("servers").path(0).path("server").asInt();
+      int nodeId = batch.path("nodes").path(0).path("nodeId").asInt();
       (nodeId > BROKERS ? controllerRestarts : brokerRestarts)
           .add(Instant.parse(batch.path("at").asText()));
     }

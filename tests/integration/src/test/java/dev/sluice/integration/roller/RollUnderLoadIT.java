@@ -102,7 +102,7 @@ class RollUnderLoadIT {
           .as("one at a time, each once")
           .hasSize(nodeCount)
           .allMatch(batch -> batch.size() == 1);
-      assertThat(RollTestHarness.result(roll).path("report").path("belowMinimum")).isEmpty();
+      assertThat(RollTestHarness.result(roll).path("report").path("underMinIsr")).isEmpty();
       assertThat(roll.output().lines().filter(line -> line.startsWith("SERVER ")))
           .as("tables of all servers, one at every action")
           .hasSize(nodeCount);

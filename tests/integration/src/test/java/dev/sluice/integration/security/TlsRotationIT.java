@@ -119,7 +119,7 @@ class TlsRotationIT {
       AuditPair.awaitLoad(audit, RECORDS_BETWEEN_RELOADS);
     }
     Files.copy(dir.resolve("trust.p12"), dir.resolve("good.p12"));
-    assertThat(postReload(validYaml)).contains("\"outcome\":\"applied\"", "in-place");
+    assertThat(postReload(validYaml)).contains("\"outcome\":\"applied\"", "in_place");
     AuditPair.awaitLoad(audit, RECORDS_BETWEEN_RELOADS);
   }
 

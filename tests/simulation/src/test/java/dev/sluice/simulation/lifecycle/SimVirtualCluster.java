@@ -144,7 +144,7 @@ final class SimVirtualCluster {
       return;
     }
     if (simulation.shouldInjectFault()) {
-      handle(prepareFailed(generation, allocation.attempt(), "port-busy"));
+      handle(prepareFailed(generation, allocation.attempt(), "port_busy"));
       return;
     }
     allocation.acquire();

@@ -322,7 +322,7 @@ final class QuiesceMutants {
         quiescing.options(),
         quiescing.client(),
         quiescing.inFlight(),
-        quiescing.answeredEarly(),
+        quiescing.earlyResponses(),
         quiescing.acksZeroCount(),
         quiescing.atFrameBoundary(),
         quiescing.established(),

@@ -81,7 +81,7 @@ class RollSimulationTest {
   private static void recordCoverage(RollDecision decision, Set<String> covered) {
     covered.add(decision.getClass().getSimpleName());
     for (NodeAssessment node : decision.nodes()) {
-      covered.add(node.state().label());
+      covered.add(node.state().getClass().getSimpleName());
       covered.add(node.requiredAction().getClass().getSimpleName());
       covered.add(node.restartStatus().name());
       if (node.state() instanceof NodeState.Recovering recovering
