@@ -1,12 +1,9 @@
 /**
- * What every simulated world is made of: {@link dev.sluice.simulation.VirtualTime}, {@link
- * dev.sluice.simulation.SeededRandom}, {@link dev.sluice.simulation.Trace} and {@link
- * dev.sluice.simulation.InvariantViolation}.
+ * Infrastructure shared by the deterministic simulations in the subpackages.
  *
- * <p>A world is built from a seed and nothing else, so that the same seed gives the same run on any
- * machine. It runs in one thread, in two phases: first everything goes wrong and nothing bad may
- * happen (safety), then the faults stop and everything has to settle (liveness). The worlds are in
- * the packages below; none knows of another.
+ * <p>A simulation runs on one thread in virtual time, so a seed produces the same run on every
+ * machine. It first injects faults and checks safety, then stops the faults and checks liveness.
+ * Each {@code Mutant} verifies that the invariants detect a specific bug.
  */
 @NullMarked
 package dev.sluice.simulation;

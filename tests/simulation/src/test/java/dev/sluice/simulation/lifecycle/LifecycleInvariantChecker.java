@@ -45,7 +45,12 @@ final class LifecycleInvariantChecker {
   }
 
   void onTransition(VirtualClusterState before, LifecycleEvent event, TransitionResult result) {
-    var after = result.stateAfter(before);
+    var after =
+        switch (result) {
+          case TransitionResult.Transitioned transitioned -> transitioned.state();
+          case TransitionResult.Updated updated -> updated.state();
+          case TransitionResult.Ignored _, TransitionResult.Rejected _ -> before;
+        };
     recordEvent(before, event, result, after);
     if (before instanceof Stopped) {
       LifecycleInvariant.STOPPED_IS_FINAL.require(after.equals(before), () -> "it became " + after);

@@ -23,6 +23,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.simulation.Mutant;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -34,92 +35,79 @@ import java.util.function.Supplier;
 /** Deliberately faulty implementations that the simulation must detect. */
 final class LifecycleMutants {
 
-  /**
-   * A faulty implementation.
-   *
-   * @param name a description of the bug
-   * @param caughtBy the invariant expected to detect it
-   */
-  record Mutant(String name, LifecycleInvariant caughtBy, Supplier<LifecycleUnderTest> logic) {
-    @Override
-    public String toString() {
-      return name;
-    }
-  }
-
   private LifecycleMutants() {}
 
-  static List<Mutant> all() {
+  static List<Mutant<Supplier<LifecycleUnderTest>>> all() {
     return List.of(
-        new Mutant(
+        new Mutant<>(
             "a quiesced reload stops",
             LifecycleInvariant.STOPS_ONLY_ON_REQUEST,
             QuiescedReloadStops::new),
-        new Mutant(
+        new Mutant<>(
             "a stopped cluster is retried",
             LifecycleInvariant.STOPPED_IS_FINAL,
             StoppedIsRetried::new),
-        new Mutant(
+        new Mutant<>(
             "a failure releases nothing",
             LifecycleInvariant.NO_RESOURCES_WHEN_INACTIVE,
             () -> new DropsAction(LifecycleAction.ReleaseAll.class::isInstance)),
-        new Mutant(
+        new Mutant<>(
             "an old generation is not released",
             LifecycleInvariant.RELEASED_ONCE,
             () -> new DropsAction(LifecycleAction.ReleaseGeneration.class::isInstance)),
-        new Mutant(
+        new Mutant<>(
             "an abandoned set up is not released",
             LifecycleInvariant.RELEASED_ONCE,
             () -> new DropsAction(LifecycleAction.AbortSetup.class::isInstance)),
-        new Mutant(
+        new Mutant<>(
             "an old generation is released twice",
             LifecycleInvariant.RELEASED_ONCE,
             ReleasesTwice::new),
-        new Mutant(
+        new Mutant<>(
             "a failure takes another cluster down",
             LifecycleInvariant.FAILURES_ARE_ISOLATED,
             FailureSpreads::new),
-        new Mutant(
+        new Mutant<>(
             "a deadline is ignored",
             LifecycleInvariant.DRAIN_ENDS_BY_DEADLINE,
             IgnoresDeadline::new),
-        new Mutant(
+        new Mutant<>(
             "a shutdown does not shorten a drain",
             LifecycleInvariant.DRAIN_ENDS_BY_DEADLINE,
             IgnoresEarlierDeadline::new),
-        new Mutant(
+        new Mutant<>(
             "the barrier opens for the first",
             LifecycleInvariant.NO_CLIENTS_BEFORE_BARRIER,
             OpensBarrierEarly::new),
-        new Mutant(
+        new Mutant<>(
             "the barrier is overlooked",
             LifecycleInvariant.NO_CLIENTS_BEFORE_BARRIER,
             IgnoresBarrier::new),
-        new Mutant(
+        new Mutant<>(
             "the barrier never opens",
             LifecycleInvariant.EVENTUALLY_CONVERGES,
             NeverOpensBarrier::new),
-        new Mutant(
+        new Mutant<>(
             "retries are never exhausted",
             LifecycleInvariant.NO_RETRY_AFTER_EXHAUSTION,
             RetriesForever::new),
-        new Mutant(
+        new Mutant<>(
             "the proxy goes down at any failure",
             LifecycleInvariant.SHUTDOWN_ONLY_BY_POLICY,
             ShutsDownOnAnyFailure::new),
-        new Mutant(
+        new Mutant<>(
             "the proxy never goes down",
             LifecycleInvariant.EVENTUALLY_CONVERGES,
             NeverShutsDown::new),
-        new Mutant(
+        new Mutant<>(
             "a generation serves before it is prepared",
             LifecycleInvariant.ONLY_PREPARED_GENERATIONS_SERVE,
             SwitchesTooEarly::new),
-        new Mutant(
+        new Mutant<>(
             "a late answer is believed",
             LifecycleInvariant.ONLY_PREPARED_GENERATIONS_SERVE,
             AcceptsStaleEvents::new),
-        new Mutant(
+        new Mutant<>(
             "a due retry is forgotten",
             LifecycleInvariant.EVENTUALLY_CONVERGES,
             () -> new DropsAction(LifecycleAction.ScheduleRetry.class::isInstance)));

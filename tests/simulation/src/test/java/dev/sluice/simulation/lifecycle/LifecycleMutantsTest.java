@@ -6,11 +6,10 @@ import dev.sluice.lifecycle.LifecycleEvent;
 import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterState;
-import dev.sluice.simulation.InvariantViolation;
-import dev.sluice.simulation.lifecycle.LifecycleMutants.Mutant;
+import dev.sluice.simulation.Mutant;
 import java.util.EnumSet;
-import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,31 +20,22 @@ class LifecycleMutantsTest {
 
   @ParameterizedTest
   @MethodSource("dev.sluice.simulation.lifecycle.LifecycleMutants#all")
-  void shouldDetectMutantWithExpectedInvariant(Mutant mutant) {
-    var caught =
-        LongStream.range(0, LifecycleSimulationTest.DEFAULT_SEED_COUNT)
-            .mapToObj(seed -> violatedInvariant(mutant, seed))
-            .flatMap(Optional::stream)
-            .filter(mutant.caughtBy().name()::equals)
-            .findFirst();
-    assertThat(caught).isPresent();
+  void shouldDetectMutantWithExpectedInvariant(Mutant<Supplier<LifecycleUnderTest>> mutant) {
+    mutant.assertDetected(
+        LifecycleSimulationTest.DEFAULT_SEED_COUNT,
+        seed -> new LifecycleSimulation(seed, mutant.logic().get()).run());
   }
 
   @Test
   void shouldHaveMutantForEveryInvariant() {
-    var caught = EnumSet.noneOf(LifecycleInvariant.class);
-    for (var mutant : LifecycleMutants.all()) {
-      caught.add(mutant.caughtBy());
-    }
-    assertThat(caught).containsExactlyInAnyOrder(LifecycleInvariant.values());
+    Mutant.assertCovered(EnumSet.allOf(LifecycleInvariant.class), LifecycleMutants.all());
   }
 
   @Test
   void shouldCoverEveryReasonCode() {
     var seen = EnumSet.of(TransitionReason.Code.FIRST_CONFIGURATION);
-    LifecycleSeedRunner.run(
-        LongStream.range(0, LifecycleSimulationTest.DEFAULT_SEED_COUNT),
-        () -> new RecordingLogic(seen));
+    LifecycleSimulationTest.runner(new RecordingLogic(seen))
+        .runAll(LongStream.range(0, LifecycleSimulationTest.DEFAULT_SEED_COUNT));
     assertThat(seen).containsExactlyInAnyOrder(TransitionReason.Code.values());
   }
 
@@ -56,15 +46,6 @@ class LifecycleMutantsTest {
       var result = LifecycleUnderTest.super.handle(cluster, state, event);
       seen.add(result.reason().code());
       return result;
-    }
-  }
-
-  private static Optional<String> violatedInvariant(Mutant mutant, long seed) {
-    try {
-      new LifecycleSimulation(seed, mutant.logic().get()).run();
-      return Optional.empty();
-    } catch (InvariantViolation violation) {
-      return Optional.of(violation.invariant());
     }
   }
 }

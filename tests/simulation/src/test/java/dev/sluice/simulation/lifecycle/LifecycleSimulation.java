@@ -20,6 +20,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.simulation.SeededRandom;
+import dev.sluice.simulation.Simulation;
 import dev.sluice.simulation.Trace;
 import dev.sluice.simulation.VirtualTime;
 import java.time.Duration;
@@ -32,7 +33,7 @@ import java.util.Optional;
  * A seeded, single-threaded simulation of virtual cluster lifecycles. Throws {@code
  * InvariantViolation} if a check fails.
  */
-public final class LifecycleSimulation {
+public final class LifecycleSimulation implements Simulation {
 
   private static final List<String> NAMES = List.of("audit", "billing", "orders", "payments");
   private static final int OPERATION_COUNT = 24;
@@ -62,7 +63,8 @@ public final class LifecycleSimulation {
   /**
    * Runs random operations with faults, lets the clusters converge without faults, then shuts down.
    */
-  public Trace run() {
+  @Override
+  public void run() {
     start();
     for (int i = 0; i < OPERATION_COUNT; i++) {
       time.runUntil(time.now().plus(random.durationMs(0, 2_500)));
@@ -80,9 +82,9 @@ public final class LifecycleSimulation {
           cluster.state() instanceof Stopped,
           () -> cluster.snapshot().name() + " ends as " + cluster.state());
     }
-    return trace;
   }
 
+  @Override
   public Trace trace() {
     return trace;
   }

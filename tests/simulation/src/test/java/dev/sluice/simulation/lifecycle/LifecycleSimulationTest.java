@@ -1,7 +1,6 @@
 package dev.sluice.simulation.lifecycle;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
+import dev.sluice.simulation.SeedRunner;
 import java.io.IOException;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -15,32 +14,30 @@ class LifecycleSimulationTest {
 
   private static final int ACCEPTANCE_SEED_COUNT = 300_000;
 
+  private final SeedRunner<LifecycleSimulation> runner = runner(LifecycleUnderTest.REAL.get());
+
   @Test
   void shouldHoldInvariantsForDefaultSeeds() {
-    LifecycleSeedRunner.run(LongStream.range(0, DEFAULT_SEED_COUNT), LifecycleUnderTest.REAL);
+    runner.runAll(LongStream.range(0, DEFAULT_SEED_COUNT));
   }
 
   @Test
   void shouldHoldInvariantsForRegressionSeeds() throws IOException {
-    LifecycleSeedRunner.run(LifecycleSeedRunner.regressionSeeds(), LifecycleUnderTest.REAL);
+    runner.runRegressionSeeds("lifecycle");
   }
 
   @Test
   @Tag("acceptance")
   void shouldHoldInvariantsForAcceptanceSeeds() {
-    LifecycleSeedRunner.run(
-        LongStream.range(DEFAULT_SEED_COUNT, DEFAULT_SEED_COUNT + ACCEPTANCE_SEED_COUNT),
-        LifecycleUnderTest.REAL);
+    runner.runAll(LongStream.range(DEFAULT_SEED_COUNT, DEFAULT_SEED_COUNT + ACCEPTANCE_SEED_COUNT));
   }
 
   @Test
   void shouldMatchRecordedTraces() throws IOException {
-    var traces = LifecycleSeedRunner.tracesOf(1, 2, 3, 4, 5);
-    assertThat(traces)
-        .as(
-            "the runs changed; if that was meant:%n  mvn -Pquick -pl tests/simulation -am test"
-                + " -Dtest='LifecycleWorld*' -Dgenerate=true"
-                + " -Dsurefire.failIfNoSpecifiedTests=false%n")
-        .isEqualTo(LifecycleSeedRunner.recordedTraces(traces));
+    runner.assertRecordedTraces("lifecycle", 1, 2, 3, 4, 5);
+  }
+
+  static SeedRunner<LifecycleSimulation> runner(LifecycleUnderTest logic) {
+    return new SeedRunner<>(seed -> new LifecycleSimulation(seed, logic));
   }
 }

@@ -18,6 +18,7 @@ import dev.sluice.lifecycle.quiesce.QuiesceState.Closed;
 import dev.sluice.lifecycle.quiesce.QuiesceState.Quiescing;
 import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
 import dev.sluice.lifecycle.quiesce.ThrottleState;
+import dev.sluice.simulation.Mutant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -27,31 +28,18 @@ import java.util.function.UnaryOperator;
 /** Deliberately faulty implementations that the simulation must detect. */
 final class QuiesceMutants {
 
-  /**
-   * A faulty implementation.
-   *
-   * @param name a description of the bug
-   * @param caughtBy the invariant expected to detect it
-   */
-  record Mutant(String name, QuiesceInvariant caughtBy, QuiesceUnderTest logic) {
-    @Override
-    public String toString() {
-      return name;
-    }
-  }
-
   private static final long NANOS_PER_HOUR = 3_600_000_000_000L;
   private static final long NANOS_PER_MS = 1_000_000L;
 
   private QuiesceMutants() {}
 
-  static List<Mutant> all() {
+  static List<Mutant<QuiesceUnderTest>> all() {
     return List.of(
         mutateActions(
             "what is refused is forwarded too",
             QuiesceInvariant.NO_DUPLICATE_FORWARDING,
             action -> action instanceof QuiesceAction.Hold ? new QuiesceAction.Forward() : action),
-        new Mutant(
+        new Mutant<>(
             "a poll is answered while it is read",
             QuiesceInvariant.NO_RESPONSE_DURING_READ,
             (Mutation) (state, event) -> respondDuringRead(original(state, event), event)),
@@ -62,12 +50,12 @@ final class QuiesceMutants {
                 action instanceof QuiesceAction.DropResponse(long sequence)
                     ? new QuiesceAction.ForwardResponse(sequence)
                     : action),
-        new Mutant(
+        new Mutant<>(
             "a request is forwarded after the end",
             QuiesceInvariant.NO_FORWARDING_AFTER_HALF_CLOSE,
             (HalfClosedMutation)
                 (result, event) -> event instanceof RequestRead ? forceForward(result) : result),
-        new Mutant(
+        new Mutant<>(
             "a one-way request is discarded after the end",
             QuiesceInvariant.NO_ACKS_ZERO_LOSS,
             (HalfClosedMutation)
@@ -79,7 +67,7 @@ final class QuiesceMutants {
                 action instanceof QuiesceAction.Close
                     ? new QuiesceAction.ScheduleTimer(Long.MAX_VALUE)
                     : action),
-        new Mutant(
+        new Mutant<>(
             "what is unanswered is not counted",
             QuiesceInvariant.REPORT_MATCHES_CLIENT,
             (Mutation) (state, event) -> clearLossCounts(original(state, event))),
@@ -91,7 +79,7 @@ final class QuiesceMutants {
             "the end is sent when the pause runs out",
             QuiesceInvariant.NO_LOSS_WHEN_THROTTLE_HONORED,
             QuiesceMutants::extendThrottle),
-        new Mutant(
+        new Mutant<>(
             "every response is stamped",
             QuiesceInvariant.NO_REDUNDANT_THROTTLE,
             (Mutation) (state, event) -> throttleEveryResponse(state, event)),
@@ -107,7 +95,7 @@ final class QuiesceMutants {
                         requested.at(),
                         requested.options().deadline()),
                     requested.client())),
-        new Mutant(
+        new Mutant<>(
             "every other request is forwarded after the grace",
             QuiesceInvariant.NO_FORWARDING_AFTER_REJECTION,
             (Mutation)
@@ -117,11 +105,11 @@ final class QuiesceMutants {
                             && request.sequence() % 2 == 0
                         ? forceForward(original(state, event))
                         : original(state, event)),
-        new Mutant(
+        new Mutant<>(
             "what is held is answered at once",
             QuiesceInvariant.LOCAL_RESPONSES_ARE_DELAYED,
             (Mutation) (state, event) -> respondImmediately(original(state, event))),
-        new Mutant(
+        new Mutant<>(
             "it is switched while something is in flight",
             QuiesceInvariant.NOTHING_IN_FLIGHT_AT_SWITCH,
             (Mutation)
@@ -201,15 +189,15 @@ final class QuiesceMutants {
     return QuiesceUnderTest.REAL.get().handle(state, event);
   }
 
-  private static Mutant mutateActions(
+  private static Mutant<QuiesceUnderTest> mutateActions(
       String name, QuiesceInvariant caughtBy, UnaryOperator<QuiesceAction> mutation) {
-    return new Mutant(
+    return new Mutant<>(
         name, caughtBy, (Mutation) (state, event) -> mapActions(original(state, event), mutation));
   }
 
-  private static Mutant mutateQuiesceRequest(
+  private static Mutant<QuiesceUnderTest> mutateQuiesceRequest(
       String name, QuiesceInvariant caughtBy, UnaryOperator<QuiesceRequested> mutation) {
-    return new Mutant(
+    return new Mutant<>(
         name,
         caughtBy,
         (Mutation)
@@ -221,9 +209,9 @@ final class QuiesceMutants {
                         : event));
   }
 
-  private static Mutant mutateState(
+  private static Mutant<QuiesceUnderTest> mutateState(
       String name, QuiesceInvariant caughtBy, Function<Quiescing, QuiesceState> mutation) {
-    return new Mutant(
+    return new Mutant<>(
         name,
         caughtBy,
         (Mutation)

@@ -7,10 +7,8 @@ import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.lifecycle.quiesce.QuiesceReason;
 import dev.sluice.lifecycle.quiesce.QuiesceResult;
 import dev.sluice.lifecycle.quiesce.QuiesceState;
-import dev.sluice.simulation.InvariantViolation;
-import dev.sluice.simulation.quiesce.QuiesceMutants.Mutant;
+import dev.sluice.simulation.Mutant;
 import java.util.EnumSet;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -22,32 +20,23 @@ class QuiesceMutantsTest {
 
   @ParameterizedTest
   @MethodSource("dev.sluice.simulation.quiesce.QuiesceMutants#all")
-  void shouldDetectMutantWithExpectedInvariant(Mutant mutant) {
-    var caught =
-        LongStream.range(0, QuiesceSimulationTest.DEFAULT_SEED_COUNT)
-            .mapToObj(seed -> violatedInvariant(mutant, seed))
-            .flatMap(Optional::stream)
-            .filter(mutant.caughtBy().name()::equals)
-            .findFirst();
-    assertThat(caught).isPresent();
+  void shouldDetectMutantWithExpectedInvariant(Mutant<QuiesceUnderTest> mutant) {
+    mutant.assertDetected(
+        QuiesceSimulationTest.DEFAULT_SEED_COUNT,
+        seed -> new QuiesceSimulation(seed, mutant.logic(), false).run());
   }
 
   @Test
   void shouldHaveMutantForEveryInvariant() {
-    var caught = EnumSet.noneOf(QuiesceInvariant.class);
-    for (var mutant : QuiesceMutants.all()) {
-      caught.add(mutant.caughtBy());
-    }
-    assertThat(caught).containsExactlyInAnyOrder(QuiesceInvariant.values());
+    Mutant.assertCovered(EnumSet.allOf(QuiesceInvariant.class), QuiesceMutants.all());
   }
 
   @Test
   void shouldCoverEveryReasonAndOutcome() {
     var reasons = EnumSet.noneOf(QuiesceReason.class);
     var outcomes = EnumSet.noneOf(QuiesceOutcome.class);
-    QuiesceSeedRunner.run(
-        LongStream.range(0, QuiesceSimulationTest.DEFAULT_SEED_COUNT),
-        () -> new RecordingLogic(reasons, outcomes));
+    QuiesceSimulationTest.runner(new RecordingLogic(reasons, outcomes))
+        .runAll(LongStream.range(0, QuiesceSimulationTest.DEFAULT_SEED_COUNT));
     assertThat(reasons).containsExactlyInAnyOrder(QuiesceReason.values());
     assertThat(outcomes).containsExactlyInAnyOrder(QuiesceOutcome.values());
   }
@@ -64,15 +53,6 @@ class QuiesceMutantsTest {
         case QuiesceState.Open _, QuiesceState.Quiescing _ -> {}
       }
       return result;
-    }
-  }
-
-  private static Optional<String> violatedInvariant(Mutant mutant, long seed) {
-    try {
-      new QuiesceSimulation(seed, mutant.logic(), false).run();
-      return Optional.empty();
-    } catch (InvariantViolation violation) {
-      return Optional.of(violation.invariant());
     }
   }
 }

@@ -5,6 +5,7 @@ import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
 import dev.sluice.lifecycle.quiesce.QuiescePhase;
 import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
 import dev.sluice.simulation.SeededRandom;
+import dev.sluice.simulation.Simulation;
 import dev.sluice.simulation.Trace;
 import dev.sluice.simulation.VirtualTime;
 import dev.sluice.simulation.quiesce.QuiesceScenario.RequestType;
@@ -16,7 +17,7 @@ import java.util.function.Supplier;
  * A seeded, single-threaded simulation of quiescing one connection. Throws {@code
  * InvariantViolation} if a check fails.
  */
-public final class QuiesceSimulation {
+public final class QuiesceSimulation implements Simulation {
 
   private static final Duration SETTLE_TIME = Duration.ofSeconds(6);
 
@@ -49,7 +50,8 @@ public final class QuiesceSimulation {
   }
 
   /** Runs until some time after the connection has closed or switched. */
-  public Trace run() {
+  @Override
+  public void run() {
     client.start();
     time.runUntil(time.now().plus(scenario.quiesceAfter()));
     if (scenario.idleWhileQuiescing()) {
@@ -63,7 +65,6 @@ public final class QuiesceSimulation {
       time.runUntil(time.now().plus(scenario.drainTimeout()).plus(SETTLE_TIME));
     }
     checker.checkFinalState(options);
-    return trace;
   }
 
   private void scheduleFaults() {
@@ -108,6 +109,7 @@ public final class QuiesceSimulation {
     return requestType.kind() == Kind.SHARE_GROUP || requestType.kind() == Kind.SHARE_FETCH;
   }
 
+  @Override
   public Trace trace() {
     return trace;
   }

@@ -2,6 +2,7 @@ package dev.sluice.simulation.quiesce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.simulation.SeedRunner;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -14,9 +15,11 @@ class QuiesceSimulationTest {
 
   private static final int ACCEPTANCE_SEED_COUNT = 200_000;
 
+  private final SeedRunner<QuiesceSimulation> runner = runner(QuiesceUnderTest.REAL.get());
+
   @Test
   void shouldHoldInvariantsForDefaultSeeds() {
-    QuiesceSeedRunner.run(LongStream.range(0, DEFAULT_SEED_COUNT), QuiesceUnderTest.REAL);
+    runner.runAll(LongStream.range(0, DEFAULT_SEED_COUNT));
   }
 
   /**
@@ -25,21 +28,25 @@ class QuiesceSimulationTest {
    */
   @Test
   void shouldHoldInvariantsForRegressionSeeds() {
-    QuiesceSeedRunner.run(LongStream.of(74, 533, 37553), QuiesceUnderTest.REAL);
+    runner.runAll(LongStream.of(74, 533, 37553));
   }
 
   @Test
   @Tag("acceptance")
   void shouldHoldInvariantsForAcceptanceSeeds() {
-    QuiesceSeedRunner.run(
-        LongStream.range(DEFAULT_SEED_COUNT, DEFAULT_SEED_COUNT + ACCEPTANCE_SEED_COUNT),
-        QuiesceUnderTest.REAL);
+    runner.runAll(LongStream.range(DEFAULT_SEED_COUNT, DEFAULT_SEED_COUNT + ACCEPTANCE_SEED_COUNT));
   }
 
   @Test
   void shouldBeDeterministicForSameSeed() {
     for (long seed = 0; seed < 20; seed++) {
-      assertThat(QuiesceSeedRunner.traceHash(seed)).isEqualTo(QuiesceSeedRunner.traceHash(seed));
+      assertThat(runner.traceHash(seed)).isEqualTo(runner.traceHash(seed));
     }
+  }
+
+  static SeedRunner<QuiesceSimulation> runner(QuiesceUnderTest logic) {
+    return new SeedRunner<>(
+        seed -> new QuiesceSimulation(seed, logic, false),
+        seed -> new QuiesceSimulation(seed, logic, true));
   }
 }

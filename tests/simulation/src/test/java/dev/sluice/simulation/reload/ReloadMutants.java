@@ -20,6 +20,7 @@ import dev.sluice.lifecycle.reload.ReloadState.CommitState;
 import dev.sluice.lifecycle.reload.ReloadTransition;
 import dev.sluice.lifecycle.reload.RunningCluster;
 import dev.sluice.lifecycle.reload.SwitchDecision;
+import dev.sluice.simulation.Mutant;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -32,24 +33,11 @@ import java.util.function.UnaryOperator;
 /** Deliberately faulty implementations that the simulation must detect. */
 final class ReloadMutants {
 
-  /**
-   * A faulty implementation.
-   *
-   * @param name a description of the bug
-   * @param caughtBy the invariant expected to detect it
-   */
-  record Mutant(String name, ReloadInvariant caughtBy, ReloadUnderTest logic) {
-    @Override
-    public String toString() {
-      return name;
-    }
-  }
-
   private ReloadMutants() {}
 
-  static List<Mutant> all() {
+  static List<Mutant<ReloadUnderTest>> all() {
     return List.of(
-        new Mutant(
+        new Mutant<>(
             "every cluster is changed",
             ReloadInvariant.NO_ACTION_ON_UNCHANGED_CLUSTER,
             new MutatesChanges(
@@ -57,67 +45,68 @@ final class ReloadMutants {
                     change instanceof Unchanged(var name)
                         ? new Changed(name, EnumSet.of(ConfigSection.LIMITS), true, new TreeSet<>())
                         : change)),
-        new Mutant(
+        new Mutant<>(
             "a failed cluster is not tried again",
             ReloadInvariant.EVENTUALLY_CONVERGES,
             new MutatesChanges(
                 change -> change instanceof Retried(var name, _) ? new Unchanged(name) : change)),
-        new Mutant(
+        new Mutant<>(
             "nobody waits for ports",
             ReloadInvariant.PORTS_RELEASED_BEFORE_REUSE,
             new MutatesChanges(ReloadMutants::withoutDependencies)),
-        new Mutant(
+        new Mutant<>(
             "nobody waits for ports of one that only moves",
             ReloadInvariant.PORTS_RELEASED_BEFORE_REUSE,
             new WaitsOnlyForRemovals()),
-        new Mutant(
+        new Mutant<>(
             "another Kafka cluster is switched to in place",
             ReloadInvariant.SINGLE_UPSTREAM_CLUSTER,
             new ForcesSwitchMode(SwitchMode.IN_PLACE)),
-        new Mutant(
+        new Mutant<>(
             "an address is changed in place",
             ReloadInvariant.IN_PLACE_KEEPS_ADDRESS,
             new ForcesSwitchMode(SwitchMode.IN_PLACE)),
-        new Mutant(
+        new Mutant<>(
             "an atomic reload does not wait",
             ReloadInvariant.ATOMIC_IS_ALL_OR_NONE,
             new CommitsEarly()),
-        new Mutant(
+        new Mutant<>(
             "what was prepared never takes over",
             ReloadInvariant.EVENTUALLY_CONVERGES,
             new DropsAction(ReloadAction.Switch.class)),
-        new Mutant(
+        new Mutant<>(
             "what was given up is not cancelled",
             ReloadInvariant.RUNNING_CONFIG_MATCHES_OUTCOME,
             new DropsAction(ReloadAction.Cancel.class)),
-        new Mutant(
+        new Mutant<>(
             "served is believed when it was prepared",
             ReloadInvariant.RUNNING_CONFIG_MATCHES_OUTCOME,
             new TreatsPreparedAsActivated()),
-        new Mutant(
+        new Mutant<>(
             "a door is closed when it is left",
             ReloadInvariant.ADVERTISED_LISTENERS_LINGER,
             new NeverLingers()),
-        new Mutant(
+        new Mutant<>(
             "who lingers does not give way",
             ReloadInvariant.LINGERING_LISTENERS_YIELD,
             new NeverYieldsListeners()),
-        new Mutant(
+        new Mutant<>(
             "what lingers is never closed",
             ReloadInvariant.LINGERING_LISTENERS_EXPIRE,
             new LingersForever()),
-        new Mutant(
+        new Mutant<>(
             "retries do not yield", ReloadInvariant.NO_RETRY_DURING_RELOAD, new NeverDefersRetry()),
-        new Mutant(
+        new Mutant<>(
             "a retry that yielded is forgotten",
             ReloadInvariant.NO_RETRY_IS_LOST,
             new DropsAction(ReloadAction.AllowRetry.class)),
-        new Mutant("reloads overlap", ReloadInvariant.NO_CONCURRENT_RELOADS, new OverlapsReloads()),
-        new Mutant(
+        new Mutant<>(
+            "reloads overlap", ReloadInvariant.NO_CONCURRENT_RELOADS, new OverlapsReloads()),
+        new Mutant<>(
             "the oldest of those that wait runs",
             ReloadInvariant.LATEST_RELOAD_RUNS,
             new KeepsOldest()),
-        new Mutant(
+        new Mutant<>(
             "who waits is forgotten", ReloadInvariant.COMPLETED_ONCE, new DropsWaitingReload()));
   }
 

@@ -1,12 +1,8 @@
 package dev.sluice.simulation.reload;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.sluice.simulation.InvariantViolation;
-import dev.sluice.simulation.reload.ReloadMutants.Mutant;
+import dev.sluice.simulation.Mutant;
 import java.util.EnumSet;
-import java.util.Optional;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -16,34 +12,25 @@ class ReloadMutantsTest {
 
   @ParameterizedTest
   @MethodSource("dev.sluice.simulation.reload.ReloadMutants#all")
-  void shouldDetectMutantWithExpectedInvariant(Mutant mutant) {
-    var caught =
-        LongStream.range(0, ReloadSimulationTest.DEFAULT_SEED_COUNT)
-            .mapToObj(seed -> violatedInvariant(mutant, seed))
-            .flatMap(Optional::stream)
-            .filter(mutant.caughtBy().name()::equals)
-            .findFirst();
-    assertThat(caught).isPresent();
+  void shouldDetectMutantWithExpectedInvariant(Mutant<ReloadUnderTest> mutant) {
+    mutant.assertDetected(
+        ReloadSimulationTest.DEFAULT_SEED_COUNT, seed -> runIgnoringCrashes(seed, mutant.logic()));
   }
 
   /** Excludes {@code RELEASED_ONCE}, which the lifecycle mutants cover. */
   @Test
   void shouldHaveMutantForEveryInvariant() {
-    var caught = EnumSet.of(ReloadInvariant.RELEASED_ONCE);
-    for (var mutant : ReloadMutants.all()) {
-      caught.add(mutant.caughtBy());
-    }
-    assertThat(caught).containsExactlyInAnyOrder(ReloadInvariant.values());
+    Mutant.assertCovered(
+        EnumSet.complementOf(EnumSet.of(ReloadInvariant.RELEASED_ONCE)), ReloadMutants.all());
   }
 
-  private static Optional<String> violatedInvariant(Mutant mutant, long seed) {
+  private static void runIgnoringCrashes(long seed, ReloadUnderTest logic) {
     try {
-      new ReloadSimulation(seed, mutant.logic()).run();
-      return Optional.empty();
+      new ReloadSimulation(seed, logic).run();
     } catch (InvariantViolation violation) {
-      return Optional.of(violation.invariant());
+      throw violation;
     } catch (RuntimeException _) {
-      return Optional.empty(); // A crash does not count as detection.
+      // A crash does not count as detection.
     }
   }
 }

@@ -12,6 +12,7 @@ import dev.sluice.lifecycle.reload.ReloadMode;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.lifecycle.reload.ReloadStrategy;
 import dev.sluice.simulation.SeededRandom;
+import dev.sluice.simulation.Simulation;
 import dev.sluice.simulation.Trace;
 import dev.sluice.simulation.VirtualTime;
 import java.time.Duration;
@@ -25,7 +26,7 @@ import java.util.TreeMap;
  * A seeded simulation of repeated proxy reloads. Throws {@code InvariantViolation} if a check
  * fails.
  */
-public final class ReloadSimulation {
+public final class ReloadSimulation implements Simulation {
 
   private static final int OPERATION_COUNT = 16;
   private static final Duration SETTLE_TIME = Duration.ofMinutes(1);
@@ -45,7 +46,8 @@ public final class ReloadSimulation {
   }
 
   /** Runs random operations with faults, usually lets the proxy converge, then shuts down. */
-  public Trace run() {
+  @Override
+  public void run() {
     latestConfig.forEach(
         (name, fingerprint) -> proxy.startCluster(name, Barrier.OPEN, fingerprint));
     int shutdownAt = random.oneIn(4) ? random.between(2, OPERATION_COUNT) : OPERATION_COUNT;
@@ -59,9 +61,9 @@ public final class ReloadSimulation {
     proxy.shutDown();
     time.runUntil(time.now().plus(SETTLE_TIME));
     checkFinalState();
-    return trace;
   }
 
+  @Override
   public Trace trace() {
     return trace;
   }

@@ -1,5 +1,6 @@
 package dev.sluice.simulation.reload;
 
+import dev.sluice.simulation.SeedRunner;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -12,28 +13,17 @@ class ReloadSimulationTest {
 
   private static final int ACCEPTANCE_SEED_COUNT = 300_000;
 
+  private final SeedRunner<ReloadSimulation> runner =
+      new SeedRunner<>(seed -> new ReloadSimulation(seed, ReloadUnderTest.REAL));
+
   @Test
   void shouldHoldInvariantsForDefaultSeeds() {
-    run(LongStream.range(0, DEFAULT_SEED_COUNT));
+    runner.runAll(LongStream.range(0, DEFAULT_SEED_COUNT));
   }
 
   @Test
   @Tag("acceptance")
   void shouldHoldInvariantsForAcceptanceSeeds() {
-    run(LongStream.range(DEFAULT_SEED_COUNT, DEFAULT_SEED_COUNT + ACCEPTANCE_SEED_COUNT));
-  }
-
-  private static void run(LongStream seeds) {
-    seeds.forEach(ReloadSimulationTest::run);
-  }
-
-  private static void run(long seed) {
-    var simulation = new ReloadSimulation(seed, ReloadUnderTest.REAL);
-    try {
-      simulation.run();
-    } catch (RuntimeException e) {
-      var lines = String.join("\n", simulation.trace().lastLines());
-      throw new AssertionError("seed " + seed + ": " + e + "\n" + lines, e);
-    }
+    runner.runAll(LongStream.range(DEFAULT_SEED_COUNT, DEFAULT_SEED_COUNT + ACCEPTANCE_SEED_COUNT));
   }
 }

@@ -20,6 +20,7 @@ import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.planner.snapshot.RecoveryStatus;
+import dev.sluice.simulation.Mutant;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -35,108 +36,96 @@ import java.util.function.UnaryOperator;
  */
 final class PlannerMutants {
 
-  /**
-   * A faulty planner.
-   *
-   * @param caughtBy the invariants of which at least one must detect it
-   */
-  record Mutant(String name, Set<RollInvariant> caughtBy, Supplier<PlannerUnderTest> planner) {
-    @Override
-    public String toString() {
-      return name;
-    }
-  }
-
   private PlannerMutants() {}
 
-  static List<Mutant> all() {
+  static List<Mutant<Supplier<PlannerUnderTest>>> all() {
     return List.of(
-        new Mutant(
+        new Mutant<>(
             "forgets the minimum",
             Set.of(RollInvariant.MIN_ISR_IS_PRESERVED),
             () ->
                 mutateSnapshot(
                     snapshot -> snapshot.withPartitions(mutatePartitions(snapshot, 0, false)))),
-        new Mutant(
+        new Mutant<>(
             "counts a replica outside the in-sync set as in",
             Set.of(RollInvariant.MIN_ISR_IS_PRESERVED),
             () ->
                 mutateSnapshot(
                     snapshot -> snapshot.withPartitions(mutatePartitions(snapshot, -1, true)))),
-        new Mutant(
+        new Mutant<>(
             "ignores hidden topics",
             Set.of(RollInvariant.MIN_ISR_IS_PRESERVED),
             () -> mutateSnapshot(PlannerMutants::withCompleteVisibility)),
-        new Mutant(
+        new Mutant<>(
             "forgets eligible leaders",
             Set.of(RollInvariant.ELIGIBLE_LEADERS_ARE_PRESERVED),
             () ->
                 mutateSnapshot(
                     snapshot -> snapshot.withPartitions(mutatePartitions(snapshot, -2, false)))),
-        new Mutant(
+        new Mutant<>(
             "forgets the quorum",
             Set.of(RollInvariant.QUORUM_MAJORITY_IS_PRESERVED),
             () -> mutateSnapshot(PlannerMutants::withAllVotersCaughtUp)),
-        new Mutant(
+        new Mutant<>(
             "restarts who recovers",
             Set.of(RollInvariant.NO_RESTART_DURING_RECOVERY),
             () -> mutateSnapshot(PlannerMutants::withoutRecovery)),
-        new Mutant(
+        new Mutant<>(
             "acts on the unknown",
             Set.of(
                 RollInvariant.NO_RESTART_IN_UNKNOWN_STATE,
                 RollInvariant.NO_RESTART_DURING_RECOVERY),
             () -> mutateSnapshot(PlannerMutants::withUnknownAsNotRecovering)),
-        new Mutant(
+        new Mutant<>(
             "acts on a stale view",
             Set.of(
                 RollInvariant.MIN_ISR_IS_PRESERVED,
                 RollInvariant.QUORUM_MAJORITY_IS_PRESERVED,
                 RollInvariant.RESTART_REASONS_ARE_VALID),
             StaleSnapshotPlanner::new),
-        new Mutant(
+        new Mutant<>(
             "loops",
             Set.of(RollInvariant.NO_RESTART_LOOPS),
             () -> mutateHistory(PlannerMutants::withoutPastRestarts)),
-        new Mutant(
+        new Mutant<>(
             "goes on after a server did not come back",
             Set.of(RollInvariant.ONE_BATCH_AT_A_TIME),
             () -> mutateHistory(PlannerMutants::withoutPendingRestart)),
-        new Mutant(
+        new Mutant<>(
             "does not wait for a controller",
             Set.of(RollInvariant.ONE_CONTROLLER_AT_A_TIME),
             () -> mutateHistory(PlannerMutants::withoutPendingRestart)),
-        new Mutant(
+        new Mutant<>(
             "restarts for nothing",
             Set.of(RollInvariant.RESTART_REASONS_ARE_VALID),
             () -> mutateSnapshot(PlannerMutants::withWrongDesiredRevision)),
-        new Mutant(
+        new Mutant<>(
             "deletes drift",
             Set.of(RollInvariant.OPERATOR_CONFIGS_ARE_PRESERVED),
             () -> mutateConfigDiff(PlannerMutants::deleteDrift)),
-        new Mutant(
+        new Mutant<>(
             "ignores the node selection",
             Set.of(RollInvariant.PARTIAL_ROLL_KEEPS_CLUSTER_CONFIGS),
             () ->
                 (snapshot, history, policy) ->
                     Planner.decide(snapshot, history, policy.withSkippedNodes(Set.of()))),
-        new Mutant(
+        new Mutant<>(
             "sets one node's value for the cluster",
             Set.of(RollInvariant.EACH_NODE_GETS_ITS_OWN_VALUE),
             () -> mutateConfigDiff(PlannerMutants::setClusterWide)),
-        new Mutant(
+        new Mutant<>(
             "restarts without checking for destructive changes",
             Set.of(RollInvariant.DESTRUCTIVE_CHANGES_ARE_APPROVED),
             () -> mutateConfigDiff(diff -> ConfigDiff.of(List.of(), diff.restartKeys()))),
-        new Mutant(
+        new Mutant<>(
             "omits changes from the plan",
             Set.of(RollInvariant.PLAN_SHOWS_EVERY_CONFIG_CHANGE),
             () -> mutateConfigDiff(diff -> ConfigDiff.of(diff.operations(), diff.restartKeys()))),
-        new Mutant(
+        new Mutant<>(
             "does not count reconfigurations",
             Set.of(RollInvariant.RETRIES_ARE_LIMITED),
             () -> mutateHistory(PlannerMutants::withoutReconfigurations)),
-        new Mutant(
+        new Mutant<>(
             "never does anything",
             Set.of(RollInvariant.ROLL_CONVERGES),
             () -> (snapshot, _, _) -> new RollDecision.Done(snapshot.now(), List.of(), List.of())));

@@ -2,6 +2,7 @@ package dev.sluice.simulation.roll;
 
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.simulation.SeededRandom;
+import dev.sluice.simulation.Simulation;
 import dev.sluice.simulation.Trace;
 import dev.sluice.simulation.VirtualTime;
 import dev.sluice.simulation.roll.SimNode.State;
@@ -14,7 +15,7 @@ import java.util.function.Consumer;
  * Simulates a roll with injected faults, then removes the faults and checks that the roll
  * completes.
  */
-public final class RollSimulation {
+public final class RollSimulation implements Simulation {
 
   static final Duration MIN_FAULT_PHASE_DURATION = Duration.ofMinutes(4);
 
@@ -51,11 +52,13 @@ public final class RollSimulation {
     trace.append(faults.toString());
   }
 
+  @Override
   public Trace trace() {
     return trace;
   }
 
   /** Runs the fault phase and the convergence phase. */
+  @Override
   public void run() {
     faultInjector.start();
     roller.start();

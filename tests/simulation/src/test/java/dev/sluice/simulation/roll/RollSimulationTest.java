@@ -14,6 +14,7 @@ import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.WaitReason;
+import dev.sluice.simulation.SeedRunner;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,32 +42,40 @@ class RollSimulationTest {
           BlockReason.StaleDecision.class,
           BlockReason.UnsafeBatch.class);
 
+  private final SeedRunner<RollSimulation> runner =
+      new SeedRunner<>(seed -> new RollSimulation(seed, PlannerUnderTest.REAL));
+
   @Test
   void shouldPreserveInvariantsAndCoverAllOutcomes() {
     System.out.println("rolls: seeds 0 to " + (DEFAULT_SEED_COUNT - 1));
     Set<String> covered = new ConcurrentSkipListSet<>();
     long startNanos = System.nanoTime();
-    RollSeedRunner.run(
-        LongStream.range(0, DEFAULT_SEED_COUNT),
-        decision -> recordCoverage(decision, covered),
-        simulation -> {
-          if (simulation.droppedDecisions() > 0) {
-            covered.add("dropped");
-          }
-        });
+    var recordingRunner =
+        new SeedRunner<>(
+            seed ->
+                new RollSimulation(
+                    seed, PlannerUnderTest.REAL, decision -> recordCoverage(decision, covered)));
+    LongStream.range(0, DEFAULT_SEED_COUNT)
+        .parallel()
+        .mapToObj(recordingRunner::run)
+        .forEach(
+            simulation -> {
+              if (simulation.droppedDecisions() > 0) {
+                covered.add("dropped");
+              }
+            });
     System.out.printf("in %d s%n", (System.nanoTime() - startNanos) / 1_000_000_000);
     assertThat(covered).containsAll(expectedCoverage()).contains("dropped");
   }
 
   @Test
   void shouldPassRegressionSeeds() throws IOException {
-    RollSeedRunner.run(RollSeedRunner.regressionSeeds());
+    runner.runRegressionSeeds("roll");
   }
 
   @Test
   void shouldProduceDeterministicTraces() throws IOException {
-    assertThat(RollSeedRunner.traceHashes(1, 2, 3, 5, 8, 13, 21, 34))
-        .isEqualTo(RollSeedRunner.recordedTraceHashes());
+    runner.assertRecordedTraces("roll", 1, 2, 3, 5, 8, 13, 21, 34);
   }
 
   @Tag("acceptance")
@@ -74,8 +83,9 @@ class RollSimulationTest {
   void shouldPreserveInvariantsForMillionSeeds() {
     System.out.println(
         "rolls: seeds from " + DEFAULT_SEED_COUNT + ", " + ACCEPTANCE_SEED_COUNT + " of them");
-    RollSeedRunner.run(
-        LongStream.range(DEFAULT_SEED_COUNT, DEFAULT_SEED_COUNT + ACCEPTANCE_SEED_COUNT));
+    runner.runAll(
+        LongStream.range(DEFAULT_SEED_COUNT, DEFAULT_SEED_COUNT + ACCEPTANCE_SEED_COUNT)
+            .parallel());
   }
 
   private static void recordCoverage(RollDecision decision, Set<String> covered) {

@@ -1,10 +1,9 @@
 /**
- * A simulated Kafka cluster that is rolled. {@link dev.sluice.simulation.roll.RollSimulation}
- * builds it from a seed: servers that start, recover, catch up and crash, in-sync sets that shrink
- * and grow, a metadata quorum that lags and loses its leader, topics that come and go. {@code
- * SimRoller} looks at it through facts that may be missing or late, asks the real planner, and may
- * itself die between any two steps. {@code Witness} knows the truth and holds every action against
- * it.
+ * Simulates a rolling restart of a Kafka cluster using the real planner.
+ *
+ * <p>Nodes crash, ISRs change and the quorum loses its leader. The roller sees stale or incomplete
+ * observations and may itself crash. {@code RollInvariantChecker} checks every action against the
+ * cluster's true state.
  */
 @NullMarked
 package dev.sluice.simulation.roll;

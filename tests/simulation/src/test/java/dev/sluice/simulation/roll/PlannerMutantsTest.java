@@ -1,0 +1,25 @@
+package dev.sluice.simulation.roll;
+
+import dev.sluice.simulation.Mutant;
+import java.util.EnumSet;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Verifies that the simulation detects faulty planners. */
+class PlannerMutantsTest {
+
+  @ParameterizedTest
+  @MethodSource("dev.sluice.simulation.roll.PlannerMutants#all")
+  void shouldDetectMutantWithExpectedInvariant(Mutant<Supplier<PlannerUnderTest>> mutant) {
+    mutant.assertDetected(
+        RollSimulationTest.DEFAULT_SEED_COUNT,
+        seed -> new RollSimulation(seed, mutant.logic().get()).run());
+  }
+
+  @Test
+  void shouldHaveMutantForEveryInvariant() {
+    Mutant.assertCovered(EnumSet.allOf(RollInvariant.class), PlannerMutants.all());
+  }
+}
