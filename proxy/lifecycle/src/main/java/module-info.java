@@ -1,4 +1,4 @@
-/** The life of a virtual cluster, decided by pure functions. Stands on java.base alone. */
+/** Pure state machines for the virtual cluster lifecycle, listeners, quiescing and reloads. */
 module dev.sluice.lifecycle {
   requires static org.jspecify;
 

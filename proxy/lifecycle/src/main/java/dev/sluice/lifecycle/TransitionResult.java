@@ -40,13 +40,4 @@ public sealed interface TransitionResult {
       case Ignored _, Rejected _ -> List.of();
     };
   }
-
-  /** Returns the new state, or {@code before} if nothing changed. */
-  default VirtualClusterState stateAfter(VirtualClusterState before) {
-    return switch (this) {
-      case Transitioned transitioned -> transitioned.state;
-      case Updated updated -> updated.state;
-      case Ignored _, Rejected _ -> before;
-    };
-  }
 }

@@ -1,19 +1,12 @@
 /**
- * The life of a virtual cluster, decided by pure functions over values.
+ * The virtual cluster lifecycle as a pure state machine.
  *
- * <p>A shell keeps one {@link dev.sluice.lifecycle.LifecycleSnapshot}. Whatever happens is told to
- * it as a {@link dev.sluice.lifecycle.LifecycleEvent}; {@link
- * dev.sluice.lifecycle.LifecycleStateMachine#on} answers with a {@link
- * dev.sluice.lifecycle.TransitionResult}: the next {@link
- * dev.sluice.lifecycle.VirtualClusterState}, the {@link dev.sluice.lifecycle.LifecycleAction}s to
- * obey in order, and the reason. What comes of the actions is told as events again. {@link
- * dev.sluice.lifecycle.FailurePolicy} says what follows when a cluster fails, {@link
- * dev.sluice.lifecycle.StartupBarrier} when the first client may be served, {@link
- * dev.sluice.lifecycle.ProxyState} and {@link dev.sluice.lifecycle.Readiness} what the proxy as a
- * whole looks like.
+ * <p>The runtime keeps one {@code LifecycleSnapshot} per virtual cluster. For each {@code
+ * LifecycleEvent}, {@code LifecycleStateMachine} returns the next state and the actions to execute.
+ * The runtime reports the results of those actions as further events.
  *
- * <p>Nothing in here reads a clock, rolls dice, waits, logs or fails. Values are immutable and may
- * be read by any thread.
+ * <p>This module performs no I/O and uses no clocks, randomness or threads. Its values are
+ * immutable.
  */
 @NullMarked
 package dev.sluice.lifecycle;

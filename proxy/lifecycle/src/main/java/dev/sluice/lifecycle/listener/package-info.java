@@ -1,4 +1,7 @@
-/** PLACEHOLDER. */
+/**
+ * Decides which listeners of a virtual cluster are open, including retired listeners that clients
+ * may still have in their metadata.
+ */
 @NullMarked
 package dev.sluice.lifecycle.listener;
 

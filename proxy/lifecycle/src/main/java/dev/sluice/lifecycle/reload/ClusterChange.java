@@ -71,11 +71,6 @@ public sealed interface ClusterChange {
     };
   }
 
-  /** Returns whether a failure of this change aborts an atomic reload. */
-  default boolean hasVeto() {
-    return this instanceof Changed || this instanceof Added;
-  }
-
   /** Returns the name used in the API and metrics. */
   default String kind() {
     return switch (this) {

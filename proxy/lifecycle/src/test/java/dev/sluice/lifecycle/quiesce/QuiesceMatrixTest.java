@@ -25,7 +25,7 @@ class QuiesceMatrixTest {
 
   private static final Path PAGE = Path.of("../..", "docs", "generated", "quiescing.md");
   private static final String COMMAND =
-      "mvn -Pquick -pl proxy/lifecycle test -Dtest='QuiescingPage*' -Dgenerate=true";
+      "mvn -Pquick -pl proxy/lifecycle test -Dtest='QuiesceMatrix*' -Dgenerate=true";
 
   @Test
   void shouldMatchGeneratedPage() throws IOException {
@@ -121,7 +121,7 @@ class QuiesceMatrixTest {
             "\n",
             "# How a connection goes quiet",
             "",
-            "Written by `QuiesceMatrixTest` from `Quiescing.on`: do not edit. What it is for is in"
+            "Written by `QuiesceMatrixTest` from `QuiesceStateMachine.handle`: do not edit. What it is for is in"
                 + " the documentation of the package `dev.sluice.lifecycle.quiesce`.",
             "",
             "## Diagram",

@@ -14,6 +14,7 @@ import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.LifecycleStateMachine;
 import dev.sluice.lifecycle.RetryDecision;
+import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
@@ -150,7 +151,12 @@ class ReloadEventMapperTest {
     for (var event : events) {
       var result = LifecycleStateMachine.handle(state, event);
       ReloadEventMapper.fromTransition("a", state, result).ifPresent(reloadEvents::add);
-      state = result.stateAfter(state);
+      state =
+          switch (result) {
+            case TransitionResult.Transitioned transitioned -> transitioned.state();
+            case TransitionResult.Updated updated -> updated.state();
+            case TransitionResult.Ignored _, TransitionResult.Rejected _ -> state;
+          };
     }
   }
 }
