@@ -37,6 +37,8 @@ class ArchitectureRulesTest {
             "dev.sluice.roller",
             "dev.sluice.kubernetes",
             "dev.sluice.localcluster",
+            "dev.sluice.audit",
+            "dev.sluice.bench",
             "dev.sluice.app");
   }
 

@@ -30,7 +30,7 @@ final class LifecyclePageGenerator {
             "\n",
             "# The transitions of a virtual cluster",
             "",
-            "Written by `GeneratedDocsTest` from `Lifecycle.on`: do not edit.",
+            "Written by `GeneratedDocsTest` from `LifecycleStateMachine.handle`: do not edit.",
             "",
             "## Diagram",
             "",

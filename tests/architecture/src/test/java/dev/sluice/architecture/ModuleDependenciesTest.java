@@ -9,7 +9,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-/** Enforces the allowed dependencies between modules. */
+/** Enforces the allowed dependencies between the classes of different modules. */
 @AnalyzeClasses(packages = ProductionClasses.ROOT_PACKAGE, importOptions = ProductionClasses.class)
 class ModuleDependenciesTest {
 
@@ -24,7 +24,7 @@ class ModuleDependenciesTest {
   private static final String LOCAL_CLUSTER = "dev.sluice.localcluster..";
   private static final String AUDIT = "dev.sluice.audit..";
   private static final String APP = "dev.sluice.app..";
-  private static final String SIMULATION = "dev.sluice.simulation..";
+
   private static final String KAFKA_CLIENTS = "org.apache.kafka.clients..";
   private static final String NETTY = "io.netty..";
 
@@ -40,8 +40,7 @@ class ModuleDependenciesTest {
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("io.netty.channel..", "java.net..", "java.nio.channels..")
-          .because("bytes come in and go out; where from and where to is the proxy's")
-          .allowEmptyShould(true);
+          .because("bytes come in and go out; where from and where to is the proxy's");
 
   @ArchTest
   static final ArchRule PROXY_DEPENDS_ONLY_ON_PROXY_MODULES =
@@ -66,10 +65,6 @@ class ModuleDependenciesTest {
   @ArchTest static final ArchRule AUDIT_IS_INDEPENDENT = dependsOnlyOn(AUDIT, AUDIT);
 
   @ArchTest
-  static final ArchRule SIMULATION_DEPENDS_ONLY_ON_PURE_MODULES =
-      dependsOnlyOn(SIMULATION, SIMULATION, LIFECYCLE, PLANNER);
-
-  @ArchTest
   static final ArchRule NOTHING_DEPENDS_ON_APP =
       noClasses()
           .that()
@@ -77,18 +72,7 @@ class ModuleDependenciesTest {
           .should()
           .dependOnClassesThat()
           .resideInAPackage(APP)
-          .because("app wires the others")
-          .allowEmptyShould(true);
-
-  @ArchTest
-  static final ArchRule NOTHING_DEPENDS_ON_SIMULATION =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage(SIMULATION)
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage(SIMULATION)
-          .allowEmptyShould(true);
+          .because("app wires the others");
 
   @ArchTest
   static final ArchRule DATA_PATH_DOES_NOT_USE_KAFKA_CLIENTS =
@@ -98,8 +82,7 @@ class ModuleDependenciesTest {
           .should()
           .dependOnClassesThat()
           .resideInAPackage(KAFKA_CLIENTS)
-          .because("the proxy speaks the protocol itself")
-          .allowEmptyShould(true);
+          .because("the proxy speaks the protocol itself");
 
   @ArchTest
   static final ArchRule ROLLER_DOES_NOT_USE_NETTY =
@@ -108,8 +91,7 @@ class ModuleDependenciesTest {
           .resideInAnyPackage(ROLLER, KUBERNETES)
           .should()
           .dependOnClassesThat()
-          .resideInAPackage(NETTY)
-          .allowEmptyShould(true);
+          .resideInAPackage(NETTY);
 
   @ArchTest
   static final ArchRule ONLY_KUBERNETES_USES_FABRIC8 =
@@ -118,8 +100,7 @@ class ModuleDependenciesTest {
           .resideOutsideOfPackage(KUBERNETES)
           .should()
           .dependOnClassesThat()
-          .resideInAPackage("io.fabric8..")
-          .allowEmptyShould(true);
+          .resideInAPackage("io.fabric8..");
 
   /** The audit tool is exempt because it captures client logs through Logback. */
   @ArchTest
@@ -128,16 +109,15 @@ class ModuleDependenciesTest {
           .that()
           .resideOutsideOfPackage(APP)
           .and()
-          .haveNameNotMatching("dev\\.sluice\\.audit\\.LogbackSource(\\$.*)?")
+          .haveNameNotMatching("dev\\.sluice\\.audit\\.client\\.LogbackSource(\\$.*)?")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("ch.qos.logback..", "org.apache.logging..", "java.util.logging..")
-          .because("SLF4J is what modules log to")
-          .allowEmptyShould(true);
+          .because("SLF4J is what modules log to");
 
   @ArchTest
   static final ArchRule NO_MODULE_CYCLES =
-      slices().matching("dev.sluice.(*)..").should().beFreeOfCycles().allowEmptyShould(true);
+      slices().matching("dev.sluice.(*)..").should().beFreeOfCycles();
 
   /** Restricts a module's dependencies on other Sluice packages. */
   private static ArchRule dependsOnlyOn(String module, String... allowed) {
@@ -146,7 +126,6 @@ class ModuleDependenciesTest {
         .resideInAPackage(module)
         .should()
         .dependOnClassesThat(
-            resideInAnyPackage("dev.sluice..").and(not(resideInAnyPackage(allowed))))
-        .allowEmptyShould(true);
+            resideInAnyPackage("dev.sluice..").and(not(resideInAnyPackage(allowed))));
   }
 }

@@ -33,18 +33,11 @@ class NamingConventionsTest {
           .that()
           .haveSimpleNameEndingWith("Handler")
           .should()
-          .beAssignableTo("io.netty.channel.ChannelHandler")
-          .allowEmptyShould(true);
+          .beAssignableTo("io.netty.channel.ChannelHandler");
 
   @ArchTest
-  static final ArchRule SIM_CLASSES_RESIDE_IN_SIMULATION =
-      classes()
-          .that()
-          .haveSimpleNameStartingWith("Sim")
-          .and(describe("are fakes", javaClass -> javaClass.getSimpleName().matches("Sim[A-Z].*")))
-          .should()
-          .resideInAPackage("dev.sluice.simulation..")
-          .allowEmptyShould(true);
+  static final ArchRule NO_SIMULATED_CLASSES_IN_PRODUCTION =
+      noClasses().should().haveNameMatching(".*[.$]Sim[A-Z]\\w*");
 
   @ArchTest
   static final ArchRule NO_VAGUE_PACKAGE_NAMES =

@@ -57,6 +57,7 @@ class PackageStructureTest {
           """)
   void shouldDependOnlyOnLowerPackages(String module, String layers) {
     var ranks = ranks(module, layers);
+    assertThat(DEPENDENCIES.keySet()).anyMatch(name -> name.startsWith(module + "."));
     var violations = new ArrayList<String>();
     DEPENDENCIES.forEach(
         (origin, targets) -> {

@@ -14,6 +14,7 @@ final class ProductionClasses implements ImportOption {
   public boolean includes(Location location) {
     return new DoNotIncludeTests().includes(location)
         && !location.contains("-tests.jar")
+        && !location.contains("/jmh_generated/")
         && !location.contains("/dev/sluice/architecture/");
   }
 

@@ -41,8 +41,7 @@ class PureModulesTest {
               "java.util.regex",
               "java.util.stream",
               "java.time..",
-              "org.jspecify..")
-          .allowEmptyShould(true);
+              "org.jspecify..");
 
   @ArchTest
   static final ArchRule LIFECYCLE_DOES_NOT_DEPEND_ON_PLANNER =
@@ -51,8 +50,7 @@ class PureModulesTest {
           .resideInAPackage("dev.sluice.lifecycle..")
           .should()
           .dependOnClassesThat()
-          .resideInAPackage("dev.sluice.planner..")
-          .allowEmptyShould(true);
+          .resideInAPackage("dev.sluice.planner..");
 
   @ArchTest
   static final ArchRule PLANNER_DOES_NOT_DEPEND_ON_LIFECYCLE =
@@ -61,8 +59,7 @@ class PureModulesTest {
           .resideInAPackage("dev.sluice.planner..")
           .should()
           .dependOnClassesThat()
-          .resideInAPackage("dev.sluice.lifecycle..")
-          .allowEmptyShould(true);
+          .resideInAPackage("dev.sluice.lifecycle..");
 
   @ArchTest
   static final ArchRule NO_THREADS_PROCESSES_OR_TIMERS =
@@ -83,8 +80,7 @@ class PureModulesTest {
           .haveFullyQualifiedName("java.util.Random")
           .orShould()
           .dependOnClassesThat()
-          .haveFullyQualifiedName("java.time.Clock")
-          .allowEmptyShould(true);
+          .haveFullyQualifiedName("java.time.Clock");
 
   @ArchTest
   static final ArchRule NO_CLOCKS_OR_RANDOMNESS =
@@ -98,8 +94,7 @@ class PureModulesTest {
                   (JavaAccess<? extends AccessTarget> access) ->
                       access.getTargetOwner().getName().startsWith("java.")
                           && NONDETERMINISTIC_METHODS.contains(access.getTarget().getName())))
-          .because("time and chance are inputs")
-          .allowEmptyShould(true);
+          .because("time and chance are inputs");
 
   @ArchTest
   static final ArchRule NO_CONSOLE_OUTPUT =
@@ -109,6 +104,5 @@ class PureModulesTest {
           .should()
           .accessField(System.class, "out")
           .orShould()
-          .accessField(System.class, "err")
-          .allowEmptyShould(true);
+          .accessField(System.class, "err");
 }

@@ -73,8 +73,7 @@ class RuntimeModulesTest {
           .should()
           .accessTargetWhere(
               describe("waits for somebody else", RuntimeModulesTest::isBlockingCall))
-          .because("its code runs on event loops, where everybody waits for the one who waits")
-          .allowEmptyShould(true);
+          .because("its code runs on event loops, where everybody waits for the one who waits");
 
   @ArchTest
   static final ArchRule STATIC_FIELDS_ARE_FINAL =
@@ -115,7 +114,7 @@ class RuntimeModulesTest {
             .filter(javaClass -> javaClass.getPackageName().startsWith("dev.sluice.lifecycle"))
             .filter(StateSwitchDetector::hasStateSwitch)
             .map(JavaClass::getSimpleName);
-    assertThat(detected).contains("Lifecycle", "StartUp", "Readiness");
+    assertThat(detected).contains("LifecycleStateMachine", "StartupBarrier", "Readiness");
   }
 
   private static boolean isPresentationClass(JavaClass javaClass) {

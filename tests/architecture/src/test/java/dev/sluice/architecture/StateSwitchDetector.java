@@ -1,6 +1,8 @@
 package dev.sluice.architecture;
 
 import com.tngtech.archunit.core.domain.JavaClass;
+import dev.sluice.lifecycle.ProxyState;
+import dev.sluice.lifecycle.VirtualClusterState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.classfile.ClassFile;
@@ -19,7 +21,9 @@ import java.util.stream.Stream;
 final class StateSwitchDetector {
 
   private static final List<String> STATE_TYPES =
-      List.of("dev/sluice/lifecycle/ClusterState", "dev/sluice/lifecycle/ProxyState");
+      Stream.of(VirtualClusterState.class, ProxyState.class)
+          .map(type -> type.getName().replace('.', '/'))
+          .toList();
 
   private StateSwitchDetector() {}
 

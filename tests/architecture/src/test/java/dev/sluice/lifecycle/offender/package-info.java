@@ -1,7 +1,4 @@
-/**
- * Breaks every rule of a pure module, so that {@code ArchitectureRulesTest} can see the fences
- * hold.
- */
+/** Deliberate violations of the rules for pure modules, used by {@code ArchitectureRulesTest}. */
 @NullMarked
 package dev.sluice.lifecycle.offender;
 

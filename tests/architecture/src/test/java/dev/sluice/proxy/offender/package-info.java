@@ -1,6 +1,5 @@
 /**
- * Breaks every rule of the data path, so that {@code ArchitectureRulesTest} can see the fences
- * hold.
+ * Deliberate violations of the rules for the proxy runtime, used by {@code ArchitectureRulesTest}.
  */
 @NullMarked
 package dev.sluice.proxy.offender;
