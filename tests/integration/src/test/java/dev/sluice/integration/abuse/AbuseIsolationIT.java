@@ -13,8 +13,8 @@ import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.IntervalStats;
 import dev.sluice.integration.fixture.AuditPair;
 import dev.sluice.integration.fixture.ClientImpactAssertions;
+import dev.sluice.integration.fixture.DeliveryAudits;
 import dev.sluice.integration.fixture.SharedClusterExtension;
-import dev.sluice.integration.proxy.DeliveryAuditIT;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.proxy.config.NetworkConfig;
 import java.nio.file.Path;
@@ -37,9 +37,9 @@ class AbuseIsolationIT {
   /** A broken client, a broken broker and a slow reader. */
   private static final Set<AbuseScenario> SMOKE_SCENARIOS =
       EnumSet.of(
-          AbuseScenario.NONSENSE,
-          AbuseScenario.BROKEN_RESPONSES_OF_EVERY_API,
-          AbuseScenario.SLOW_READERS_OF_LARGE_FETCHES);
+          AbuseScenario.GARBAGE,
+          AbuseScenario.MALFORMED_RESPONSES,
+          AbuseScenario.SLOW_FETCH_READERS);
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -87,7 +87,7 @@ class AbuseIsolationIT {
           AuditConfig.of(harness.proxy().bootstrapServers(AbuseTestHarness.HEALTHY))
               .withDirectBootstrapServers(kafka.bootstrapServers())
               .withClients(clients)
-              .withClientsDir(DeliveryAuditIT.CLIENTS_DIR);
+              .withClientsDir(DeliveryAudits.CLIENTS_DIR);
       try (var audit = Audit.start(plan, new LogbackSource())) {
         audit.skipped().forEach(client -> System.out.println("SKIPPED: " + client));
         assertThat(audit.warmUp(System.out::println)).as("clients without progress").isEmpty();

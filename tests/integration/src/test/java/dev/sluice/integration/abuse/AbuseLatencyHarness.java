@@ -105,10 +105,10 @@ final class AbuseLatencyHarness implements AutoCloseable {
     virtualClusters:
     """
             .formatted(port + GATEWAYS * PORTS_PER_GATEWAY)
-        + virtualClusterYaml("well", kafka.bootstrapServers(), 0, "")
+        + virtualClusterYaml("healthy", kafka.bootstrapServers(), 0, "")
         + virtualClusterYaml("abused", abusedKafka.bootstrapServers(), 1, limits)
-        + virtualClusterYaml("moody", abuseWorker.faultyBroker().toString(), 2, limits)
-        + virtualClusterYaml("refused", closedEndpoint.toString(), 3, limits)
+        + virtualClusterYaml("faulty", abuseWorker.faultyBroker().toString(), 2, limits)
+        + virtualClusterYaml("unreachable", closedEndpoint.toString(), 3, limits)
         + virtualClusterYaml("secured", abusedKafka.bootstrapServers(), 4, limits)
         + tls;
   }
@@ -150,7 +150,8 @@ final class AbuseLatencyHarness implements AutoCloseable {
   /** Gives real-time priority to the measured clients and their broker. */
   void prioritizeMeasuredThreads() throws InterruptedException, IOException {
     var gcThreads = new String[] {"VM Thread", "GC Thread"};
-    CpuScheduling.setRealtimePriority(ProcessHandle.current().pid(), "pulse", "kafka-producer-");
+    CpuScheduling.setRealtimePriority(
+        ProcessHandle.current().pid(), "latency-probe", "kafka-producer-");
     CpuScheduling.setRealtimePriority(kafka.node(1).pid(), "data-plane-");
     CpuScheduling.setRealtimePriority(ProcessHandle.current().pid(), gcThreads);
     CpuScheduling.setRealtimePriority(kafka.node(1).pid(), gcThreads);
@@ -190,7 +191,7 @@ final class AbuseLatencyHarness implements AutoCloseable {
             () ->
                 assertThat(get("/metrics").lines())
                     .filteredOn(line -> line.startsWith("sluice_client_connections{"))
-                    .filteredOn(line -> !line.contains("\"well\""))
+                    .filteredOn(line -> !line.contains("\"healthy\""))
                     .hasSize(GATEWAYS - 1)
                     .allMatch(line -> line.endsWith(" 0.0")));
   }

@@ -17,46 +17,44 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Ways in which a malicious or broken client or broker can misbehave toward the proxy. */
 enum AbuseScenario {
-  NONSENSE(
+  GARBAGE(
       targets -> (client, random) -> writeAndClose(client, targets.plaintext(), garbage(random))),
-  TLS_AT_A_PLAIN_PORT(
+  TLS_ON_PLAINTEXT_PORT(
       targets -> (client, _) -> writeAndClose(client, targets.plaintext(), partialClientHello())),
-  FRAMES_THAT_CLAIM_TO_BE_HUGE(
+  OVERSIZED_FRAMES(
       targets ->
           (client, random) -> writeAndClose(client, targets.plaintext(), oversizedRequest(random))),
-  BROKEN_REQUESTS_TO_KAFKA(
+  MALFORMED_REQUESTS_TO_KAFKA(
       targets ->
           (client, random) ->
               writeAndClose(client, targets.plaintext(), malformedRequest(random, true))),
-  BROKEN_REQUESTS_OF_EVERY_API(
+  MALFORMED_REQUESTS(
       targets ->
           (client, random) ->
               writeAndClose(client, targets.faulty(), malformedRequest(random, false)),
       Behavior.VALID_RESPONSE),
-  BROKEN_RESPONSES_OF_EVERY_API(AbuseScenario::requestToFaultyBroker, Behavior.MALFORMED_RESPONSE),
-  RESPONSES_THAT_STOP_WITHIN(AbuseScenario::requestToFaultyBroker, Behavior.PARTIAL_RESPONSE),
-  RESPONSES_THAT_NOBODY_ASKED_FOR(
-      AbuseScenario::requestToFaultyBroker, Behavior.UNSOLICITED_RESPONSES),
-  A_BROKER_THAT_RESETS(AbuseScenario::requestToFaultyBroker, Behavior.RESET),
-  A_BROKER_THAT_HANGS(AbuseScenario::requestToFaultyBroker, Behavior.HANG),
-  A_BROKER_THAT_ENDS_ITS_SIDE(AbuseScenario::requestToFaultyBroker, Behavior.CLOSE),
-  A_BROKER_THAT_REFUSES(
+  MALFORMED_RESPONSES(AbuseScenario::requestToFaultyBroker, Behavior.MALFORMED_RESPONSE),
+  PARTIAL_RESPONSES(AbuseScenario::requestToFaultyBroker, Behavior.PARTIAL_RESPONSE),
+  UNSOLICITED_RESPONSES(AbuseScenario::requestToFaultyBroker, Behavior.UNSOLICITED_RESPONSES),
+  BROKER_RESET(AbuseScenario::requestToFaultyBroker, Behavior.RESET),
+  BROKER_HANG(AbuseScenario::requestToFaultyBroker, Behavior.HANG),
+  BROKER_CLOSE(AbuseScenario::requestToFaultyBroker, Behavior.CLOSE),
+  BROKER_UNREACHABLE(
       targets -> (client, random) -> sendRequest(client, targets.unreachable(), random)),
-  HALF_FRAMES(targets -> (client, random) -> sendPartialFrame(client, targets.plaintext(), random)),
-  A_BYTE_AT_A_TIME(
+  PARTIAL_REQUESTS(
+      targets -> (client, random) -> sendPartialFrame(client, targets.plaintext(), random)),
+  SINGLE_BYTE_WRITES(
       targets -> (client, random) -> sendByteByByte(client, targets.plaintext(), random)),
-  MORE_CONNECTIONS_THAN_MAY_BE(targets -> (client, _) -> client.connect(targets.plaintext())),
-  CONNECTIONS_THAT_ARE_RESET_AT_ONCE(
-      targets -> (client, _) -> reset(client.connect(targets.plaintext()))),
-  HANDSHAKES_THAT_DO_NOT_END(
+  CONNECTION_FLOOD(targets -> (client, _) -> client.connect(targets.plaintext())),
+  CLIENT_RESET(targets -> (client, _) -> reset(client.connect(targets.plaintext()))),
+  STALLED_HANDSHAKES(
       targets -> (client, random) -> sendPartialHandshake(client, targets.tls(), random)),
-  NO_TLS_AT_A_TLS_PORT(
+  PLAINTEXT_ON_TLS_PORT(
       targets -> (client, random) -> writeAndClose(client, targets.tls(), randomRequest(random))),
-  REQUESTS_WHOSE_ANSWERS_ARE_NOT_READ(
+  UNREAD_RESPONSES(
       targets -> (client, random) -> sendWithoutReading(client, targets.faulty(), random),
       Behavior.VALID_RESPONSE),
-  SLOW_READERS_OF_LARGE_FETCHES(
-      targets -> (client, _) -> LargeTopic.readSlowly(client, targets), 16);
+  SLOW_FETCH_READERS(targets -> (client, _) -> LargeTopic.readSlowly(client, targets), 16);
 
   /** Exceeds the virtual cluster's connection limit. */
   private static final int MAX_OPEN_SOCKETS = 2 * AbuseTestHarness.MAX_CONNECTIONS;

@@ -37,7 +37,7 @@ import java.util.TreeMap;
  */
 final class AbuseTestHarness implements AutoCloseable {
 
-  static final String HEALTHY = "well";
+  static final String HEALTHY = "healthy";
   static final int MAX_CONNECTIONS = 100;
 
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(5);
@@ -56,8 +56,8 @@ final class AbuseTestHarness implements AutoCloseable {
 
   private static final String ABUSED = "abused";
   private static final String SECURED = "secured";
-  private static final String FAULTY = "moody";
-  private static final String UNREACHABLE = "refused";
+  private static final String FAULTY = "faulty";
+  private static final String UNREACHABLE = "unreachable";
   private static final String PASSWORD = "not-secret";
 
   private static final LimitsConfig LIMITS =

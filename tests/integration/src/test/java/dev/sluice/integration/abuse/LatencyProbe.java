@@ -69,7 +69,7 @@ final class LatencyProbe implements AutoCloseable {
   private LatencyProbe(RequestSender sender, Closeable client) {
     this.sender = sender;
     this.client = client;
-    thread = Thread.ofPlatform().daemon().name("pulse").start(this::run);
+    thread = Thread.ofPlatform().daemon().name("latency-probe").start(this::run);
   }
 
   /** Starts a probe that produces single records. */
@@ -133,7 +133,7 @@ final class LatencyProbe implements AutoCloseable {
     var previous = samples;
     samples = new ConcurrentLinkedQueue<>();
     if (!failures.isEmpty()) {
-      throw new AssertionError("the pulse has stopped", failures.peek());
+      throw new AssertionError("the latency probe has stopped", failures.peek());
     }
     return new Latencies(
         new ArrayList<>(previous).stream().mapToLong(Long::longValue).sorted().toArray());

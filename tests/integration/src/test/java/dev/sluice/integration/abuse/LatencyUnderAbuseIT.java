@@ -112,7 +112,7 @@ class LatencyUnderAbuseIT {
   }
 
   private static Set<AbuseScenario> selectedScenarios() {
-    var property = System.getProperty("abuse.kinds", "");
+    var property = System.getProperty("abuse.scenarios", "");
     return property.isEmpty()
         ? EnumSet.allOf(AbuseScenario.class)
         : Arrays.stream(property.split(",", -1))

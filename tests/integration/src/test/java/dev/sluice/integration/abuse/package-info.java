@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Tests that misbehaving clients and brokers do not affect other virtual clusters. */
 @NullMarked
 package dev.sluice.integration.abuse;
 

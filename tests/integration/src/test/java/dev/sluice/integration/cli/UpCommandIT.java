@@ -11,13 +11,11 @@ import dev.sluice.localcluster.FreePorts;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.util.List;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@code sluice up} from the distribution. */
-public class UpCommandIT {
+class UpCommandIT {
 
-  private static final Pattern MANAGEMENT_URL = Pattern.compile("management +(http://\\S+)");
   private static final int PORTS = 104;
 
   @Test
@@ -25,7 +23,7 @@ public class UpCommandIT {
     var port = FreePorts.allocateRange(PORTS);
     try (var up = SluiceProcess.start("up", "--base-port", "" + port, "--management-port", "0")) {
       up.awaitOutput("Ctrl-C ends all of it.");
-      var managementUrl = managementUrl(up);
+      var managementUrl = up.managementUrl();
 
       assertThat(runSluice("status", "--management-url", managementUrl))
           .contains("orders    serving", "payments  serving");
@@ -66,12 +64,6 @@ public class UpCommandIT {
         Subprocess.run(
             List.of(program, "-b", "localhost:" + (port + 100), "-C", "-t", "t", "-e"), "");
     assertThat(consumed.output()).contains("hello");
-  }
-
-  public static String managementUrl(SluiceProcess up) {
-    var matcher = MANAGEMENT_URL.matcher(up.output());
-    assertThat(matcher.find()).as(up.output()).isTrue();
-    return matcher.group(1);
   }
 
   private static String runSluice(String... arguments) throws IOException, InterruptedException {

@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Tests the packaged distribution: its commands, deployment files and web dashboard. */
 @NullMarked
 package dev.sluice.integration.cli;
 

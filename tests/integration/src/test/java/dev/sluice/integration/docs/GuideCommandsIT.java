@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.sluice.integration.cli.UpCommandIT;
 import dev.sluice.integration.docs.GuidePage.CommandExample;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SluiceProcess;
@@ -74,7 +73,7 @@ class GuideCommandsIT {
       bootstrapServers = up.output().replaceFirst("(?s).*\\nKafka +(\\S+)\n.*", "$1");
       var localShell =
           shell
-              .withManagementUrl(UpCommandIT.managementUrl(up))
+              .withManagementUrl(up.managementUrl())
               .withReplacement("9192", port)
               .withReplacement("9292", port + PAYMENTS_PORT_OFFSET)
               .withReplacement("9290", port + UP_PORTS)

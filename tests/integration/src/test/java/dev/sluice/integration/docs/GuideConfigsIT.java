@@ -57,7 +57,7 @@ class GuideConfigsIT {
       var brokerPortSuffix = bootstrapServers.substring(bootstrapServers.lastIndexOf(':'));
       var shell =
           GuideShell.create(dir)
-              .with(hosts)
+              .withHosts(hosts)
               .withReplacement(":9092", brokerPortSuffix)
               .withReplacement(":19092", brokerPortSuffix)
               .withReplacement("localhost:9192", "localhost:" + port);

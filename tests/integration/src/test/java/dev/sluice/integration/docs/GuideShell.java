@@ -53,7 +53,7 @@ record GuideShell(
     return new GuideShell(dir, JavaClients.TIMEOUT, environment, Map.of(), Optional.empty());
   }
 
-  GuideShell with(Duration newTimeout) {
+  GuideShell withTimeout(Duration newTimeout) {
     return new GuideShell(dir, newTimeout, environment, replacements, hosts);
   }
 
@@ -74,7 +74,7 @@ record GuideShell(
     return new GuideShell(dir, timeout, updated, replacements, hosts);
   }
 
-  GuideShell with(PrivateHostsFile privateHosts) {
+  GuideShell withHosts(PrivateHostsFile privateHosts) {
     return new GuideShell(dir, timeout, environment, replacements, Optional.of(privateHosts));
   }
 

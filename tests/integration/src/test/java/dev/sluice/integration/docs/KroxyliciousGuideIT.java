@@ -84,7 +84,7 @@ class KroxyliciousGuideIT {
             .contains("# TYPE ");
       }
       for (var example : GuidePage.read(PAGE).examples()) {
-        shell.with(JavaClients.TIMEOUT.multipliedBy(3)).runAndVerify(PAGE, example);
+        shell.withTimeout(JavaClients.TIMEOUT.multipliedBy(3)).runAndVerify(PAGE, example);
       }
     }
   }

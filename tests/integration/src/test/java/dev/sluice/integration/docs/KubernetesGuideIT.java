@@ -198,13 +198,13 @@ class KubernetesGuideIT {
         dir.resolve("kubectl"), RealApiServer.binariesDir().resolve("kubectl").toRealPath());
     var shell =
         GuideShell.create(dir)
-            .with(TIMEOUT)
+            .withTimeout(TIMEOUT)
             .withEnv("KUBECONFIG", harness.kubeconfig().toRealPath().toString())
             .withEnv("HOME", dir.toString())
             .withReplacement(DOCUMENTED_STATEFUL_SET, ACTUAL_STATEFUL_SET)
             .withReplacement("--bind-address 0.0.0.0", "--bind-address 127.0.0.1 --port 0");
     var manifests = Path.of("../..", "deploy", "kubernetes").toRealPath();
-    runSuccessfully(shell, "mkdir kubernetes && cp -r " + manifests + " kubernetes/");
+    runSuccessfully(shell, "mkdir deploy && cp -r " + manifests + " deploy/");
     return shell;
   }
 

@@ -40,7 +40,7 @@ class RollGuideIT {
     IntStream.of(1, 2, 3).forEach(id -> nodes.add(new LocalNodeConfig(id, COMBINED_ROLES)));
     nodes.add(new LocalNodeConfig(4, Set.of(ProcessRole.BROKER)));
     try (var harness = RollTestHarness.start(LocalClusterConfig.of(nodes), dir)) {
-      var shell = GuideShell.create(dir).with(TIMEOUT);
+      var shell = GuideShell.create(dir).withTimeout(TIMEOUT);
       int commandCount = 0;
       for (var page : List.of("roll.md", "coming-from-strimzi.md", "troubleshooting.md")) {
         for (var example : GuidePage.read("docs/guide/" + page).examples()) {

@@ -70,7 +70,7 @@ class TlsGuideIT {
     assumeTrue(hosts.isSupported(), "programs cannot be given names of hosts here");
     shell =
         GuideShell.create(dir)
-            .with(hosts)
+            .withHosts(hosts)
             .withReplacement("proxy.example:9192", "proxy.example:" + port)
             .withReplacement("localhost:9192", "localhost:" + port)
             .withReplacement(":9443", ":" + (port + SNI_PORT_OFFSET))

@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Runs the commands and configurations in the guides against real clusters. */
 @NullMarked
 package dev.sluice.integration.docs;
 

@@ -9,10 +9,10 @@ import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.ClientSelection;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.integration.fixture.AuditPair;
+import dev.sluice.integration.fixture.DeliveryAudits;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SharedClusterExtension;
-import dev.sluice.integration.proxy.DeliveryAuditIT;
 import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.localcluster.LocalCluster;
 import java.util.List;
@@ -39,13 +39,13 @@ class TenantAuditIT {
   @Test
   @Tag("acceptance")
   void shouldPassAuditWithJavaClients(LocalCluster kafka) throws Exception {
-    auditOneTenant(kafka, ClientSelection.JAVA, SECONDS, DeliveryAuditIT.JAVA_PRODUCERS);
+    auditOneTenant(kafka, ClientSelection.JAVA, SECONDS, DeliveryAudits.JAVA_PRODUCERS);
   }
 
   @Test
   @Tag("acceptance")
   void shouldPassAuditWithAllClients(LocalCluster kafka) throws Exception {
-    auditOneTenant(kafka, ClientSelection.ALL, SECONDS, DeliveryAuditIT.ALL_PRODUCERS);
+    auditOneTenant(kafka, ClientSelection.ALL, SECONDS, DeliveryAudits.ALL_PRODUCERS);
   }
 
   @Test
@@ -80,7 +80,7 @@ class TenantAuditIT {
         var namesB = ListedResources.list(proxy.bootstrapServers("b"));
         var upstreamNames = ListedResources.list(kafka.bootstrapServers());
         for (var report : List.of(auditA.finish(), auditB.finish())) {
-          DeliveryAuditIT.assertNoViolations(report);
+          DeliveryAudits.assertNoViolations(report);
         }
 
         assertThat(namesA).as("what both have").isEqualTo(namesB);
@@ -117,7 +117,7 @@ class TenantAuditIT {
     var plan =
         AuditConfig.of(proxy.bootstrapServers(tenant))
             .withClients(clients)
-            .withClientsDir(DeliveryAuditIT.CLIENTS_DIR)
+            .withClientsDir(DeliveryAudits.CLIENTS_DIR)
             .withNamespace(runId);
     return Audit.start(plan, new LogbackSource());
   }
@@ -168,9 +168,9 @@ class TenantAuditIT {
       proxy.awaitServing();
       var plan = AuditConfig.of(proxy.bootstrapServers("a")).withClients(clients);
       var report =
-          DeliveryAuditIT.runAudit(
-              plan.withClientsDir(DeliveryAuditIT.CLIENTS_DIR), seconds, producers);
-      DeliveryAuditIT.assertNoViolations(report);
+          DeliveryAudits.runAudit(
+              plan.withClientsDir(DeliveryAudits.CLIENTS_DIR), seconds, producers);
+      DeliveryAudits.assertNoViolations(report);
     }
   }
 }

@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Tests filters and tenant isolation with real Kafka clients and brokers. */
 @NullMarked
 package dev.sluice.integration.filter;
 

@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Tests rolling restarts of Kafka pods through the Kubernetes API. */
 @NullMarked
 package dev.sluice.integration.kubernetes;
 

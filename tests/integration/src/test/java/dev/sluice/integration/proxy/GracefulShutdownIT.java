@@ -19,6 +19,7 @@ import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.drain.DrainManager;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -47,7 +48,7 @@ class GracefulShutdownIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(15);
   private static final ClientSelection CLIENTS = ClientSelection.parse("java-plain,java-classic");
-  private static final List<String> NAMES = List.of("brief", "patient");
+  private static final List<String> NAMES = List.of("short-drain", "long-drain");
 
   @TempDir private Path dir;
   private int port;
@@ -72,8 +73,8 @@ class GracefulShutdownIT {
   private void verifyShutdownsUnderLoad(LocalCluster kafka, int times) throws Exception {
     var configFile = writeConfig(kafka);
     var proxy = startProxy(configFile);
-    try (var shortDrainAudit = startAudit(kafka, "brief");
-        var longDrainAudit = startAudit(kafka, "patient")) {
+    try (var shortDrainAudit = startAudit(kafka, "short-drain");
+        var longDrainAudit = startAudit(kafka, "long-drain")) {
       for (int i = 0; i < times; i++) {
         assertDrainDoesNotAffectNeighbor(shortDrainAudit, longDrainAudit);
         assertConcurrentDrainOnSigterm(proxy);
@@ -93,12 +94,12 @@ class GracefulShutdownIT {
       throws Exception {
     awaitLoad(shortDrainAudit);
     var _ = shortDrainAudit.takeIntervalStats();
-    post("patient/drain");
-    await().atMost(TIMEOUT).until(() -> get("patient").contains("\"state\":\"stopped\""));
+    post("long-drain/drain");
+    await().atMost(TIMEOUT).until(() -> get("long-drain").contains("\"state\":\"stopped\""));
     awaitLoad(shortDrainAudit);
     assertThat(shortDrainAudit.takeIntervalStats())
         .allSatisfy((_, stats) -> assertThat(stats.messageCounts()).isEmpty());
-    post("patient/start");
+    post("long-drain/start");
     awaitLoad(longDrainAudit);
   }
 
@@ -121,7 +122,7 @@ class GracefulShutdownIT {
     assertThat(drainingLines.getLast())
         .as("both drain before one ends")
         .isLessThan(stoppedLines.getFirst());
-    assertThat(output.get(stoppedLines.getFirst())).contains("virtualCluster=brief ");
+    assertThat(output.get(stoppedLines.getFirst())).contains("virtualCluster=short-drain ");
     assertThat(drainReportLines(output))
         .as("%s", output)
         .hasSize(2)
@@ -138,7 +139,7 @@ class GracefulShutdownIT {
 
   private static List<String> drainReportLines(List<String> output) {
     return output.subList(indexOfLine(output, "Shutting down"), output.size()).stream()
-        .filter(line -> line.contains("Departures"))
+        .filter(line -> line.contains(DrainManager.class.getSimpleName()))
         .filter(line -> line.contains("Drained"))
         .toList();
   }
@@ -237,8 +238,8 @@ class GracefulShutdownIT {
     return Files.writeString(
         dir.resolve("proxy.yaml"),
         text
-            + virtualClusterYaml(kafka, "brief", 5, port)
-            + virtualClusterYaml(kafka, "patient", 8, port + 4));
+            + virtualClusterYaml(kafka, "short-drain", 5, port)
+            + virtualClusterYaml(kafka, "long-drain", 8, port + 4));
   }
 
   private static String virtualClusterYaml(

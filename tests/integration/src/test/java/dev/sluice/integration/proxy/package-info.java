@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Tests client compatibility, record delivery, drains and shutdown of the proxy. */
 @NullMarked
 package dev.sluice.integration.proxy;
 

@@ -1,5 +1,6 @@
 package dev.sluice.integration.reload;
 
+import static dev.sluice.integration.fixture.DeliveryAudits.CLIENTS_DIR;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -19,7 +20,6 @@ import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.DrainStrategy;
 import dev.sluice.proxy.drain.DrainReport;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -51,7 +51,6 @@ class ClientImpactIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Duration MAX_EXTRA_PAUSE = Duration.ofMillis(500);
   private static final Duration DOWNTIME = Duration.ofSeconds(5);
-  private static final Path CLIENTS_DIR = Path.of("../..", "tools", "audit", "target", "clients");
 
   /** Control case: the same load without any event. */
   @Test

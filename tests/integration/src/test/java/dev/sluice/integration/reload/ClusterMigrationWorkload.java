@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 final class ClusterMigrationWorkload implements AutoCloseable {
 
   private static final String TOPIC = "moved";
-  private static final String CLIENT_ID = "moving-producer";
+  private static final String CLIENT_ID = "migrating-producer";
   private static final int KEYS = 3;
   private static final long PERIOD_NANOS = 2_000_000;
 
@@ -64,7 +64,7 @@ final class ClusterMigrationWorkload implements AutoCloseable {
                 false,
                 ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION,
                 5));
-    thread = Thread.ofPlatform().name("moving-load").start(this::run);
+    thread = Thread.ofPlatform().name("migrating-load").start(this::run);
   }
 
   static void createTopic(LocalCluster kafka, int replicas) throws Exception {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedClusterExtension.class)
 class ReloadByDrainIT {
 
-  private static final String NAME = "moving";
+  private static final String NAME = "migrating";
   private static final int RECORDS_BETWEEN_RELOADS = 300;
 
   @Test

@@ -202,9 +202,9 @@ class ReloadUnderLoadIT {
       bootstrapProbe.stopAndVerify();
       oldPortProbe.stopAndVerify();
     }
-    assertThat(harness.neighborSockets()).as("neighbour's sockets").containsAll(sockets);
+    assertThat(harness.neighborSockets()).as("neighbor's sockets").containsAll(sockets);
     assertThat(harness.disconnects(ReloadTestHarness.NEIGHBOR))
-        .as("neighbour's")
+        .as("neighbor's")
         .isEqualTo(disconnectsBefore);
   }
 

@@ -124,11 +124,11 @@ class VirtualClusterRestartIT {
   }
 
   private static void verifyRestartsWithClose(LocalCluster kafka, int times) throws Exception {
-    try (var proxy = EmbeddedProxy.startFor(kafka, "orders", "neighbour");
+    try (var proxy = EmbeddedProxy.startFor(kafka, "orders", "neighbor");
         var orders = startAudit(proxy, kafka, "orders", CLIENTS);
-        var neighbor = startAudit(proxy, kafka, "neighbour", NEIGHBOR_CLIENTS)) {
+        var neighbor = startAudit(proxy, kafka, "neighbor", NEIGHBOR_CLIENTS)) {
       awaitLoad(orders, RECORDS_BETWEEN_RESTARTS);
-      double disconnectsBefore = disconnects(proxy, "neighbour");
+      double disconnectsBefore = disconnects(proxy, "neighbor");
       orders.enterPhase(AuditPhase.EVENT);
       neighbor.enterPhase(AuditPhase.EVENT);
       int quiesced = 0;
@@ -140,8 +140,8 @@ class VirtualClusterRestartIT {
         assertThat(report.totals().lostRequests()).as("%s", report).isZero();
         awaitLoad(orders, RECORDS_BETWEEN_RESTARTS);
       }
-      assertThat(disconnects(proxy, "neighbour"))
-          .as("neighbour's connections")
+      assertThat(disconnects(proxy, "neighbor"))
+          .as("neighbor's connections")
           .isEqualTo(disconnectsBefore);
       assertThat(quiesced).as("connections quiesced").isPositive();
       assertOnlyAllowedIncidents(orders.finish(), ALLOWED_INCIDENTS);

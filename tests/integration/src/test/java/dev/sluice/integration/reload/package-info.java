@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Tests reloads and virtual cluster restarts, and measures their impact on clients. */
 @NullMarked
 package dev.sluice.integration.reload;
 

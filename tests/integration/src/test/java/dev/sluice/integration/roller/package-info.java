@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Tests rolling restarts and dynamic reconfiguration of local Kafka clusters. */
 @NullMarked
 package dev.sluice.integration.roller;
 

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.ClientSecurity;
 import dev.sluice.audit.config.ClientSelection;
+import dev.sluice.integration.fixture.DeliveryAudits;
 import dev.sluice.integration.fixture.PrivateHostsFile;
 import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.integration.fixture.TlsProxyConfigs;
-import dev.sluice.integration.proxy.DeliveryAuditIT;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.nio.file.Files;
@@ -75,7 +75,7 @@ class ExternalClientTlsIT {
   @Tag("acceptance")
   void shouldPassAuditWithExternalClientsOverMutualTlsAndScram(TlsTestBroker kafka)
       throws Exception {
-    boolean available = Files.isDirectory(DeliveryAuditIT.CLIENTS_DIR.resolve("bin"));
+    boolean available = Files.isDirectory(DeliveryAudits.CLIENTS_DIR.resolve("bin"));
     if (!available) {
       System.err.println(
           "SKIPPED: clients of other languages: run tools/audit/clients/setup first");
@@ -89,12 +89,12 @@ class ExternalClientTlsIT {
               .withDirectBootstrapServers(kafka.cluster().bootstrapServers())
               .withClients(CLIENTS)
               .withClientsDir(
-                  hosts.wrapLaunchers(DeliveryAuditIT.CLIENTS_DIR, dir.resolve("programs")))
+                  hosts.wrapLaunchers(DeliveryAudits.CLIENTS_DIR, dir.resolve("programs")))
               .withSecurity(security(kafka, "SCRAM-SHA-256"));
-      var report = DeliveryAuditIT.runAudit(plan, SECONDS, CLIENTS.names().size());
+      var report = DeliveryAudits.runAudit(plan, SECONDS, CLIENTS.names().size());
 
       assertThat(report.skipped()).isEmpty();
-      DeliveryAuditIT.assertNoViolations(report);
+      DeliveryAudits.assertNoViolations(report);
     }
   }
 

@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Tests TLS, SNI routing, SASL and the PROXY protocol. */
 @NullMarked
 package dev.sluice.integration.security;
 
