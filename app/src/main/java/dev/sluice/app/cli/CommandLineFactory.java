@@ -48,7 +48,7 @@ public final class CommandLineFactory {
         .addSubcommand(new SchemaCommand(terminal))
         .addSubcommand(new StatusCommand(terminal))
         .addSubcommand(new ReloadCommand(terminal))
-        .addSubcommand(new DemoCommand(terminal, loaderFactory))
+        .addSubcommand(new DemoCommand(terminal, loaderFactory, CommandLineFactory::execute))
         .addSubcommand(new RetryCommand(terminal))
         .addSubcommand(new DrainCommand(terminal))
         .addSubcommand(new StartCommand(terminal))
@@ -65,6 +65,10 @@ public final class CommandLineFactory {
             CommandLine.Help.defaultColorScheme(terminal.interactive() ? Ansi.ON : Ansi.OFF))
         .setParameterExceptionHandler((e, _) -> handleUsageError(e))
         .setExecutionExceptionHandler((e, _, _) -> handleFailure(e, root.debug(), terminal));
+  }
+
+  private static int execute(Terminal terminal, String... arguments) {
+    return create(terminal).execute(arguments);
   }
 
   private static CommandLine createRollCommand(Terminal terminal) {

@@ -59,7 +59,7 @@ final class FishCompletion {
     var condition = path.isEmpty() ? "__sluice_at" : "__sluice_in " + words;
     for (var option : command.getCommandSpec().options()) {
       if (!option.hidden()) {
-        addCompletion(condition, generate(option), firstSentence(option.description()));
+        addCompletion(condition, optionFlags(option), firstSentence(option.description()));
       }
     }
   }
@@ -70,7 +70,7 @@ final class FishCompletion {
             .formatted(quote(condition.strip()), flags, quote(description)));
   }
 
-  private static String generate(OptionSpec option) {
+  private static String optionFlags(OptionSpec option) {
     var names = new ArrayList<String>();
     for (var name : option.names()) {
       names.add(name.startsWith("--") ? "-l " + name.substring(2) : "-s " + name.substring(1));

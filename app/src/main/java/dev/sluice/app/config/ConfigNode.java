@@ -89,10 +89,6 @@ public final class ConfigNode {
     return map;
   }
 
-  public Optional<Boolean> bool(String key) {
-    return validValue(key).filter(JsonNode::isBoolean).map(JsonNode::asBoolean);
-  }
-
   public Optional<String> getString(String key) {
     return validValue(key).filter(JsonNode::isTextual).map(JsonNode::asText);
   }

@@ -12,6 +12,9 @@ import java.util.Optional;
 /** The content of a configuration file, or the reason it could not be read. */
 public sealed interface FileReadResult {
 
+  /** The maximum size of a configuration file. */
+  int MAX_BYTES = 4 * 1024 * 1024;
+
   /**
    * The content of a readable file.
    *
@@ -21,10 +24,10 @@ public sealed interface FileReadResult {
 
   record Unreadable(ConfigIssue issue) implements FileReadResult {}
 
-  static FileReadResult read(Path file, int maxBytes) {
+  static FileReadResult read(Path file) {
     try {
-      if (Files.size(file) > maxBytes) {
-        return unreadable("expected at most " + maxBytes + " bytes, found " + Files.size(file));
+      if (Files.size(file) > MAX_BYTES) {
+        return unreadable("expected at most " + MAX_BYTES + " bytes, found " + Files.size(file));
       }
       var bytes = ByteBuffer.wrap(Files.readAllBytes(file));
       var text = StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();

@@ -41,15 +41,20 @@ public final class DemoCommand implements Callable<Integer> {
 
   private final Terminal terminal;
   private final ProxyConfigOption.LoaderFactory loaderFactory;
+  private final CommandRunner commandRunner;
   @Mixin private final PlaygroundMixin playground = new PlaygroundMixin();
   @Mixin private final OutputOption output = new OutputOption();
 
   @Option(names = "--keep", description = "Keep all of it running afterwards, until Ctrl-C.")
   private boolean keep;
 
-  public DemoCommand(Terminal terminal, ProxyConfigOption.LoaderFactory loaderFactory) {
+  public DemoCommand(
+      Terminal terminal,
+      ProxyConfigOption.LoaderFactory loaderFactory,
+      CommandRunner commandRunner) {
     this.terminal = terminal;
     this.loaderFactory = loaderFactory;
+    this.commandRunner = commandRunner;
   }
 
   @Override
@@ -61,7 +66,7 @@ public final class DemoCommand implements Callable<Integer> {
     var file = UpCommand.writeConfig(kafka, config);
     var configFile = new ReloadableConfigFile(loaderFactory.create(), Optional.of(file));
     try (var server = ProxyServer.start(config, configFile)) {
-      var env = new DemoEnvironment(server, config, kafka, progressTerminal());
+      var env = new DemoEnvironment(server, config, kafka, progressTerminal(), commandRunner);
 
       env.println(env.managementUrl() + " shows all of it live, in a browser.");
       int status = runScenarios(env);

@@ -1,7 +1,6 @@
 package dev.sluice.app.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.sluice.app.cli.CommandLineFactory;
 import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.proxy.ProxyServer;
@@ -19,7 +18,11 @@ import java.util.Optional;
  * @param config the proxy's initial configuration
  */
 record DemoEnvironment(
-    ProxyServer server, ProxyServerConfig config, LocalCluster kafka, Terminal terminal) {
+    ProxyServer server,
+    ProxyServerConfig config,
+    LocalCluster kafka,
+    Terminal terminal,
+    CommandRunner commandRunner) {
 
   void println(String line) {
     terminal.out().println(line);
@@ -57,7 +60,7 @@ record DemoEnvironment(
     println("$ sluice " + String.join(" ", command));
     var arguments = new ArrayList<>(List.of(command));
     arguments.addAll(List.of("--management-url", managementUrl()));
-    int status = CommandLineFactory.create(terminal).execute(arguments.toArray(String[]::new));
+    int status = commandRunner.run(terminal, arguments.toArray(String[]::new));
     if (status != expectedStatus) {
       println("Expected exit status " + expectedStatus + ", found " + status + ".");
     }

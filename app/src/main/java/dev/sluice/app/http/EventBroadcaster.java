@@ -2,13 +2,7 @@ package dev.sluice.app.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.sluice.app.proxy.api.ReloadJson;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
-import dev.sluice.app.proxy.reload.ReloadListener;
-import dev.sluice.app.proxy.reload.ReloadResult;
-import dev.sluice.lifecycle.LifecycleSnapshot;
-import dev.sluice.lifecycle.TransitionResult;
-import dev.sluice.proxy.cluster.LifecycleListener;
 import io.javalin.http.Context;
 import io.javalin.http.sse.SseClient;
 import java.time.Duration;
@@ -20,11 +14,11 @@ import java.util.function.Supplier;
 
 /**
  * Broadcasts server-sent events. Each client receives a {@code snapshot} followed by events such as
- * {@code transition}, {@code note} and {@code reload}.
+ * {@code transition}, {@code update} and {@code reload}.
  *
  * <p>Thread-safe. Publishing never blocks.
  */
-public final class EventBroadcaster implements LifecycleListener, ReloadListener, AutoCloseable {
+public final class EventBroadcaster implements AutoCloseable {
 
   /** Further clients are rejected with 503. */
   static final int MAX_CLIENTS = 100;
@@ -82,45 +76,18 @@ public final class EventBroadcaster implements LifecycleListener, ReloadListener
     }
   }
 
-  @Override
-  public void onTransition(
-      LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result) {
-    switch (result) {
-      case TransitionResult.Transitioned _ ->
-          publishTransition("transition", before, after, result);
-      case TransitionResult.Updated _ -> publishTransition("update", before, after, result);
-      case TransitionResult.Ignored _, TransitionResult.Rejected _ -> {}
-    }
+  public boolean hasClients() {
+    return !streams.isEmpty();
   }
 
   /** Queues an event for all connected clients. */
   public void publish(String type, ObjectNode node) {
-    if (!streams.isEmpty()) {
+    if (hasClients()) {
       var event =
           new EventStream.Event(
               lastEventId.incrementAndGet(), type, VirtualClusterJson.serialize(node));
       streams.forEach(stream -> stream.offer(event));
     }
-  }
-
-  private void publishTransition(
-      String type, LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result) {
-    if (streams.isEmpty()) {
-      return;
-    }
-    var node = VirtualClusterJson.object();
-    node.put("virtualCluster", after.name());
-    node.put("from", before.state().kind().label());
-    node.put("to", after.state().kind().label());
-    node.put("since", VirtualClusterJson.formatTime(after.since()));
-    node.put("generation", after.generation());
-    node.set("reason", VirtualClusterJson.of(result.reason()));
-    publish(type, node);
-  }
-
-  @Override
-  public void onReloadCompleted(ReloadResult result) {
-    publish("reload", ReloadJson.of(result));
   }
 
   /** Waits a bounded time for queued events to be written, then closes all streams. */

@@ -1,10 +1,10 @@
 package dev.sluice.app.proxy.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.app.config.FileReadResult;
 import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.app.http.QueryFlag;
-import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.ReloadResult;
 import io.javalin.config.RoutesConfig;
@@ -29,7 +29,7 @@ final class ReloadRoutes {
   static final String RELOAD_PATH = "/api/v1/reload";
   private static final String RELOADS_PATH = "/api/v1/reloads/";
 
-  static final int MAX_BODY_BYTES = ProxyConfigLoader.MAX_BYTES;
+  static final int MAX_BODY_BYTES = FileReadResult.MAX_BYTES;
 
   /** A slower reload gets a 202 response with a location to poll. */
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(20);

@@ -14,9 +14,6 @@ import java.util.function.Function;
 /** Loads and validates proxy configurations. */
 public final class ProxyConfigLoader {
 
-  /** Maximum size of a configuration file. */
-  public static final int MAX_BYTES = 4 * 1024 * 1024;
-
   private final ConfigSchema schema;
   private final Function<String, Optional<String>> environment;
 
@@ -48,7 +45,7 @@ public final class ProxyConfigLoader {
    * issues.
    */
   public Result load(Path file) {
-    return switch (FileReadResult.read(file, MAX_BYTES)) {
+    return switch (FileReadResult.read(file)) {
       case FileReadResult.Text(var text, var directory) -> load(text, directory);
       case FileReadResult.Unreadable(var issue) -> new Result.Rejected(List.of(issue));
     };

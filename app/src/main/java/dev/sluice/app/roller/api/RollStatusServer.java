@@ -4,9 +4,9 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.http.Dashboard;
 import dev.sluice.app.http.EventBroadcaster;
+import dev.sluice.app.http.HttpServerDefaults;
 import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.http.ProblemException;
-import dev.sluice.app.proxy.api.ManagementServer;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.Observation;
@@ -125,8 +125,7 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
     var javalin =
         Javalin.create(
             config -> {
-              ManagementServer.configureDefaults(config);
-              ManagementServer.registerExceptionHandlers(config.routes);
+              HttpServerDefaults.apply(config);
               config.routes.before(authorizer::authorize);
               Dashboard.register(config.routes);
               probeRoutes.accept(config.routes);

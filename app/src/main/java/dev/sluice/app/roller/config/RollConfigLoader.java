@@ -5,7 +5,6 @@ import dev.sluice.app.config.ConfigNode;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.config.FileReadResult;
 import dev.sluice.app.config.YamlDocument;
-import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +44,7 @@ public final class RollConfigLoader {
    * issues.
    */
   public Result load(Path file) {
-    return switch (FileReadResult.read(file, ProxyConfigLoader.MAX_BYTES)) {
+    return switch (FileReadResult.read(file)) {
       case FileReadResult.Text(var text, var directory) -> load(text, directory);
       case FileReadResult.Unreadable(var issue) -> new Result.Rejected(List.of(issue));
     };

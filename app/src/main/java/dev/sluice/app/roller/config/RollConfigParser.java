@@ -197,7 +197,7 @@ final class RollConfigParser {
       if (variables.put(id.get(), node.getStringMap("variables")) != null) {
         node.error("id", "expected an id that no other server has, found " + id.get());
       }
-      if (node.bool("skip").orElse(false)) {
+      if (node.getBoolean("skip").orElse(false)) {
         skippedNodeIds.add(id.get());
       }
       node.getStringList("roles")
@@ -244,6 +244,6 @@ final class RollConfigParser {
     return new ComparisonConfig(
         section.getPath("file", directory).map(Path::toString),
         ignored,
-        section.bool("compare").orElse(true));
+        section.getBoolean("compare").orElse(true));
   }
 }

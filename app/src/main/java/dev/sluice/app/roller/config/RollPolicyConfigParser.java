@@ -41,7 +41,7 @@ final class RollPolicyConfigParser {
         policy.getInt("minIsrMargin").orElse(defaults.minIsrMargin()),
         policy.getInt("maxRestarts").orElse(defaults.maxRestarts()),
         policy.getInt("maxReconfigurations").orElse(defaults.maxReconfigurations()),
-        policy.bool("continueWithNodesDown").orElse(defaults.continueWithNodesDown()),
+        policy.getBoolean("continueWithNodesDown").orElse(defaults.continueWithNodesDown()),
         skippedNodeIds,
         parseExemptions(),
         parseMaintenanceWindows(),
