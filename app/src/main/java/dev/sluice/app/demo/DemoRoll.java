@@ -3,8 +3,7 @@ package dev.sluice.app.demo;
 import dev.sluice.app.cli.roller.RollProgressPrinter;
 import dev.sluice.app.cli.roller.RollTable;
 import dev.sluice.app.config.ConfigSchema;
-import dev.sluice.app.roller.CompositeRollListener;
-import dev.sluice.app.roller.RollRunner;
+import dev.sluice.app.roller.RollSession;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfigLoader;
 import dev.sluice.app.roller.config.RollConfigLoader.Result.Accepted;
@@ -12,8 +11,10 @@ import dev.sluice.app.roller.config.RollConfigLoader.Result.Rejected;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.snapshot.Observed.Known;
 import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.roller.CompositeRollListener;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollReport;
 import dev.sluice.roller.RollStatusTracker;
@@ -42,13 +43,13 @@ final class DemoRoll {
   static boolean run(DemoEnvironment env) throws InterruptedException {
     var file = PlaygroundRollFile.write(env.kafka(), MIN_READY_TIME);
     env.println("$ sluice roll run -c " + file + " --reason '" + REASON + "'");
-    try (var runner = RollRunner.open(loadConfig(file))) {
+    try (var session = RollSession.open(loadConfig(file))) {
+      var runner = session.runner();
       var tracker = new RollStatusTracker();
       var order = new RestartOrderRecorder();
       var progress = new RollProgressPrinter(env.terminal());
       var options =
-          new RollRunner.RollOptions(
-              Optional.of(REASON), Set.of(), Optional.empty(), Optional.empty(), false);
+          new RollOptions(Optional.of(REASON), Set.of(), Optional.empty(), Optional.empty(), false);
       var outcome =
           runner.run(
               options,

@@ -2,9 +2,9 @@ package dev.sluice.app.roller;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.sluice.app.roller.api.ControllerHealth;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
+import dev.sluice.kubernetes.ControllerHealth;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -41,14 +41,16 @@ public final class RetryingConnector {
    *
    * @throws IOException if the platform is not Kubernetes
    */
-  public RollRunner connect() throws IOException, InterruptedException {
+  public RollSession connect() throws IOException, InterruptedException {
     if (!(config.platform() instanceof PlatformConfig.Kubernetes)) {
-      throw RollController.unsupportedPlatform("servers that are no pods");
+      throw new IOException(
+          "Expected platform.kubernetes, whose lease says who acts, found servers that are no"
+              + " pods; use 'roll run'.");
     }
     health.reportFailure("waits for the cluster: asks who it is");
     while (true) {
       try {
-        return RollRunner.open(config);
+        return RollSession.open(config);
       } catch (IOException e) {
         reportWaiting(requireNonNull(String.valueOf(e.getMessage())));
       }

@@ -5,14 +5,18 @@ import dev.sluice.app.roller.config.RollConfig.ComparisonConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.app.roller.config.RollConfig.RecoveryConfig;
 import dev.sluice.kubernetes.KubernetesCluster;
+import dev.sluice.kubernetes.KubernetesRollStore;
 import dev.sluice.planner.config.DesiredConfig;
+import dev.sluice.roller.FileRollStore;
 import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RecoveryProbe;
+import dev.sluice.roller.RollStore;
 import dev.sluice.roller.cluster.AdminClients;
 import dev.sluice.roller.cluster.ClusterObserver;
 import dev.sluice.roller.cluster.ConfigKeyCatalogLoader;
 import dev.sluice.roller.cluster.DesiredConfigSource;
+import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.platform.CommandPlatform;
 import dev.sluice.roller.platform.ProcessPlatform;
 import dev.sluice.roller.recovery.HttpAgentProbe;
@@ -30,7 +34,8 @@ import java.util.TreeMap;
 import javax.management.remote.JMXServiceURL;
 
 /**
- * Creates the platform, recovery probe and desired config source that a roll configuration selects.
+ * Creates the store, platform, recovery probe and desired config source that a roll configuration
+ * selects.
  */
 final class RollComponentsFactory {
 
@@ -45,7 +50,21 @@ final class RollComponentsFactory {
     this.kubernetes = kubernetes;
   }
 
-  ClusterObserver.Context create(AdminClients adminClients)
+  RollRunner createRunner(AdminClients adminClients) throws IOException, InterruptedException {
+    var store =
+        kubernetes
+            .<RollStore>map(cluster -> new KubernetesRollStore(cluster, clusterId))
+            .orElseGet(() -> new FileRollStore(config.stateDir(), clusterId));
+    var platformListeners = kubernetes.map(KubernetesCluster::eventPublisher).stream().toList();
+    return new RollRunner(
+        () -> createContext(adminClients),
+        store,
+        platformListeners,
+        config.policy(),
+        config.loop());
+  }
+
+  private ClusterObserver.Context createContext(AdminClients adminClients)
       throws IOException, InterruptedException {
     return switch (config.platform()) {
       case PlatformConfig.LocalProcess(var dir, var shutdownTimeout) -> {
@@ -58,7 +77,7 @@ final class RollComponentsFactory {
                 key ->
                     comparisonEnabled
                         && ConfigKeyCatalogLoader.isDynamicallyUpdatable(catalog, key));
-        yield create(
+        yield createContext(
             adminClients,
             platform,
             platform.listNodes(),
@@ -66,7 +85,7 @@ final class RollComponentsFactory {
             localConfigSource(dir));
       }
       case PlatformConfig.Command(var commands) ->
-          create(
+          createContext(
               adminClients,
               new CommandPlatform(commands, config.variables()),
               config.nodes(),
@@ -74,7 +93,7 @@ final class RollComponentsFactory {
               DesiredConfigSource.NONE);
       case PlatformConfig.Kubernetes _ -> {
         var cluster = kubernetes.orElseThrow();
-        yield create(
+        yield createContext(
             adminClients,
             cluster.platform(),
             cluster.listNodes(),
@@ -87,7 +106,7 @@ final class RollComponentsFactory {
   /**
    * Uses the platform's default probe and config source unless the configuration overrides them.
    */
-  private ClusterObserver.Context create(
+  private ClusterObserver.Context createContext(
       AdminClients adminClients,
       Platform platform,
       List<NodeConfig> nodes,

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.app.config.ConfigSchema;
-import dev.sluice.app.roller.api.ControllerHealth;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfigLoader;
+import dev.sluice.kubernetes.ControllerHealth;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;

@@ -4,10 +4,12 @@ import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
-import dev.sluice.app.roller.RollRunner;
+import dev.sluice.app.roller.RollSession;
 import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.roller.RollOptions;
+import dev.sluice.roller.cluster.RollRunner;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -39,13 +41,14 @@ public final class RollPlanCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     var options =
-        new RollRunner.RollOptions(
+        new RollOptions(
             requestOptions.reason(),
             requestOptions.nodeIds(),
             requestOptions.maxParallel(),
             Optional.empty(),
             false);
-    try (var runner = RollRunner.open(requestOptions.loadConfig(terminal))) {
+    try (var session = RollSession.open(requestOptions.loadConfig(terminal))) {
+      var runner = session.runner();
       return printPlan(runner, options, output, terminal);
     } catch (IOException e) {
       throw new CommandFailedException(String.valueOf(e.getMessage()), e);
@@ -54,7 +57,7 @@ public final class RollPlanCommand implements Callable<Integer> {
 
   /** Prints the plan and returns the exit status. */
   static int printPlan(
-      RollRunner runner, RollRunner.RollOptions options, OutputOption output, Terminal terminal)
+      RollRunner runner, RollOptions options, OutputOption output, Terminal terminal)
       throws IOException, InterruptedException {
     var plan = runner.plan(options);
     if (output.format() == OutputOption.Format.table) {

@@ -4,19 +4,22 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
+import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TokenFileOption;
-import dev.sluice.app.roller.CompositeRollListener;
-import dev.sluice.app.roller.RollRunner;
+import dev.sluice.app.roller.RollSession;
 import dev.sluice.app.roller.api.MetricsFileWriter;
 import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.app.roller.api.RollMetrics;
 import dev.sluice.app.roller.api.RollStatusServer;
+import dev.sluice.roller.CompositeRollListener;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoop;
+import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollRequest;
 import dev.sluice.roller.RollStatusTracker;
+import dev.sluice.roller.cluster.RollRunner;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -101,13 +104,14 @@ public final class RollRunCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     var options =
-        new RollRunner.RollOptions(
+        new RollOptions(
             requestOptions.reason(),
             requestOptions.nodeIds(),
             requestOptions.maxParallel(),
             Optional.ofNullable(until).map(this::nextOccurrence),
             noResume);
-    try (var runner = RollRunner.open(requestOptions.loadConfig(terminal))) {
+    try (var session = RollSession.open(requestOptions.loadConfig(terminal))) {
+      var runner = session.runner();
       return dryRun
           ? RollPlanCommand.printPlan(runner, options, output, terminal)
           : run(runner, options);
@@ -116,8 +120,7 @@ public final class RollRunCommand implements Callable<Integer> {
     }
   }
 
-  private int run(RollRunner runner, RollRunner.RollOptions options)
-      throws IOException, InterruptedException {
+  private int run(RollRunner runner, RollOptions options) throws IOException, InterruptedException {
     var tracker = new RollStatusTracker();
     var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     var listeners = new ArrayList<RollListener>(List.of(tracker, new RollMetrics(registry)));
@@ -153,7 +156,7 @@ public final class RollRunCommand implements Callable<Integer> {
   }
 
   private void onRollStarted(RollRequest request, boolean resumed, RollLoop loop) {
-    RollRunner.installSignalHandlers(loop);
+    Signals.onTermination(name -> loop.stopAfterBatch("the process received " + name));
     if (resumed) {
       terminal
           .err()

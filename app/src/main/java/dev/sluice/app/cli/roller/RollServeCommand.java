@@ -2,14 +2,15 @@ package dev.sluice.app.cli.roller;
 
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TokenFileOption;
-import dev.sluice.app.roller.CompositeRollListener;
 import dev.sluice.app.roller.RetryingConnector;
-import dev.sluice.app.roller.RollController;
-import dev.sluice.app.roller.api.ControllerHealth;
 import dev.sluice.app.roller.api.RollMetrics;
 import dev.sluice.app.roller.api.RollStatusServer;
+import dev.sluice.kubernetes.ControllerHealth;
+import dev.sluice.kubernetes.RollController;
+import dev.sluice.roller.CompositeRollListener;
 import dev.sluice.roller.RollStatusTracker;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -99,11 +100,14 @@ public final class RollServeCommand implements Callable<Integer> {
         .println("http://%s:%d/readyz tells how it is".formatted(bindAddress, server.port()));
     var connector = new RetryingConnector(config, health, terminal.err()::println);
     try (server;
-        var runner = connector.connect()) {
+        var session = connector.connect()) {
+      var runner = session.runner();
       terminal.err().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
       var pollInterval = Duration.ofSeconds(Math.max(1, pollIntervalSeconds));
-      var controller = new RollController(runner, listeners, health, pollInterval);
-      controller.installSignalHandlers();
+      var controller =
+          new RollController(
+              runner, session.kubernetes().orElseThrow(), listeners, health, pollInterval);
+      Signals.onTermination(name -> controller.stop("the process received " + name));
       controller.run();
       return ExitStatus.SUCCESS;
     } catch (IOException e) {

@@ -13,7 +13,7 @@ import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TerminalRenderer;
 import dev.sluice.app.console.TokenFileOption;
-import dev.sluice.app.roller.RollRunner;
+import dev.sluice.app.roller.RollSession;
 import dev.sluice.app.roller.config.RollConfigLoader;
 import dev.sluice.app.roller.config.RollConfigLoader.Result.Accepted;
 import dev.sluice.app.roller.config.RollConfigLoader.Result.Rejected;
@@ -122,7 +122,8 @@ public final class RollStatusCommand implements Callable<Integer> {
                       + ".");
         };
     var entries = new ArrayList<JsonNode>();
-    try (var runner = RollRunner.open(config)) {
+    try (var session = RollSession.open(config)) {
+      var runner = session.runner();
       runner.readJournal(
           entry -> {
             if (entry.path("kind").asText().equals("asked")) {

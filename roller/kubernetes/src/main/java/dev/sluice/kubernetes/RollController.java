@@ -1,17 +1,17 @@
-package dev.sluice.app.roller;
+package dev.sluice.kubernetes;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.sluice.app.console.Signals;
-import dev.sluice.app.roller.api.ControllerHealth;
-import dev.sluice.kubernetes.KubernetesCluster;
 import dev.sluice.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.RollLease;
 import dev.sluice.planner.history.HaltSnapshot;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.roller.RollCancellation;
 import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
+import dev.sluice.roller.cluster.RollRunner;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -48,24 +48,18 @@ public final class RollController {
    * Creates a controller.
    *
    * @param pollInterval the time between reconciliations when no pod changes
-   * @throws IOException if the platform is not Kubernetes
    */
   public RollController(
-      RollRunner runner, RollListener listener, ControllerHealth health, Duration pollInterval)
-      throws IOException {
+      RollRunner runner,
+      KubernetesCluster kubernetes,
+      RollListener listener,
+      ControllerHealth health,
+      Duration pollInterval) {
     this.runner = runner;
-    this.kubernetes =
-        runner.kubernetes().orElseThrow(() -> unsupportedPlatform(runner.platformName()));
+    this.kubernetes = kubernetes;
     this.listener = listener;
     this.health = health;
     this.pollInterval = pollInterval;
-  }
-
-  static IOException unsupportedPlatform(String platform) {
-    return new IOException(
-        "Expected platform.kubernetes, whose lease says who acts, found "
-            + platform
-            + "; use 'roll run'.");
   }
 
   /** Stops the controller after the current batch. */
@@ -74,11 +68,6 @@ public final class RollController {
     stopped = true;
     cancellation.cancel(reason);
     wakeups.release();
-  }
-
-  /** Makes the first signal stop the controller and the second exit immediately. */
-  public void installSignalHandlers() {
-    Signals.onTermination(name -> stop("the process received " + name));
   }
 
   /** Runs until the controller is stopped. */
@@ -102,7 +91,8 @@ public final class RollController {
 
   /** Blocks until the lease is acquired, without preempting a live holder. */
   private RollLease acquireLease() throws IOException, InterruptedException {
-    var acquirer = kubernetes.leaseAcquirer(runner.clusterId(), RollRunner.newHolderIdentity());
+    var acquirer =
+        kubernetes.leaseAcquirer(runner.clusterId(), KubernetesRollStore.newHolderIdentity());
     while (!stopped) {
       try {
         var newCancellation = new RollCancellation();
@@ -172,7 +162,7 @@ public final class RollController {
             .map(roll -> options(roll.request().reason(), roll.request().nodeIds()))
             .orElseGet(() -> options(Optional.empty(), Set.of()));
     health.reportLeading("rolls");
-    var outcome = runner.roll(options, listener, (_, _, _) -> {}, journal, cancellation);
+    var outcome = runner.runLocked(options, listener, (_, _, _) -> {}, journal, cancellation);
     LOG.atInfo().addKeyValue("outcome", outcome.message()).log("A roll ended");
     health.reportLeading(outcome.message());
     if (outcome instanceof RollOutcome.Halted halted) {
@@ -194,8 +184,8 @@ public final class RollController {
     return haltSnapshot;
   }
 
-  private static RollRunner.RollOptions options(Optional<String> reason, Set<Integer> nodeIds) {
-    return new RollRunner.RollOptions(reason, nodeIds, Optional.empty(), Optional.empty(), false);
+  private static RollOptions options(Optional<String> reason, Set<Integer> nodeIds) {
+    return new RollOptions(reason, nodeIds, Optional.empty(), Optional.empty(), false);
   }
 
   private void handleFailure(Exception e) {

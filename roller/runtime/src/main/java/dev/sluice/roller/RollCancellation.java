@@ -1,25 +1,24 @@
-package dev.sluice.app.roller;
+package dev.sluice.roller;
 
-import dev.sluice.roller.RollLoop;
 import java.util.Optional;
 
 /**
  * Stops a roll loop when the lease is lost, even if that happens before the loop exists.
  * Thread-safe.
  */
-final class RollCancellation {
+public final class RollCancellation {
 
   private Optional<RollLoop> loop = Optional.empty();
   private Optional<String> cancelReason = Optional.empty();
 
   /** Registers the current loop and stops it if the roll is already cancelled. */
-  synchronized void register(RollLoop newLoop) {
+  public synchronized void register(RollLoop newLoop) {
     loop = Optional.of(newLoop);
     cancelReason.ifPresent(newLoop::stopAfterBatch);
   }
 
   /** Stops the current loop after its batch, as well as any loop registered later. */
-  synchronized void cancel(String reason) {
+  public synchronized void cancel(String reason) {
     cancelReason = Optional.of(reason);
     loop.ifPresent(current -> current.stopAfterBatch(reason));
   }

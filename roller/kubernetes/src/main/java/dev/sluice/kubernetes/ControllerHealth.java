@@ -1,4 +1,4 @@
-package dev.sluice.app.roller.api;
+package dev.sluice.kubernetes;
 
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.Observation;

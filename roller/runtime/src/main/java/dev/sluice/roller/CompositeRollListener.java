@@ -1,12 +1,8 @@
-package dev.sluice.app.roller;
+package dev.sluice.roller;
 
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
-import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollExecutor;
-import dev.sluice.roller.RollListener;
-import dev.sluice.roller.RollOutcome;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;

@@ -1,0 +1,104 @@
+package dev.sluice.app.roller;
+
+import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
+import dev.sluice.kubernetes.KubernetesCluster;
+import dev.sluice.roller.cluster.AdminClients;
+import dev.sluice.roller.cluster.RollRunner;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.regex.Pattern;
+
+/** Builds a {@link RollRunner} from a configuration and owns its Kafka and Kubernetes clients. */
+public final class RollSession implements AutoCloseable {
+
+  private static final Duration CLUSTER_ID_TIMEOUT = Duration.ofSeconds(15);
+  private static final Pattern CLUSTER_ID = Pattern.compile("[A-Za-z0-9_-]{1,64}");
+
+  private final AdminClients adminClients;
+  private final Optional<KubernetesCluster> kubernetes;
+  private final RollRunner runner;
+
+  private RollSession(
+      AdminClients adminClients, Optional<KubernetesCluster> kubernetes, RollRunner runner) {
+    this.adminClients = adminClients;
+    this.kubernetes = kubernetes;
+    this.runner = runner;
+  }
+
+  /**
+   * Connects to the cluster.
+   *
+   * @throws IOException with a user-facing message if the cluster is unreachable
+   */
+  public static RollSession open(RollConfig config) throws IOException, InterruptedException {
+    var adminConfig = config.kafka();
+    var adminClients = openAdminClients(adminConfig);
+    var kubernetes = maybeOpenKubernetes(config);
+    try {
+      var clusterId = adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
+      if (!CLUSTER_ID.matcher(clusterId).matches()) {
+        throw new IOException(
+            "Expected a cluster id of letters, digits, '-' and '_', which names a folder here, found '%s'."
+                .formatted(clusterId));
+      }
+      var runner =
+          new RollComponentsFactory(config, clusterId, kubernetes).createRunner(adminClients);
+      return new RollSession(adminClients, kubernetes, runner);
+    } catch (ExecutionException e) {
+      adminClients.close();
+      kubernetes.ifPresent(KubernetesCluster::close);
+      throw new IOException(
+          "Expected a Kafka cluster at "
+              + adminConfig.bootstrapServers()
+              + ", found nobody who tells its id: "
+              + e.getMessage(),
+          e);
+    } catch (IOException | RuntimeException e) {
+      adminClients.close();
+      kubernetes.ifPresent(KubernetesCluster::close);
+      throw e;
+    }
+  }
+
+  /** Converts client creation failures, such as unresolvable host names, to {@code IOException}. */
+  private static AdminClients openAdminClients(RollConfig.AdminConfig adminConfig)
+      throws IOException {
+    try {
+      return AdminClients.open(
+          adminConfig.bootstrapServers(),
+          adminConfig.bootstrapControllers(),
+          adminConfig.properties(),
+          adminConfig.controllerProperties());
+    } catch (RuntimeException e) {
+      var cause = e.getCause() == null ? e : e.getCause();
+      throw new IOException(
+          "Expected addresses and properties that a client of Kafka takes, found: "
+              + cause.getMessage(),
+          e);
+    }
+  }
+
+  private static Optional<KubernetesCluster> maybeOpenKubernetes(RollConfig config) {
+    return config.platform() instanceof PlatformConfig.Kubernetes(var settings)
+        ? Optional.of(KubernetesCluster.open(settings))
+        : Optional.empty();
+  }
+
+  public RollRunner runner() {
+    return runner;
+  }
+
+  /** Returns the Kubernetes cluster, or empty on other platforms. */
+  public Optional<KubernetesCluster> kubernetes() {
+    return kubernetes;
+  }
+
+  @Override
+  public void close() {
+    adminClients.close();
+    kubernetes.ifPresent(KubernetesCluster::close);
+  }
+}

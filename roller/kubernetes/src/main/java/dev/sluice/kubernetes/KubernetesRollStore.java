@@ -1,0 +1,81 @@
+package dev.sluice.kubernetes;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.kubernetes.coordination.ConfigMapJournal;
+import dev.sluice.kubernetes.coordination.LeaseAcquirer;
+import dev.sluice.kubernetes.coordination.RollLease;
+import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.roller.RollStore;
+import java.io.Closeable;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/** Uses a Lease as the lock and keeps the journal in a ConfigMap. */
+public final class KubernetesRollStore implements RollStore {
+
+  /** Long enough to observe an abandoned lease expire. */
+  private static final Duration LEASE_ACQUIRE_TIMEOUT =
+      LeaseAcquirer.LEASE_DURATION.plusSeconds(10);
+
+  private final KubernetesCluster cluster;
+  private final String clusterId;
+
+  public KubernetesRollStore(KubernetesCluster cluster, String clusterId) {
+    this.cluster = cluster;
+    this.clusterId = clusterId;
+  }
+
+  @Override
+  public Closeable lock(Consumer<String> onLost) throws IOException, InterruptedException {
+    checkRestartsAllowed();
+    var lease = acquireLease(onLost);
+    cluster.setLease(lease);
+    return lease;
+  }
+
+  @Override
+  public ConfigMapJournal openJournal() throws IOException {
+    return cluster.openJournal(clusterId);
+  }
+
+  @Override
+  public void readJournal(Consumer<JsonNode> consumer) throws IOException {
+    openJournal().entries().forEach(consumer);
+  }
+
+  @Override
+  public ManagedConfigs readManagedConfigs() throws IOException {
+    return openJournal().managedConfigs();
+  }
+
+  private void checkRestartsAllowed() throws IOException, InterruptedException {
+    var blockedReason = cluster.restartForbiddenReason();
+    if (blockedReason.isPresent()) {
+      throw new IOException("Nothing may be restarted: " + blockedReason.get());
+    }
+  }
+
+  /** Acquires the lease, waiting for it to expire if its holder has stopped renewing it. */
+  private RollLease acquireLease(Consumer<String> onLost) throws IOException, InterruptedException {
+    var acquirer = cluster.leaseAcquirer(clusterId, newHolderIdentity());
+    var deadlineNanos = System.nanoTime() + LEASE_ACQUIRE_TIMEOUT.toNanos();
+    while (System.nanoTime() < deadlineNanos) {
+      var lease = acquirer.tryAcquire(onLost);
+      if (lease.isPresent()) {
+        return lease.get();
+      }
+      Thread.sleep(LeaseAcquirer.RETRY_INTERVAL);
+    }
+    throw new IOException(
+        "Expected the lease of this cluster to become free, found it held by "
+            + acquirer.holder()
+            + "; wait for it, or stop it.");
+  }
+
+  static String newHolderIdentity() {
+    var host = System.getenv().getOrDefault("HOSTNAME", "host");
+    return "%s/%d/%s".formatted(host, ProcessHandle.current().pid(), UUID.randomUUID());
+  }
+}

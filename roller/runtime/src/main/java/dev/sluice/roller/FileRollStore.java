@@ -1,0 +1,54 @@
+package dev.sluice.roller;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.planner.history.ManagedConfigs;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+
+/** Keeps the lock and the journal in local files, so it excludes only rollers on this host. */
+public final class FileRollStore implements RollStore {
+
+  private final String clusterId;
+  private final Path clusterDir;
+  private final Path journalFile;
+
+  /** Creates a store in the subdirectory of {@code stateDir} that is named after the cluster. */
+  public FileRollStore(Path stateDir, String clusterId) {
+    this.clusterId = clusterId;
+    this.clusterDir = stateDir.resolve(clusterId);
+    this.journalFile = clusterDir.resolve("journal.jsonl");
+  }
+
+  @Override
+  public Closeable lock(Consumer<String> onLost) throws IOException {
+    var hostLock = RollLock.acquireHostWide(clusterId);
+    try {
+      var directoryLock = RollLock.acquire(clusterDir);
+      return () -> {
+        try (hostLock) {
+          directoryLock.close();
+        }
+      };
+    } catch (IOException | RuntimeException e) {
+      hostLock.close();
+      throw e;
+    }
+  }
+
+  @Override
+  public RollJournal openJournal() throws IOException {
+    return FileJournal.open(journalFile);
+  }
+
+  @Override
+  public void readJournal(Consumer<JsonNode> consumer) throws IOException {
+    FileJournal.readEntries(journalFile, consumer);
+  }
+
+  @Override
+  public ManagedConfigs readManagedConfigs() throws IOException {
+    return FileJournal.readManagedConfigs(journalFile);
+  }
+}

@@ -1,0 +1,29 @@
+package dev.sluice.roller;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.planner.history.ManagedConfigs;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.function.Consumer;
+
+/** Holds the lock and the journal that all rollers of one Kafka cluster share. */
+public interface RollStore {
+
+  /**
+   * Acquires the exclusive right to roll the cluster.
+   *
+   * @param onLost called with the reason, on any thread, if the lock is lost before it is released
+   * @return a handle that releases the lock when closed
+   * @throws IOException if another roller holds the lock or the platform forbids restarts
+   */
+  Closeable lock(Consumer<String> onLost) throws IOException, InterruptedException;
+
+  /** Opens the journal for writing. The caller must hold the lock. */
+  RollJournal openJournal() throws IOException;
+
+  /** Passes all journal entries to the consumer, oldest first. Does not require the lock. */
+  void readJournal(Consumer<JsonNode> consumer) throws IOException;
+
+  /** Returns the dynamic configs that earlier rolls set. Does not require the lock. */
+  ManagedConfigs readManagedConfigs() throws IOException;
+}

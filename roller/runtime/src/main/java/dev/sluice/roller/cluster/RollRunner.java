@@ -1,0 +1,207 @@
+package dev.sluice.roller.cluster;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.planner.Planner;
+import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.roller.CompositeRollListener;
+import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.RollCancellation;
+import dev.sluice.roller.RollJournal;
+import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollLoop;
+import dev.sluice.roller.RollLoopConfig;
+import dev.sluice.roller.RollOptions;
+import dev.sluice.roller.RollOutcome;
+import dev.sluice.roller.RollRequest;
+import dev.sluice.roller.RollStore;
+import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * Plans and runs rolls of one Kafka cluster, including locking and resuming from the journal.
+ *
+ * <p>Not thread-safe.
+ */
+public final class RollRunner {
+
+  private static final Duration ALTER_CONFIGS_TIMEOUT = Duration.ofSeconds(10);
+
+  private final ContextLoader contextLoader;
+  private final RollStore store;
+  private final List<RollListener> platformListeners;
+  private final RollPolicy basePolicy;
+  private final RollLoopConfig loopConfig;
+  private final Clock clock = Clock.systemUTC();
+  private ClusterObserver.Context context;
+
+  /** Discovers the cluster's current nodes and supplies the clients that reach them. */
+  @FunctionalInterface
+  public interface ContextLoader {
+    ClusterObserver.Context load() throws IOException, InterruptedException;
+  }
+
+  /**
+   * Creates a runner and discovers the nodes.
+   *
+   * @param platformListeners notified during every roll, before the caller's listener
+   * @param basePolicy the policy before the options of a roll are applied
+   */
+  public RollRunner(
+      ContextLoader contextLoader,
+      RollStore store,
+      List<RollListener> platformListeners,
+      RollPolicy basePolicy,
+      RollLoopConfig loopConfig)
+      throws IOException, InterruptedException {
+    this.contextLoader = contextLoader;
+    this.store = store;
+    this.platformListeners = List.copyOf(platformListeners);
+    this.basePolicy = basePolicy;
+    this.loopConfig = loopConfig;
+    this.context = contextLoader.load();
+  }
+
+  public String clusterId() {
+    return context.clusterId();
+  }
+
+  /** Returns the platform's display name. */
+  public String platformName() {
+    return context.platform().name();
+  }
+
+  /** Passes all journal entries to the consumer, oldest first. */
+  public void readJournal(Consumer<JsonNode> consumer) throws IOException {
+    store.readJournal(consumer);
+  }
+
+  /** Computes the plan without changing the cluster. */
+  public RollPlan plan(RollOptions options) throws IOException, InterruptedException {
+    checkNodeIds(options);
+    var request = new RollRequest(clock.instant(), options.reason(), options.nodeIds());
+    try (var observer = new ClusterObserver(context.withRequest(request), clock)) {
+      var policy = effectivePolicy(request, options);
+      var managedConfigs = store.readManagedConfigs();
+      var snapshot =
+          observer.observe(RollHistory.EMPTY.withManagedConfigs(managedConfigs), policy).snapshot();
+      return Planner.plan(snapshot, RollHistory.EMPTY, policy);
+    }
+  }
+
+  /** Gives the caller access to the roll loop, so that it can stop the roll. */
+  @FunctionalInterface
+  public interface StartCallback {
+    /**
+     * Called before the loop runs.
+     *
+     * @param resumed whether an unfinished roll is being resumed
+     */
+    void onStart(RollRequest request, boolean resumed, RollLoop loop);
+  }
+
+  /**
+   * Runs a roll, resuming an unfinished one if it has the same request.
+   *
+   * @throws IOException if another roll holds the lock, a node ID is unknown or the journal is
+   *     unusable
+   */
+  public RollOutcome run(RollOptions options, RollListener listener, StartCallback startCallback)
+      throws IOException, InterruptedException {
+    checkNodeIds(options);
+    var cancellation = new RollCancellation();
+    try (var _ = store.lock(cancellation::cancel);
+        var journal = store.openJournal()) {
+      return runLocked(options, listener, startCallback, journal, cancellation);
+    }
+  }
+
+  /** Runs a roll. The caller must hold the lease or lock. */
+  public RollOutcome runLocked(
+      RollOptions options,
+      RollListener listener,
+      StartCallback startCallback,
+      RollJournal journal,
+      RollCancellation cancellation)
+      throws IOException, InterruptedException {
+    var newRequest = new RollRequest(clock.instant(), options.reason(), options.nodeIds());
+    var unfinished = journal.unfinishedRoll();
+    var resumable =
+        unfinished.filter(roll -> !options.noResume() && roll.request().isEquivalentTo(newRequest));
+    var request = resumable.map(RollJournal.UnfinishedRoll::request).orElse(newRequest);
+    var history = resumable.map(RollJournal.UnfinishedRoll::history).orElse(RollHistory.EMPTY);
+    var listeners = new ArrayList<>(platformListeners);
+    listeners.add(listener);
+    try (var observer = new ClusterObserver(context.withRequest(request), clock);
+        var executor =
+            new ClusterRollExecutor(
+                context.adminClients(),
+                context.platform(),
+                context.nodes(),
+                ALTER_CONFIGS_TIMEOUT)) {
+      var loop =
+          new RollLoop(
+              observer,
+              executor,
+              journal,
+              new CompositeRollListener(listeners),
+              loopConfig.withDeadline(options.until()));
+      cancellation.register(loop);
+      startCallback.onStart(request, resumable.isPresent(), loop);
+      if (resumable.isEmpty()) {
+        journal.appendRequest(request);
+      }
+      return loop.run(history, effectivePolicy(request, options));
+    }
+  }
+
+  /** Rediscovers the nodes, which may have been added or removed. */
+  public void refreshNodes() throws IOException, InterruptedException {
+    context = contextLoader.load();
+  }
+
+  /** Observes the cluster and returns the decision that a new roll would start with. */
+  public RollDecision nextDecision(RollListener listener, ManagedConfigs managedConfigs)
+      throws InterruptedException {
+    var request = new RollRequest(clock.instant(), Optional.empty(), Set.of());
+    try (var observer = new ClusterObserver(context.withRequest(request), clock)) {
+      var observation =
+          observer.observe(RollHistory.EMPTY.withManagedConfigs(managedConfigs), basePolicy);
+      var decision = Planner.decide(observation.snapshot(), RollHistory.EMPTY, basePolicy);
+      listener.onPlan(() -> Planner.plan(observation.snapshot(), RollHistory.EMPTY, basePolicy));
+      listener.onDecision(observation, decision);
+      return decision;
+    }
+  }
+
+  private void checkNodeIds(RollOptions options) throws IOException {
+    var knownIds = context.nodes().stream().map(NodeConfig::id).collect(Collectors.toSet());
+    for (var id : options.nodeIds()) {
+      if (!knownIds.contains(id)) {
+        throw new IOException(
+            "Expected one of the servers %s, found %d; mend --node, or name it in the configuration."
+                .formatted(new TreeSet<>(knownIds), id));
+      }
+    }
+  }
+
+  private RollPolicy effectivePolicy(RollRequest request, RollOptions options) {
+    var policy = options.maxParallel().map(basePolicy::withMaxParallel).orElse(basePolicy);
+    var skipped = new TreeSet<>(policy.skippedNodes());
+    context.nodes().stream()
+        .filter(node -> !request.includes(node.id()))
+        .forEach(node -> skipped.add(node.id()));
+    return policy.withSkippedNodes(skipped);
+  }
+}
