@@ -1,3 +1,4 @@
+/** The entry point of the {@code sluice} executable. */
 @NullMarked
 package dev.sluice.app;
 

@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** The command tree, and the commands that belong to neither the proxy nor the roller. */
 @NullMarked
 package dev.sluice.app.cli;
 

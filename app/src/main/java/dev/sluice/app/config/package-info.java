@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** YAML parsing and schema validation that report every problem with its line and column. */
 @NullMarked
 package dev.sluice.app.config;
 

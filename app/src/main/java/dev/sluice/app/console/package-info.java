@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Terminal output, exit statuses, signal handling and options that commands share. */
 @NullMarked
 package dev.sluice.app.console;
 

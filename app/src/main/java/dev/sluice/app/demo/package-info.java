@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** The {@code sluice up} and {@code sluice demo} commands, which start a local Kafka cluster. */
 @NullMarked
 package dev.sluice.app.demo;
 

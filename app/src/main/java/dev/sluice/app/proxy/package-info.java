@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Assembles a proxy process from the runtime, the reloader and the management server. */
 @NullMarked
 package dev.sluice.app.proxy;
 

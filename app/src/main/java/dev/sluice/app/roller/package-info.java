@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Assembles a roller from its configuration and connects it to the cluster. */
 @NullMarked
 package dev.sluice.app.roller;
 

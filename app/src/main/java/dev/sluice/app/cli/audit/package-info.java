@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** The {@code sluice audit} command. */
 @NullMarked
 package dev.sluice.app.cli.audit;
 

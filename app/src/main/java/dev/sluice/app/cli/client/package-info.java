@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** The HTTP client that commands use to call a running proxy or roller. */
 @NullMarked
 package dev.sluice.app.cli.client;
 

@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** The commands that run and manage a proxy, and their output formats. */
 @NullMarked
 package dev.sluice.app.cli.proxy;
 

@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** The {@code sluice roll} commands and their output formats. */
 @NullMarked
 package dev.sluice.app.cli.roller;
 

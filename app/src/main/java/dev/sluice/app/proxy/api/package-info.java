@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** The proxy's management API, lifecycle metrics and failure webhook. */
 @NullMarked
 package dev.sluice.app.proxy.api;
 

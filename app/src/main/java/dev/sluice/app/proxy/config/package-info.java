@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Parses and validates the proxy's configuration file. */
 @NullMarked
 package dev.sluice.app.proxy.config;
 

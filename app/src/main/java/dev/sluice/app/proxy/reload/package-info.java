@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Watches and reloads the configuration of a running proxy, and records the results. */
 @NullMarked
 package dev.sluice.app.proxy.reload;
 

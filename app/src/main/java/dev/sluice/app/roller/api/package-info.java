@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** The roller's status API, health probes and metrics. */
 @NullMarked
 package dev.sluice.app.roller.api;
 

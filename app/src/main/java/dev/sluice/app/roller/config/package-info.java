@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Parses and validates the roller's configuration file. */
 @NullMarked
 package dev.sluice.app.roller.config;
 
