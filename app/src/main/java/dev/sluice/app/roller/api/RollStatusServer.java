@@ -8,6 +8,7 @@ import dev.sluice.app.http.HttpServerDefaults;
 import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
+import dev.sluice.kubernetes.ControllerHealth;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollExecutor.ActionResult;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.cli.CommandLineFactory;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.kubernetes.ControllerHealth;
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.history.RollHistory;
