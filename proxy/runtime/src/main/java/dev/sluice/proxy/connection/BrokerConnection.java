@@ -8,8 +8,8 @@ import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.GracefulChannelCloser;
 import dev.sluice.proxy.net.TlsChannels;
+import dev.sluice.proxy.upstream.BrokerClient;
 import dev.sluice.proxy.upstream.BrokerRoute;
-import dev.sluice.proxy.upstream.SingleResponseHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -152,7 +152,7 @@ final class BrokerConnection {
                 .eventLoop()
                 .newFailedFuture(
                     new IOException("the connection is waiting for an earlier response"))
-            : SingleResponseHandler.send(
+            : BrokerClient.probe(
                 current.channel(), MetadataProbe::metadataRequest, MetadataProbe::parse);
     lookup.addListener(
         _ -> {

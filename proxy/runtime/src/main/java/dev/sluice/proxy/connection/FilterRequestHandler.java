@@ -2,9 +2,9 @@ package dev.sluice.proxy.connection;
 
 import dev.sluice.filter.FilterKafkaClient;
 import dev.sluice.protocol.FrameValidator;
-import dev.sluice.proxy.filter.DefaultFilterKafkaClient;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.TlsChannels;
+import dev.sluice.proxy.upstream.BrokerClient;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -111,7 +111,7 @@ final class FilterRequestHandler extends ChannelInboundHandlerAdapter {
       int correlationId = unusedCorrelationId();
       sent.add(new SentRequest(correlationId, request.response()));
       channel.writeAndFlush(
-          request.frame().setInt(DefaultFilterKafkaClient.CORRELATION_ID_OFFSET, correlationId),
+          request.frame().setInt(BrokerClient.CORRELATION_ID_OFFSET, correlationId),
           channel.voidPromise());
     }
   }

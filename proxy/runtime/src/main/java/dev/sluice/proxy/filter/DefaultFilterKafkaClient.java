@@ -7,21 +7,18 @@ import dev.sluice.protocol.DecodedResponse;
 import dev.sluice.protocol.FrameValidator;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.upstream.BrokerClient;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
-import io.netty.channel.socket.ChannelInputShutdownEvent;
-import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
+import java.util.List;
 import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.Set;
@@ -49,9 +46,6 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
 
   private static final ByteBufAllocator HEAP_ALLOCATOR = new UnpooledByteBufAllocator(false);
 
-  /** The correlation ID follows the length, API key and API version. */
-  public static final int CORRELATION_ID_OFFSET = FrameValidator.LENGTH_BYTES + 2 * Short.BYTES;
-
   private final FilterConfig filter;
   private final UpstreamCluster upstream;
   private final EventLoop eventLoop;
@@ -61,13 +55,12 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
   /** Allows failing the outstanding calls after the event loop has shut down. */
   private final Set<CompletableFuture<ApiMessage>> pendingFutures = ConcurrentHashMap.newKeySet();
 
-  /** Outstanding calls in request order. */
-  private final Queue<Call> calls = new ArrayDeque<>();
+  /** Calls that wait for the connection, in request order. */
+  private final Queue<Call> unsent = new ArrayDeque<>();
 
-  private @Nullable Channel channel;
+  private @Nullable BrokerClient client;
   private boolean connecting;
   private boolean closed;
-  private int nextCorrelationId;
 
   public DefaultFilterKafkaClient(
       FilterConfig filter, UpstreamCluster upstream, EventLoop eventLoop) {
@@ -133,30 +126,19 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
     }
   }
 
-  private static final class Call {
-    final short apiKey;
-    final short version;
-    final ByteBuf frame;
-    final CompletableFuture<ApiMessage> future;
-    int correlationId;
-    @Nullable Future<?> timer;
+  private record Call(
+      short apiKey, short version, ByteBuf frame, CompletableFuture<ApiMessage> future) {
 
-    Call(short apiKey, short version, ByteBuf frame, CompletableFuture<ApiMessage> future) {
-      this.apiKey = apiKey;
-      this.version = version;
-      this.frame = frame;
-      this.future = future;
+    /** Decodes a heap copy, because the filter may keep parts of the message. */
+    ApiMessage parse(ByteBuf response) throws MalformedFrameException {
+      int size = response.readableBytes();
+      var copy =
+          Unpooled.buffer(FrameValidator.LENGTH_BYTES + size).writeInt(size).writeBytes(response);
+      return DecodedResponse.decode(apiKey, version, copy).body();
     }
 
     void fail(Throwable cause) {
-      cancelTimer();
       future.completeExceptionally(cause);
-    }
-
-    void cancelTimer() {
-      if (timer != null) {
-        timer.cancel(false);
-      }
     }
   }
 
@@ -165,13 +147,16 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
       call.fail(closedException());
       return;
     }
-    calls.add(call);
-    call.timer =
+    var timer =
         eventLoop.schedule(
             () -> onTimeout(call), filter.timeout().toMillis(), TimeUnit.MILLISECONDS);
-    if (channel != null) {
-      write(channel, call);
-    } else if (!connecting) {
+    call.future().whenComplete((_, _) -> timer.cancel(false));
+    if (client != null) {
+      write(client, call);
+      return;
+    }
+    unsent.add(call);
+    if (!connecting) {
       connecting = true;
       upstream.connect(OptionalInt.empty(), eventLoop).addListener(this::onConnectComplete);
     }
@@ -179,47 +164,60 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
 
   private void onConnectComplete(Future<? super Channel> attempt) {
     connecting = false;
+    var calls = List.copyOf(unsent);
+    unsent.clear();
     if (!attempt.isSuccess()) {
-      failAll(newException("no broker could be reached: " + attempt.cause().getMessage()));
+      var cause = newException("no broker could be reached: " + attempt.cause().getMessage());
+      calls.forEach(call -> call.fail(cause));
       return;
     }
-    var newChannel = (Channel) attempt.getNow();
+    var channel = (Channel) attempt.getNow();
     if (closed || calls.isEmpty()) {
-      newChannel.close();
+      channel.close();
       return;
     }
-    channel = newChannel;
-    newChannel
-        .pipeline()
-        .addLast(
-            new LengthFieldBasedFrameDecoder(MAX_RESPONSE_BYTES, 0, FrameValidator.LENGTH_BYTES))
-        .addLast(new CallResponseHandler());
-    newChannel.config().setAutoRead(true);
-    calls.forEach(call -> write(newChannel, call));
+    var newClient =
+        BrokerClient.attach(
+            channel,
+            MAX_RESPONSE_BYTES,
+            () -> {
+              client = null;
+              channel.close();
+            });
+    client = newClient;
+    calls.forEach(call -> write(newClient, call));
   }
 
-  private void write(Channel brokerChannel, Call call) {
-    call.correlationId = nextCorrelationId++;
-    call.frame.setInt(CORRELATION_ID_OFFSET, call.correlationId);
-    brokerChannel.writeAndFlush(call.frame);
+  private void write(BrokerClient broker, Call call) {
+    var response = broker.send(call.frame(), call::parse);
+    response.addListener(
+        _ -> {
+          if (response.isSuccess()) {
+            call.future().complete(response.getNow());
+          } else if (response.cause() instanceof MalformedFrameException e) {
+            call.fail(newException(String.valueOf(e.getMessage())));
+          } else {
+            call.fail(
+                newException(
+                    "expected an answer, found the connection closed; does the listener want"
+                        + " authentication, which filters have not?"));
+          }
+        });
   }
 
   private void onTimeout(Call call) {
-    if (calls.remove(call)) {
-      call.fail(
-          newException(
-              "expected an answer within its timeout of %d ms, found none"
-                  .formatted(filter.timeout().toMillis())));
-      if (channel != null) {
-        channel.close();
-      }
-    }
+    unsent.remove(call);
+    call.fail(
+        newException(
+            "expected an answer within its timeout of %d ms, found none"
+                .formatted(filter.timeout().toMillis())));
+    disconnect();
   }
 
-  private void failAll(Throwable cause) {
-    var failedCalls = new ArrayList<>(calls);
-    calls.clear();
-    failedCalls.forEach(call -> call.fail(cause));
+  private void disconnect() {
+    if (client != null) {
+      client.channel().close();
+    }
   }
 
   private IOException closedException() {
@@ -236,65 +234,16 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
       eventLoop.execute(
           () -> {
             closed = true;
-            failAll(closedException());
-            if (channel != null) {
-              channel.close();
-            }
+            failPending();
+            disconnect();
           });
     } catch (RejectedExecutionException _) {
       // The event loop has shut down, so nothing else will complete these futures.
-      pendingFutures.forEach(future -> future.completeExceptionally(closedException()));
+      failPending();
     }
   }
 
-  private final class CallResponseHandler extends ChannelInboundHandlerAdapter {
-
-    @Override
-    public void channelRead(ChannelHandlerContext ctx, Object message) {
-      var frame = (ByteBuf) message;
-      try {
-        onResponse(frame, ctx.channel());
-      } finally {
-        frame.release();
-      }
-    }
-
-    private void onResponse(ByteBuf frame, Channel brokerChannel) {
-      var call = calls.peek();
-      int correlationId = frame.getInt(frame.readerIndex() + FrameValidator.LENGTH_BYTES);
-      if (call == null || call.correlationId != correlationId) {
-        brokerChannel.close();
-        return;
-      }
-      calls.remove();
-      call.cancelTimer();
-      try {
-        var copy = Unpooled.copiedBuffer(frame);
-        call.future.complete(DecodedResponse.decode(call.apiKey, call.version, copy).body());
-      } catch (MalformedFrameException e) {
-        call.fail(newException(String.valueOf(e.getMessage())));
-      }
-    }
-
-    @Override
-    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-      if (event instanceof ChannelInputShutdownEvent) {
-        ctx.close();
-      }
-    }
-
-    @Override
-    public void channelInactive(ChannelHandlerContext ctx) {
-      channel = null;
-      failAll(
-          newException(
-              "expected an answer, found the connection closed; does the listener want"
-                  + " authentication, which filters have not?"));
-    }
-
-    @Override
-    public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
-      ctx.close();
-    }
+  private void failPending() {
+    pendingFutures.forEach(future -> future.completeExceptionally(closedException()));
   }
 }

@@ -103,7 +103,7 @@ final class BrokerDiscovery {
       return;
     }
     var channel = connectFuture.getNow();
-    SingleResponseHandler.send(channel, MetadataProbe::metadataRequest, MetadataProbe::parse)
+    BrokerClient.probe(channel, MetadataProbe::metadataRequest, MetadataProbe::parse)
         .addListener(
             (Future<ClusterMetadata> response) -> {
               try {
@@ -150,7 +150,7 @@ final class BrokerDiscovery {
                 return;
               }
               var channel = attempt.getNow();
-              SingleResponseHandler.send(channel, MetadataProbe::apiVersionsRequest, _ -> true)
+              BrokerClient.probe(channel, MetadataProbe::apiVersionsRequest, _ -> true)
                   .addListener(
                       response -> {
                         if (response.isSuccess()) {
