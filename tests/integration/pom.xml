@@ -39,6 +39,13 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
+      <artifactId>proxy</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.sluice</groupId>
       <artifactId>filter-api</artifactId>
       <scope>test</scope>
     </dependency>

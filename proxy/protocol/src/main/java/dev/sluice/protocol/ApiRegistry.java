@@ -69,17 +69,6 @@ public final class ApiRegistry {
         : minVersion(key);
   }
 
-  /**
-   * Returns whether a broker may delay the response until a client-defined timeout while it waits
-   * for records or other group members.
-   */
-  public static boolean isLongPoll(short key) {
-    return key == ApiKeys.FETCH.id
-        || key == ApiKeys.SHARE_FETCH.id
-        || key == ApiKeys.JOIN_GROUP.id
-        || key == ApiKeys.SYNC_GROUP.id;
-  }
-
   /** Returns the decode mode of a request, or {@code OPAQUE} for an unsupported version. */
   public static DecodeMode requestDecodeMode(short key, short version) {
     return key == ApiKeys.PRODUCE.id && isVersionSupported(key, version)

@@ -8,12 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
@@ -154,17 +150,6 @@ class FetchRequestParserTest {
     assertThatThrownBy(() -> parser.parse(frame, 0, frame.writerIndex()))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("found Metadata");
-  }
-
-  @Test
-  void shouldClassifyFetchJoinAndSyncAsLongPolls() {
-    var longPollApis =
-        Stream.of(ApiKeys.values())
-            .filter(key -> ApiRegistry.isLongPoll(key.id))
-            .collect(Collectors.toCollection(() -> EnumSet.noneOf(ApiKeys.class)));
-    assertThat(longPollApis)
-        .isEqualTo(
-            Set.of(ApiKeys.FETCH, ApiKeys.SHARE_FETCH, ApiKeys.JOIN_GROUP, ApiKeys.SYNC_GROUP));
   }
 
   /** Supplies only as many bytes as the parser requests, as a connection would. */

@@ -52,7 +52,6 @@ public final class Proxy {
   private final ControlExecutor controlExecutor;
   private final VirtualClusterManager clusterManager;
   private final ReloadCoordinator reloadCoordinator;
-  private final Reconfiguration reconfiguration;
   private final CompletableFuture<ShutdownResult> terminationFuture = new CompletableFuture<>();
 
   private boolean terminating;
@@ -82,7 +81,6 @@ public final class Proxy {
         new VirtualClusterManager(config, network, listenerContext, listener, this::terminate);
     this.reloadCoordinator = new ReloadCoordinator(clusterManager, network);
     clusterManager.registerReloadHooks(reloadCoordinator);
-    this.reconfiguration = new Reconfiguration(clusterManager, controlExecutor);
     LOG.atDebug().addKeyValue("transport", transport.name()).log("Proxy made");
   }
 
@@ -113,8 +111,14 @@ public final class Proxy {
     listenerContext.sniPorts().logSuppressed();
   }
 
-  public VirtualClusterManager clusterManager() {
+  // Visible for testing.
+  VirtualClusterManager clusterManager() {
     return clusterManager;
+  }
+
+  // Visible for testing.
+  ControlExecutor controlExecutor() {
+    return controlExecutor;
   }
 
   /** Returns the status of all virtual clusters, in configuration order. */
@@ -226,11 +230,6 @@ public final class Proxy {
   public CompletionStage<ReloadReport> planReload(ReloadRequest request) {
     return controlExecutor.supply(
         () -> ReloadReport.planned(reloadCoordinator.plan(request), request.policy().strategy()));
-  }
-
-  /** Returns low-level access to the individual steps of a reload. */
-  public Reconfiguration reconfiguration() {
-    return reconfiguration;
   }
 
   /**

@@ -9,6 +9,7 @@ import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.cluster.ShutdownResult;
+import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.GatewayConfig;
@@ -225,6 +226,10 @@ public final class ProxyFixture implements AutoCloseable {
 
   public Proxy proxy() {
     return proxy;
+  }
+
+  public VirtualClusterManager clusterManager() {
+    return proxy.clusterManager();
   }
 
   public MeterRegistry registry() {

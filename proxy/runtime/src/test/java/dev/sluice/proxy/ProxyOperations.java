@@ -37,9 +37,7 @@ public final class ProxyOperations {
 
   public static LifecycleSnapshot awaitReloadComplete(ProxyFixture proxy) {
     return awaitResult(
-        proxy
-            .proxy()
-            .reconfiguration()
+        ReloadSteps.of(proxy.proxy())
             .awaitState(ProxyFixture.NAME, lifecycle -> !lifecycle.state().isReloading()));
   }
 
@@ -54,9 +52,7 @@ public final class ProxyOperations {
   /** Waits until the generation's preparation has succeeded or failed. */
   public static LifecycleSnapshot awaitPrepared(ProxyFixture proxy, int generation) {
     return awaitResult(
-        proxy
-            .proxy()
-            .reconfiguration()
+        ReloadSteps.of(proxy.proxy())
             .awaitState(
                 ProxyFixture.NAME,
                 lifecycle ->
@@ -67,12 +63,10 @@ public final class ProxyOperations {
   /** Submits a configuration, waits until it is prepared, and starts the switch to it. */
   public static TransitionResult switchTo(
       ProxyFixture proxy, VirtualClusterConfig config, SwitchMode mode) {
-    var submission = awaitResult(proxy.proxy().reconfiguration().submit(config));
+    var submission = awaitResult(ReloadSteps.of(proxy.proxy()).submit(config));
     awaitPrepared(proxy, submission.generation());
     return awaitResult(
-        proxy
-            .proxy()
-            .reconfiguration()
+        ReloadSteps.of(proxy.proxy())
             .switchTo(config.name(), submission.generation(), mode, Fallback.ROLL_BACK));
   }
 }

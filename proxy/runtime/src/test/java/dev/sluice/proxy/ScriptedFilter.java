@@ -1,5 +1,7 @@
 package dev.sluice.proxy;
 
+import static dev.sluice.proxy.ConfigOverrides.withFilters;
+
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.Filter;
 import dev.sluice.filter.FilterContext;
@@ -100,7 +102,8 @@ public final class ScriptedFilter implements FilterFactory {
   /** Returns a copy of the configuration with the given filters, named f0, f1 and so on. */
   public static VirtualClusterConfig addTo(VirtualClusterConfig config, ScriptedFilter... filters) {
     var index = new AtomicInteger();
-    return config.withFilters(
+    return withFilters(
+        config,
         Arrays.stream(filters)
             .map(filter -> filter.toConfig("f" + index.getAndIncrement()))
             .toList());

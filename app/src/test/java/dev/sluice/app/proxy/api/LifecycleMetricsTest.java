@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.app.LoopbackPorts;
 import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.config.GatewayConfig;
@@ -13,6 +14,7 @@ import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.reload.ReloadRequest;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Clock;
 import java.time.Duration;
@@ -36,9 +38,9 @@ class LifecycleMetricsTest {
     try {
       metrics.bindTo(proxy, Clock.systemUTC());
       await().atMost(TIMEOUT).until(() -> hasClusterSeries(registry));
-      var _ = proxy.reconfiguration().remove("orders").orElseThrow();
+      var _ = proxy.reload(new ReloadRequest(List.of(), ReloadPolicy.DEFAULT));
       await().atMost(TIMEOUT).until(() -> !hasClusterSeries(registry));
-      var _ = proxy.reconfiguration().add(orders);
+      var _ = proxy.reload(new ReloadRequest(List.of(orders), ReloadPolicy.DEFAULT));
       await().atMost(TIMEOUT).until(() -> hasClusterSeries(registry));
       await()
           .atMost(TIMEOUT)

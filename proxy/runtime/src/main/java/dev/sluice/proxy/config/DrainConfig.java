@@ -30,9 +30,4 @@ public record DrainConfig(
     return new DrainConfig(
         timeout, QuiesceLimits.DEFAULT_THROTTLE_TIME, QuiesceLimits.DEFAULT_RECONNECT_WAIT);
   }
-
-  /** Returns a copy with the given strategy. */
-  public DrainConfig withStrategy(DrainStrategy newStrategy) {
-    return new DrainConfig(timeout, throttleTime, reconnectWait, newStrategy);
-  }
 }

@@ -63,29 +63,6 @@ public record VirtualClusterConfig(
     filters = List.copyOf(filters);
   }
 
-  /** Returns a copy with the given filters. */
-  public VirtualClusterConfig withFilters(List<FilterConfig> newFilters) {
-    return new VirtualClusterConfig(
-        name, drain, bootstrapServers, gateways, limits, newFilters, upstreamTls);
-  }
-
-  /** Returns a copy with the given gateways. */
-  public VirtualClusterConfig withGateways(List<GatewayConfig> newGateways) {
-    return new VirtualClusterConfig(
-        name, drain, bootstrapServers, newGateways, limits, filters, upstreamTls);
-  }
-
-  /** Returns a copy with the given limits. */
-  public VirtualClusterConfig withLimits(LimitsConfig newLimits) {
-    return new VirtualClusterConfig(
-        name, drain, bootstrapServers, gateways, newLimits, filters, upstreamTls);
-  }
-
-  /** Returns a copy with the given bootstrap servers and upstream TLS settings. */
-  public VirtualClusterConfig withUpstream(List<Endpoint> servers, Optional<TlsConfig> tls) {
-    return new VirtualClusterConfig(name, drain, servers, gateways, limits, filters, tls);
-  }
-
   /** Returns the maximum duration of a drain. */
   public Duration drainTimeout() {
     return drain.timeout();

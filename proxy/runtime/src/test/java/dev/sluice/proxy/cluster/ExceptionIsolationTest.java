@@ -13,6 +13,7 @@ import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ReloadSteps;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.listener.GatewayEndpoint;
@@ -37,13 +38,7 @@ class ExceptionIsolationTest {
     try (var broker = StubBroker.echo();
         var proxy = ProxyFixture.serving(broker)) {
       var generation =
-          proxy
-              .proxy()
-              .clusterManager()
-              .cluster(ProxyFixture.NAME)
-              .orElseThrow()
-              .generations()
-              .get(1);
+          proxy.clusterManager().cluster(ProxyFixture.NAME).orElseThrow().generations().get(1);
       var endpoint =
           new GatewayEndpoint(
               new InetSocketAddress(0),
@@ -91,7 +86,6 @@ class ExceptionIsolationTest {
       // The periodic check logs the number of suppressed warnings, which makes the appender throw.
       var warnings =
           proxy
-              .proxy()
               .clusterManager()
               .cluster(ProxyFixture.NAME)
               .orElseThrow()
@@ -139,14 +133,12 @@ class ExceptionIsolationTest {
         var _ = proxy.proxy().addListener(listener);
         var _ = proxy.proxy().addListener(listener)) {
       ProxyOperations.awaitResult(
-          proxy
-              .proxy()
-              .reconfiguration()
+          ReloadSteps.of(proxy.proxy())
               .add(
                   ProxyFixture.clusterConfig(
                       "two", broker.endpoint(), FreePorts.allocateRange(3))));
       proxy.awaitState("two", VirtualClusterState.Serving.class);
-      ProxyOperations.awaitResult(proxy.proxy().reconfiguration().remove("two"));
+      ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).remove("two"));
       await("both listeners receive both events").until(() -> calls.get() == 4);
     }
   }

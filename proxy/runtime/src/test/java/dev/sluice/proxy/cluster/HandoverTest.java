@@ -14,6 +14,7 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ReloadSteps;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
@@ -150,7 +151,7 @@ class HandoverTest {
       client.write(KafkaFrames.heartbeat(1));
       client.readFrame();
       var next = ProxyFixture.clusterConfig(ProxyFixture.NAME, broker.endpoint(), newPort);
-      var submission = ProxyOperations.awaitResult(proxy.proxy().reconfiguration().submit(next));
+      var submission = ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).submit(next));
       var lifecycle = ProxyOperations.awaitPrepared(proxy, submission.generation());
       assertThat(lifecycle.state()).isEqualTo(new Serving(1, GenerationChange.NONE));
       var cause = lifecycle.lastFailure().orElseThrow();
@@ -160,7 +161,7 @@ class HandoverTest {
       client.write(KafkaFrames.heartbeat(2));
       assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(2)));
       ProxyFixture.releasePort(occupiedSocket);
-      var resubmission = ProxyOperations.awaitResult(proxy.proxy().reconfiguration().submit(next));
+      var resubmission = ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).submit(next));
       assertThat(ProxyOperations.awaitPrepared(proxy, resubmission.generation()).state())
           .isEqualTo(new Serving(1, new GenerationChange.Ready(resubmission.generation())));
       client.disconnect();
@@ -173,11 +174,11 @@ class HandoverTest {
     try (var broker = StubBroker.echo();
         var proxy = ProxyFixture.serving(broker)) {
       var next = ProxyFixture.clusterConfig(ProxyFixture.NAME, broker.endpoint(), newPort);
-      var submission = ProxyOperations.awaitResult(proxy.proxy().reconfiguration().submit(next));
+      var submission = ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).submit(next));
       ProxyOperations.awaitPrepared(proxy, submission.generation());
       var result =
           ProxyOperations.awaitResult(
-              proxy.proxy().reconfiguration().cancel(ProxyFixture.NAME, submission.generation()));
+              ReloadSteps.of(proxy.proxy()).cancel(ProxyFixture.NAME, submission.generation()));
       assertThat(result.reason().code()).isEqualTo(TransitionReason.Code.RELOAD_CANCELLED);
       await().untilAsserted(() -> ProxyFixture.occupyPort(newPort).close());
       try (var client = proxy.connect()) {

@@ -13,6 +13,7 @@ import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ReloadSteps;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.NetworkConfig;
@@ -30,7 +31,7 @@ class VirtualClusterCommandsTest {
         var proxy = ProxyFixture.serving(broker)) {
       var submission =
           ProxyOperations.awaitResult(
-              proxy.proxy().reconfiguration().submit(proxy.status().config()));
+              ReloadSteps.of(proxy.proxy()).submit(proxy.status().config()));
       ProxyOperations.awaitPrepared(proxy, submission.generation());
       for (var result :
           List.of(
@@ -72,14 +73,14 @@ class VirtualClusterCommandsTest {
     try (var broker = StubBroker.echo();
         var proxy = start(broker, "one", "two")) {
       var config = proxy.proxy().virtualCluster("two").orElseThrow().config();
-      ProxyOperations.awaitResult(proxy.proxy().reconfiguration().remove("two"));
+      ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).remove("two"));
       await().until(() -> proxy.proxy().virtualCluster("two").isEmpty());
       await()
           .untilAsserted(
               () ->
                   assertThat(proxy.registry().getMeters())
                       .noneMatch(meter -> "two".equals(meter.getId().getTag("virtual_cluster"))));
-      assertThat(ProxyOperations.awaitResult(proxy.proxy().reconfiguration().add(config)))
+      assertThat(ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).add(config)))
           .isInstanceOf(TransitionResult.Updated.class);
       proxy.awaitState("two", Serving.class);
       var previous = proxy.proxy().virtualCluster("two").orElseThrow().lifecycle().previous();
@@ -98,9 +99,9 @@ class VirtualClusterCommandsTest {
         var proxy = start(broker, "one")) {
       var newCluster =
           ProxyFixture.clusterConfig("two", broker.endpoint(), FreePorts.allocateRange(3));
-      ProxyOperations.awaitResult(proxy.proxy().reconfiguration().add(newCluster));
+      ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).add(newCluster));
       proxy.awaitState("two", Serving.class);
-      assertThat(ProxyOperations.awaitResult(proxy.proxy().reconfiguration().add(newCluster)))
+      assertThat(ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).add(newCluster)))
           .isInstanceOf(TransitionResult.Rejected.class);
       assertThat(proxy.proxy().virtualClusters())
           .extracting(status -> status.lifecycle().name())

@@ -1,5 +1,6 @@
 package dev.sluice.proxy.connection;
 
+import static dev.sluice.proxy.ConfigOverrides.withGateways;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -162,7 +163,7 @@ class ConnectionFailureTest {
               FreePorts.allocateRange(ProxyFixture.NODES + 1));
       var gateway =
           plain.gateways().getFirst().withTls(Optional.of(tls.serverConfig(tls.issue("one"))));
-      var cluster = plain.withGateways(List.of(gateway));
+      var cluster = withGateways(plain, List.of(gateway));
       try (var proxy =
           ProxyFixture.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(cluster))) {
         proxy.awaitState(ProxyFixture.NAME, Serving.class);

@@ -1,5 +1,6 @@
 package dev.sluice.proxy.drain;
 
+import static dev.sluice.proxy.ConfigOverrides.withStrategy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -127,7 +128,7 @@ class DrainQuiesceTest {
   @Test
   void shouldNotThrottleWithSuspendReadsStrategy() throws Exception {
     var response =
-        drainWithRequestInFlight(DrainConfig.DEFAULT.withStrategy(DrainStrategy.SUSPEND_READS));
+        drainWithRequestInFlight(withStrategy(DrainConfig.DEFAULT, DrainStrategy.SUSPEND_READS));
 
     assertThat(response.data().throttleTimeMs()).isZero();
     assertThat(response.counters().throttledResponses()).isZero();
@@ -139,7 +140,7 @@ class DrainQuiesceTest {
     try (var broker = new StubBroker(TestSocket::readToEnd);
         var proxy =
             ProxyFixture.servingWithDrain(
-                broker, DrainConfig.DEFAULT.withStrategy(DrainStrategy.FORCE_CLOSE));
+                broker, withStrategy(DrainConfig.DEFAULT, DrainStrategy.FORCE_CLOSE));
         var client = proxy.connect()) {
       client.write(KafkaFrames.heartbeat(1));
       await().until(broker::connectionCount, count -> count == 1);

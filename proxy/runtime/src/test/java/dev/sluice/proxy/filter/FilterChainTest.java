@@ -17,6 +17,7 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ReloadSteps;
 import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
@@ -380,9 +381,7 @@ class FilterChainTest {
       assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
       var submission =
           ProxyOperations.awaitResult(
-              proxy
-                  .proxy()
-                  .reconfiguration()
+              ReloadSteps.of(proxy.proxy())
                   .submit(ScriptedFilter.addTo(proxy.status().config(), failing)));
       ProxyOperations.awaitPrepared(proxy, submission.generation());
       assertThat(proxy.status().lifecycle().state()).isInstanceOf(Serving.class);

@@ -1,5 +1,6 @@
 package dev.sluice.proxy.filter;
 
+import static dev.sluice.proxy.ConfigOverrides.withFilters;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -189,7 +190,7 @@ class FilterContractTest {
       proxy.awaitState("beside", Serving.class);
       assertThat(shared.createCount).hasValue(2);
       ProxyOperations.switchTo(
-          proxy, proxy.status().config().withFilters(List.of()), SwitchMode.IN_PLACE);
+          proxy, withFilters(proxy.status().config(), List.of()), SwitchMode.IN_PLACE);
       ProxyOperations.awaitReloadComplete(proxy);
       await().untilAsserted(() -> assertThat(shared.closeCount).hasValue(1));
       assertRoundTrip(firstPort, 1);
@@ -220,7 +221,7 @@ class FilterContractTest {
     try (var broker = StubBroker.echo();
         var proxy = ProxyFixture.serving(broker, failing, other)) {
       ProxyOperations.switchTo(
-          proxy, proxy.status().config().withFilters(List.of()), SwitchMode.IN_PLACE);
+          proxy, withFilters(proxy.status().config(), List.of()), SwitchMode.IN_PLACE);
       await().untilAsserted(() -> assertThat(other.closeCount).hasValue(1));
       assertThat(failing.closeCount).hasValue(1);
       await()

@@ -1,5 +1,6 @@
 package dev.sluice.proxy.listener;
 
+import static dev.sluice.proxy.ConfigOverrides.withGateways;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -175,7 +176,7 @@ class SniPortTest {
     try (var broker = StubBroker.echo();
         var otherBroker = new StubBroker(client -> client.write(KafkaFrames.opaqueResponse(1, 3)));
         var proxy = start(cluster(ONE, broker))) {
-      var moved = cluster(ONE, broker).withGateways(cluster(TWO, broker).gateways());
+      var moved = withGateways(cluster(ONE, broker), cluster(TWO, broker).gateways());
       reload(proxy, moved);
       assertThat(sendHeartbeatTo("one.example"))
           .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
@@ -183,7 +184,7 @@ class SniPortTest {
       reload(
           proxy,
           moved,
-          cluster(TWO, otherBroker).withGateways(cluster(ONE, otherBroker).gateways()));
+          withGateways(cluster(TWO, otherBroker), cluster(ONE, otherBroker).gateways()));
       assertThat(sendHeartbeatTo("one.example")).isEqualTo(KafkaFrames.opaqueResponse(1, 3));
       assertThat(sendHeartbeatTo("two.example"))
           .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
@@ -256,23 +257,24 @@ class SniPortTest {
   }
 
   private VirtualClusterConfig cluster(String name, StubBroker broker) {
-    return ProxyFixture.clusterConfig(name, broker.endpoint(), 1)
-        .withGateways(
-            List.of(
-                new GatewayConfig(
-                    "shared",
-                    Optional.of("127.0.0.1"),
-                    new Endpoint(name + ".example", port),
-                    new NodeRouting.BySniHost(port),
-                    "broker-$(nodeId)." + name + ".example",
-                    Optional.of(tls.serverConfig(certificate)),
-                    ProxyProtocol.DISABLED)));
+    return withGateways(
+        ProxyFixture.clusterConfig(name, broker.endpoint(), 1),
+        List.of(
+            new GatewayConfig(
+                "shared",
+                Optional.of("127.0.0.1"),
+                new Endpoint(name + ".example", port),
+                new NodeRouting.BySniHost(port),
+                "broker-$(nodeId)." + name + ".example",
+                Optional.of(tls.serverConfig(certificate)),
+                ProxyProtocol.DISABLED)));
   }
 
   private static VirtualClusterConfig withProxyProtocol(
       VirtualClusterConfig cluster, ProxyProtocol mode) {
     var gateway = cluster.gateways().getFirst();
-    return cluster.withGateways(
+    return withGateways(
+        cluster,
         List.of(
             new GatewayConfig(
                 gateway.name(),

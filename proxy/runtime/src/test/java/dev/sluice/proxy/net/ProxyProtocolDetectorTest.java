@@ -1,5 +1,6 @@
 package dev.sluice.proxy.net;
 
+import static dev.sluice.proxy.ConfigOverrides.withGateways;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lifecycle.FailurePolicy;
@@ -114,7 +115,8 @@ class ProxyProtocolDetectorTest {
             ProxyFixture.NAME, broker.endpoint(), FreePorts.allocateRange(ProxyFixture.NODES + 1));
     var gateway = plain.gateways().getFirst();
     var cluster =
-        plain.withGateways(
+        withGateways(
+            plain,
             List.of(
                 new GatewayConfig(
                     gateway.name(),

@@ -11,6 +11,7 @@ import dev.sluice.protocol.MetadataProbe;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ReloadSteps;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
 import java.util.concurrent.CountDownLatch;
@@ -120,12 +121,12 @@ class ReloadByDrainTest {
       var config =
           ProxyFixture.clusterConfig(
               ProxyFixture.NAME, newBroker.endpoint(), proxy.bootstrap().port());
-      var submission = ProxyOperations.awaitResult(proxy.proxy().reconfiguration().submit(config));
+      var submission = ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).submit(config));
       ProxyOperations.awaitPrepared(proxy, submission.generation());
-      var reconfiguration = proxy.proxy().reconfiguration();
-      assertThat(reconfiguration.upstreamClusterId(ProxyFixture.NAME, 1)).contains("old-cluster");
-      assertThat(reconfiguration.upstreamClusterId(ProxyFixture.NAME, 2)).contains("new-cluster");
-      assertThat(reconfiguration.upstreamClusterId(ProxyFixture.NAME, 3)).isEmpty();
+      var steps = ReloadSteps.of(proxy.proxy());
+      assertThat(steps.upstreamClusterId(ProxyFixture.NAME, 1)).contains("old-cluster");
+      assertThat(steps.upstreamClusterId(ProxyFixture.NAME, 2)).contains("new-cluster");
+      assertThat(steps.upstreamClusterId(ProxyFixture.NAME, 3)).isEmpty();
     }
   }
 

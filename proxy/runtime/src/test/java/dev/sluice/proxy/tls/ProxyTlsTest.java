@@ -1,5 +1,7 @@
 package dev.sluice.proxy.tls;
 
+import static dev.sluice.proxy.ConfigOverrides.withGateways;
+import static dev.sluice.proxy.ConfigOverrides.withUpstream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -15,6 +17,7 @@ import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.ProxyTlsFixture;
+import dev.sluice.proxy.ReloadSteps;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
@@ -243,10 +246,10 @@ class ProxyTlsTest {
       client.readFrame();
       var config = proxy.status().config();
       var untrustingConfig =
-          config.withUpstream(
-              config.bootstrapServers(), Optional.of(otherAuthority.clientConfig()));
+          withUpstream(
+              config, config.bootstrapServers(), Optional.of(otherAuthority.clientConfig()));
       var submission =
-          ProxyOperations.awaitResult(proxy.proxy().reconfiguration().submit(untrustingConfig));
+          ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).submit(untrustingConfig));
       var lifecycle = ProxyOperations.awaitPrepared(proxy, submission.generation());
 
       assertThat(lifecycle.lastFailure().orElseThrow().cause()).contains("tls", "handshake failed");
@@ -259,14 +262,14 @@ class ProxyTlsTest {
   private static ProxyFixture startWithGatewayTls(StubBroker broker, TlsConfig tlsConfig) {
     var plain = plaintextCluster(broker.endpoint());
     return start(
-        plain.withGateways(List.of(plain.gateways().getFirst().withTls(Optional.of(tlsConfig)))));
+        withGateways(plain, List.of(plain.gateways().getFirst().withTls(Optional.of(tlsConfig)))));
   }
 
   private static ProxyFixture startWithGatewayTls(
       StubBroker broker, TlsConfig tlsConfig, Duration handshakeTimeout) {
     var plain = plaintextCluster(broker.endpoint());
     var cluster =
-        plain.withGateways(List.of(plain.gateways().getFirst().withTls(Optional.of(tlsConfig))));
+        withGateways(plain, List.of(plain.gateways().getFirst().withTls(Optional.of(tlsConfig))));
     var proxy =
         ProxyFixture.start(
             TestLimits.handshakeTimeout(handshakeTimeout), FailurePolicy.DEFAULT, List.of(cluster));
@@ -276,7 +279,7 @@ class ProxyTlsTest {
 
   private static ProxyFixture startWithUpstreamTls(StubBroker broker, TlsConfig tlsConfig) {
     var plain = plaintextCluster(broker.endpoint());
-    return start(plain.withUpstream(plain.bootstrapServers(), Optional.of(tlsConfig)));
+    return start(withUpstream(plain, plain.bootstrapServers(), Optional.of(tlsConfig)));
   }
 
   private static VirtualClusterConfig plaintextCluster(Endpoint broker) {
@@ -292,8 +295,8 @@ class ProxyTlsTest {
 
   private static VirtualClusterConfig withGatewayTls(ProxyFixture proxy, TlsConfig tlsConfig) {
     var config = proxy.status().config();
-    return config.withGateways(
-        List.of(config.gateways().getFirst().withTls(Optional.of(tlsConfig))));
+    return withGateways(
+        config, List.of(config.gateways().getFirst().withTls(Optional.of(tlsConfig))));
   }
 
   private static StubBroker tlsBroker(ServerSocket socket) {

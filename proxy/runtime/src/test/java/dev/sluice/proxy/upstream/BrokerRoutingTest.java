@@ -1,5 +1,7 @@
 package dev.sluice.proxy.upstream;
 
+import static dev.sluice.proxy.ConfigOverrides.withGateways;
+import static dev.sluice.proxy.ConfigOverrides.withUpstream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -135,7 +137,7 @@ class BrokerRoutingTest {
               List.of(new NodeIdRange("all", 1, 1)),
               "127.0.0.1");
       ProxyOperations.switchTo(
-          proxy, proxy.status().config().withGateways(List.of(gateway)), SwitchMode.HANDOVER);
+          proxy, withGateways(proxy.status().config(), List.of(gateway)), SwitchMode.HANDOVER);
       ProxyOperations.awaitReloadComplete(proxy);
       try (var client = login(proxy.node(2))) {
         assertThat(client.write(METADATA).tryReadFrame()).isPresent();
@@ -209,7 +211,7 @@ class BrokerRoutingTest {
   private static void reload(ProxyFixture proxy, SwitchMode mode, Endpoint... bootstrapServers) {
     ProxyOperations.switchTo(
         proxy,
-        proxy.status().config().withUpstream(List.of(bootstrapServers), Optional.empty()),
+        withUpstream(proxy.status().config(), List.of(bootstrapServers), Optional.empty()),
         mode);
     ProxyOperations.awaitReloadComplete(proxy);
   }

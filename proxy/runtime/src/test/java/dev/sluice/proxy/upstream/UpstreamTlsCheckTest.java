@@ -1,5 +1,6 @@
 package dev.sluice.proxy.upstream;
 
+import static dev.sluice.proxy.ConfigOverrides.withUpstream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
@@ -73,7 +74,7 @@ class UpstreamTlsCheckTest {
       var tls = new ProxyTlsFixture(directory).clientConfig();
       ProxyOperations.switchTo(
           proxy,
-          proxy.status().config().withUpstream(List.of(broker.endpoint()), Optional.of(tls)),
+          withUpstream(proxy.status().config(), List.of(broker.endpoint()), Optional.of(tls)),
           SwitchMode.DRAIN);
       return ProxyOperations.awaitReloadComplete(proxy).generation();
     }

@@ -1,5 +1,7 @@
 package dev.sluice.integration.abuse;
 
+import static dev.sluice.proxy.ConfigOverrides.withLimits;
+import static dev.sluice.proxy.ConfigOverrides.withUpstream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -77,9 +79,9 @@ final class AbuseTestHarness implements AutoCloseable {
         EmbeddedProxy.start(
             List.of(
                 EmbeddedProxy.virtualClusterConfig(HEALTHY, kafka),
-                EmbeddedProxy.virtualClusterConfig(ABUSED, kafka).withLimits(LIMITS),
+                withLimits(EmbeddedProxy.virtualClusterConfig(ABUSED, kafka), LIMITS),
                 withGatewayTls(
-                    EmbeddedProxy.virtualClusterConfig(SECURED, kafka).withLimits(LIMITS), dir),
+                    withLimits(EmbeddedProxy.virtualClusterConfig(SECURED, kafka), LIMITS), dir),
                 withUpstream(
                     faultyBroker.endpoint(), EmbeddedProxy.virtualClusterConfig(FAULTY, kafka)),
                 withUpstream(
@@ -108,7 +110,7 @@ final class AbuseTestHarness implements AutoCloseable {
   }
 
   private static VirtualClusterConfig withUpstream(Endpoint broker, VirtualClusterConfig config) {
-    return config.withUpstream(List.of(broker), Optional.empty()).withLimits(LIMITS);
+    return withLimits(withUpstream(config, List.of(broker), Optional.empty()), LIMITS);
   }
 
   EmbeddedProxy proxy() {

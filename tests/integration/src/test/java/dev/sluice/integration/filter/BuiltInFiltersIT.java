@@ -2,6 +2,7 @@ package dev.sluice.integration.filter;
 
 import static dev.sluice.integration.fixture.JavaClients.consume;
 import static dev.sluice.integration.fixture.JavaClients.getResult;
+import static dev.sluice.proxy.ConfigOverrides.withFilters;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -81,11 +82,11 @@ class BuiltInFiltersIT {
     proxy =
         EmbeddedProxy.start(
             List.of(
-                EmbeddedProxy.virtualClusterConfig(CLUSTER, kafka)
-                    .withFilters(
-                        List.of(
-                            filter("audit", new AuditLogFilterFactory(), audit),
-                            filter("rules", new ProduceValidationFilterFactory(), rules)))),
+                withFilters(
+                    EmbeddedProxy.virtualClusterConfig(CLUSTER, kafka),
+                    List.of(
+                        filter("audit", new AuditLogFilterFactory(), audit),
+                        filter("rules", new ProduceValidationFilterFactory(), rules)))),
             FailurePolicy.DEFAULT);
     proxy.awaitServing();
     clients = new JavaClients(proxy.bootstrapServers(CLUSTER));

@@ -3,6 +3,7 @@ package dev.sluice.integration.filter;
 import static dev.sluice.integration.fixture.JavaClients.consume;
 import static dev.sluice.integration.fixture.JavaClients.getResult;
 import static dev.sluice.integration.fixture.JavaClients.produce;
+import static dev.sluice.proxy.ConfigOverrides.withFilters;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -102,7 +103,8 @@ class TopicPrefixIT {
   static VirtualClusterConfig withPrefix(String prefix, VirtualClusterConfig config) {
     var factory = new TopicPrefixFilterFactory();
     var settings = Settings.of(factory.settings(), Map.of("prefix", prefix));
-    return config.withFilters(
+    return withFilters(
+        config,
         List.of(new FilterConfig("prefix", factory, settings, FilterConfig.DEFAULT_TIMEOUT)));
   }
 

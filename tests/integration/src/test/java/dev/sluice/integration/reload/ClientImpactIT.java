@@ -1,6 +1,7 @@
 package dev.sluice.integration.reload;
 
 import static dev.sluice.integration.fixture.DeliveryAudits.CLIENTS_DIR;
+import static dev.sluice.proxy.ConfigOverrides.withStrategy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -229,7 +230,7 @@ class ClientImpactIT {
   private static ClientImpact measureDrains(LocalCluster kafka, DrainStrategy strategy)
       throws Exception {
     try (var proxy =
-        EmbeddedProxy.startFor(kafka, DrainConfig.DEFAULT.withStrategy(strategy), NAME)) {
+        EmbeddedProxy.startFor(kafka, withStrategy(DrainConfig.DEFAULT, strategy), NAME)) {
       var impact =
           ClientImpact.measure(
               plan(proxy, kafka, ClientSelection.JAVA), DRAINS, _ -> drainAndStart(proxy));

@@ -19,6 +19,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.localcluster.LocalCluster;
+import dev.sluice.proxy.ReloadSteps;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.drain.DrainReport;
 import java.time.Duration;
@@ -134,15 +135,15 @@ class InPlaceSwitchIT {
 
   /** Reorders the bootstrap servers and waits for the in-place switch to complete. */
   private static DrainReport reload(EmbeddedProxy proxy) throws Exception {
-    var reconfiguration = proxy.proxy().reconfiguration();
+    var steps = ReloadSteps.of(proxy.proxy());
     var config = proxy.proxy().virtualCluster(NAME).orElseThrow().config();
-    int generation = getResult(reconfiguration.submit(rotateBootstrapServers(config))).generation();
+    int generation = getResult(steps.submit(rotateBootstrapServers(config))).generation();
     awaitLifecycle(
         proxy,
         lifecycle ->
             !(lifecycle.state() instanceof Serving(_, GenerationChange.Preparing(int next))
                 && next == generation));
-    getResult(reconfiguration.switchTo(NAME, generation, SwitchMode.IN_PLACE, Fallback.ROLL_BACK));
+    getResult(steps.switchTo(NAME, generation, SwitchMode.IN_PLACE, Fallback.ROLL_BACK));
     awaitLifecycle(proxy, lifecycle -> !lifecycle.state().isReloading());
     return await()
         .atMost(JavaClients.TIMEOUT)
@@ -162,7 +163,7 @@ class InPlaceSwitchIT {
 
   private static void awaitLifecycle(EmbeddedProxy proxy, Predicate<LifecycleSnapshot> condition)
       throws Exception {
-    getResult(proxy.proxy().reconfiguration().awaitState(NAME, condition));
+    getResult(ReloadSteps.of(proxy.proxy()).awaitState(NAME, condition));
   }
 
   private static <T> T getResult(Optional<CompletionStage<T>> future) throws Exception {

@@ -1,5 +1,6 @@
 package dev.sluice.integration.reload;
 
+import static dev.sluice.proxy.ConfigOverrides.withFilters;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.audit.Audit;
@@ -231,7 +232,7 @@ class ReloadUnderLoadIT {
     try (var _ = new ServerSocket(basePort + 1, 1, InetAddress.getLoopbackAddress())) {
       harness.assertRejected(portConflict, "port " + (basePort + 1));
     }
-    var failingFilter = orders.withFilters(List.of(new FailingFilterFactory().config()));
+    var failingFilter = withFilters(orders, List.of(new FailingFilterFactory().config()));
     harness.assertRejected(failingFilter, FailingFilterFactory.FAILURE_MESSAGE);
     var unresolvable = List.of(new Endpoint("nowhere.invalid", 9092));
     harness.assertRejected(

@@ -1,5 +1,7 @@
 package dev.sluice.integration.security;
 
+import static dev.sluice.proxy.ConfigOverrides.withFilters;
+import static dev.sluice.proxy.ConfigOverrides.withGateways;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -140,17 +142,17 @@ class ProxyProtocolIT {
   }
 
   private VirtualClusterConfig virtualClusterConfig(LocalCluster kafka, ProxyProtocol mode) {
-    return EmbeddedProxy.virtualClusterConfig("orders", kafka)
-        .withGateways(
-            List.of(
-                new GatewayConfig(
-                    "balanced",
-                    Optional.of(GATEWAY_HOST),
-                    new Endpoint(HAPROXY_HOST, port),
-                    new NodeRouting.ByPort(port + 1, List.of(new NodeIdRange("all", 1, NODES))),
-                    HAPROXY_HOST,
-                    Optional.empty(),
-                    mode)));
+    return withGateways(
+        EmbeddedProxy.virtualClusterConfig("orders", kafka),
+        List.of(
+            new GatewayConfig(
+                "balanced",
+                Optional.of(GATEWAY_HOST),
+                new Endpoint(HAPROXY_HOST, port),
+                new NodeRouting.ByPort(port + 1, List.of(new NodeIdRange("all", 1, NODES))),
+                HAPROXY_HOST,
+                Optional.empty(),
+                mode)));
   }
 
   private record HaproxyProcess(Process process) implements AutoCloseable {
@@ -207,7 +209,8 @@ class ProxyProtocolIT {
 
     VirtualClusterConfig addTo(VirtualClusterConfig config) {
       var settings = Settings.of(settings(), Map.of());
-      return config.withFilters(
+      return withFilters(
+          config,
           List.of(new FilterConfig("sources", this, settings, FilterConfig.DEFAULT_TIMEOUT)));
     }
 

@@ -1,5 +1,7 @@
 package dev.sluice.integration.security;
 
+import static dev.sluice.proxy.ConfigOverrides.withGateways;
+import static dev.sluice.proxy.ConfigOverrides.withLimits;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -63,16 +65,17 @@ class SniReloadIT {
         paymentsAudit.enterPhase(AuditPhase.EVENT);
 
         var limits = new LimitsConfig(1_000_000, 5_000, 1_000);
-        var current = orders.withLimits(limits);
+        var current = withLimits(orders, limits);
         assertSwitched(proxy, current, payments, SwitchMode.IN_PLACE, ReloadPolicy.DEFAULT);
         awaitLoad(ordersAudit);
         var gateway = current.gateways().getFirst();
         current =
-            current.withGateways(
+            withGateways(
+                current,
                 List.of(gateway.withTls(Optional.of(kafka.gatewayTlsWithProtocol("TLSv1.3")))));
         assertSwitched(proxy, current, payments, SwitchMode.HANDOVER, ReloadPolicy.DEFAULT);
         awaitLoad(ordersAudit);
-        current = current.withLimits(LimitsConfig.DEFAULT);
+        current = withLimits(current, LimitsConfig.DEFAULT);
         var drainPolicy =
             new ReloadPolicy(
                 ReloadPolicy.DEFAULT.mode(),

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
 /**
- * Exposes the individual steps of a reload. The caller compares configurations, chooses the switch
- * mode and waits for the results.
+ * Lets a test run the individual steps of a reload. The caller compares configurations, chooses the
+ * switch mode and waits for the results.
  *
  * <p>A typical caller invokes {@link #submit}, waits with {@link #awaitState} for the generation to
  * be prepared, compares the {@link #upstreamClusterId} of both generations, invokes {@link
@@ -27,14 +27,18 @@ import java.util.function.Predicate;
  * not block. They fail with {@link IllegalStateException} after shutdown. Results are empty for an
  * unknown virtual cluster.
  */
-public final class Reconfiguration {
+public final class ReloadSteps {
 
   private final VirtualClusterManager clusterManager;
   private final ControlExecutor controlExecutor;
 
-  Reconfiguration(VirtualClusterManager clusterManager, ControlExecutor controlExecutor) {
-    this.clusterManager = clusterManager;
-    this.controlExecutor = controlExecutor;
+  private ReloadSteps(Proxy proxy) {
+    this.clusterManager = proxy.clusterManager();
+    this.controlExecutor = proxy.controlExecutor();
+  }
+
+  public static ReloadSteps of(Proxy proxy) {
+    return new ReloadSteps(proxy);
   }
 
   /**

@@ -1,0 +1,72 @@
+package dev.sluice.proxy;
+
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.config.DrainConfig;
+import dev.sluice.proxy.config.DrainStrategy;
+import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.tls.TlsConfig;
+import java.util.List;
+import java.util.Optional;
+
+/** Copies a configuration with some of its settings replaced. */
+public final class ConfigOverrides {
+
+  private ConfigOverrides() {}
+
+  public static VirtualClusterConfig withFilters(
+      VirtualClusterConfig config, List<FilterConfig> filters) {
+    return new VirtualClusterConfig(
+        config.name(),
+        config.drain(),
+        config.bootstrapServers(),
+        config.gateways(),
+        config.limits(),
+        filters,
+        config.upstreamTls());
+  }
+
+  public static VirtualClusterConfig withGateways(
+      VirtualClusterConfig config, List<GatewayConfig> gateways) {
+    return new VirtualClusterConfig(
+        config.name(),
+        config.drain(),
+        config.bootstrapServers(),
+        gateways,
+        config.limits(),
+        config.filters(),
+        config.upstreamTls());
+  }
+
+  public static VirtualClusterConfig withLimits(VirtualClusterConfig config, LimitsConfig limits) {
+    return new VirtualClusterConfig(
+        config.name(),
+        config.drain(),
+        config.bootstrapServers(),
+        config.gateways(),
+        limits,
+        config.filters(),
+        config.upstreamTls());
+  }
+
+  public static VirtualClusterConfig withUpstream(
+      VirtualClusterConfig config,
+      List<Endpoint> bootstrapServers,
+      Optional<TlsConfig> upstreamTls) {
+    return new VirtualClusterConfig(
+        config.name(),
+        config.drain(),
+        bootstrapServers,
+        config.gateways(),
+        config.limits(),
+        config.filters(),
+        upstreamTls);
+  }
+
+  public static DrainConfig withStrategy(DrainConfig config, DrainStrategy strategy) {
+    return new DrainConfig(
+        config.timeout(), config.throttleTime(), config.reconnectWait(), strategy);
+  }
+}
