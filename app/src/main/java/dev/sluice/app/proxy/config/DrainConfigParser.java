@@ -4,15 +4,11 @@ import dev.sluice.app.config.ConfigNode;
 import dev.sluice.app.config.ConfigValues;
 import dev.sluice.lifecycle.quiesce.QuiesceLimits;
 import dev.sluice.proxy.config.DrainConfig;
-import dev.sluice.proxy.config.DrainStrategy;
 import dev.sluice.proxy.config.NetworkConfig;
 import java.time.Duration;
 
 /** Parses {@code drainTimeout} and {@code drain} of a virtual cluster. */
 final class DrainConfigParser {
-
-  /** Selects another drain strategy for comparison in benchmarks. Not a supported setting. */
-  private static final String STRATEGY_PROPERTY = "sluice.development.drain";
 
   private final NetworkConfig network;
 
@@ -35,21 +31,7 @@ final class DrainConfigParser {
             "reconnectWait",
             Duration.ZERO,
             QuiesceLimits.MAX_RECONNECT_WAIT,
-            QuiesceLimits.DEFAULT_RECONNECT_WAIT),
-        strategy());
-  }
-
-  private static DrainStrategy strategy() {
-    var name = System.getProperty(STRATEGY_PROPERTY, "quiesce");
-    return switch (name) {
-      case "quiesce" -> DrainStrategy.QUIESCE;
-      case "suspend-reads" -> DrainStrategy.SUSPEND_READS;
-      case "force-close" -> DrainStrategy.FORCE_CLOSE;
-      default ->
-          throw new IllegalStateException(
-              "expected the system property %s to be quiesce, suspend-reads or force-close, found '%s'"
-                  .formatted(STRATEGY_PROPERTY, name));
-    };
+            QuiesceLimits.DEFAULT_RECONNECT_WAIT));
   }
 
   private Duration timeout(ConfigNode cluster) {
