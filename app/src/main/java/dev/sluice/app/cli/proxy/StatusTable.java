@@ -1,9 +1,11 @@
 package dev.sluice.app.cli.proxy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.app.config.ConfigValues;
 import dev.sluice.app.console.TableFormatter;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Help.Ansi;
@@ -52,7 +54,7 @@ final class StatusTable {
     return List.of(
         cluster.path("name").asText(),
         cluster.path("state").asText(),
-        interactive ? formatDuration(Duration.between(Instant.parse(since), now)) : since,
+        interactive ? formatAge(Duration.between(Instant.parse(since), now)) : since,
         cluster.path("generation").asText(),
         cluster.path("connections").asText(),
         cluster.path("requestsInFlight").asText(),
@@ -128,13 +130,9 @@ final class StatusTable {
     return Ansi.ON.string("@|" + style + " " + padded + "|@");
   }
 
-  private static String formatDuration(Duration duration) {
-    var seconds = Math.max(0, duration.toSeconds());
-    if (seconds < 60) {
-      return seconds + "s";
-    }
-    return seconds < 3600
-        ? seconds / 60 + "m" + seconds % 60 + "s"
-        : seconds / 3600 + "h" + seconds / 60 % 60 + "m";
+  private static String formatAge(Duration age) {
+    var precision = age.toHours() > 0 ? ChronoUnit.MINUTES : ChronoUnit.SECONDS;
+    return ConfigValues.formatDuration(
+        age.isNegative() ? Duration.ZERO : age.truncatedTo(precision));
   }
 }
