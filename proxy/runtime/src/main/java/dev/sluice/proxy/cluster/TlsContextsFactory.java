@@ -34,7 +34,7 @@ final class TlsContextsFactory {
       return controlExecutor.newSucceededFuture(TlsContexts.PLAINTEXT);
     }
     Promise<TlsContexts> promise = controlExecutor.newPromise();
-    Thread.ofVirtual().name("tls-set-up").start(() -> load(config, promise));
+    Thread.ofVirtual().name("tls-loader").start(() -> load(config, promise));
     return promise;
   }
 

@@ -44,7 +44,7 @@ public final class PortOwnerLookup {
       pendingQueries.add(query);
       if (!scanning) {
         scanning = true;
-        Thread.ofVirtual().name("port-holders").start(this::processQueries);
+        Thread.ofVirtual().name("port-owner-lookup").start(this::processQueries);
       }
     }
     return query.result();

@@ -17,7 +17,7 @@ public sealed interface PasswordSource {
     /** Returns a digest of the password, so that configuration fingerprints detect a change. */
     @Override
     public String toString() {
-      return "Given[" + FileReference.digestOf(value.getBytes(StandardCharsets.UTF_8)) + "]";
+      return "Inline[" + FileReference.digestOf(value.getBytes(StandardCharsets.UTF_8)) + "]";
     }
   }
 
