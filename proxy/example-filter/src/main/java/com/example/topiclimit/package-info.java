@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** An example filter that limits the number of topics in a Kafka cluster. */
 @NullMarked
 package com.example.topiclimit;
 

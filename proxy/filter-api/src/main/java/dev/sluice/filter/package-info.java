@@ -1,42 +1,37 @@
 /**
- * What a filter is to a proxy that it stands in.
+ * The API for writing filters.
  *
- * <p>A filter sees requests and responses of Kafka's protocol while they pass, decoded into Kafka's
- * own message classes ({@code org.apache.kafka.common.message}), and may change them, answer in the
- * broker's place, or end the connection. To write one:
+ * <p>A filter receives requests and responses as Kafka's message classes ({@code
+ * org.apache.kafka.common.message}). It can modify them, respond in place of the broker, or close
+ * the connection. To write a filter:
  *
  * <ol>
- *   <li>Implement {@link dev.sluice.filter.FilterFactory}: the type's name, what can be set ({@link
- *       dev.sluice.filter.Setting}), and how to make one. Name the class in {@code
+ *   <li>Implement {@link dev.sluice.filter.FilterFactory} and list the class in {@code
  *       META-INF/services/dev.sluice.filter.FilterFactory}.
- *   <li>Implement {@link dev.sluice.filter.Filter}: {@link dev.sluice.filter.Filter#wanted()} says
- *       which APIs and versions it sees. All others pass it by, undecoded, and cost nothing.
- *   <li>Put the jar into the folder {@code filters} of the proxy's distribution and name the type
- *       in the configuration.
+ *   <li>Implement {@link dev.sluice.filter.Filter}. It receives only the APIs and versions that
+ *       {@link dev.sluice.filter.Filter#selector()} selects.
+ *   <li>Put the JAR in the distribution's {@code filters} directory and use the filter type in the
+ *       configuration.
  * </ol>
  *
- * <p><b>Life.</b> One filter is made for each virtual cluster that uses it, and anew whenever that
- * cluster gets a new configuration (a generation). {@code initialize} runs before the first client
- * is served; if it fails, that virtual cluster is not set up, with the exception's message as the
- * reason, and no other cluster is touched. {@code close} is called exactly once, also after a
- * failed {@code initialize}, when the last connection that uses the filter has ended, or is just
- * being cut: what it throws at one of those harms nobody.
+ * <p><b>Lifecycle.</b> The proxy creates one instance for each generation (configuration) of each
+ * virtual cluster. {@code initialize} runs before the first client is served, and a failure affects
+ * only that virtual cluster. {@code close} is called exactly once, even if initialization failed,
+ * when the filter's last connection has closed or is being force-closed.
  *
- * <p><b>Threads.</b> A filter serves all connections of its cluster, on several threads at a time:
- * it must be safe for that, and it must never block in {@code onRequest} and {@code onResponse}.
- * What takes long is answered later, from any thread, by completing the stage; each has a time
- * limit. The order of requests and of responses on one connection is kept whatever the order in
- * which stages complete.
+ * <p><b>Threading.</b> An instance serves all connections of its virtual cluster and must be
+ * thread-safe. {@code onRequest} and {@code onResponse} must not block. The stage that they return
+ * may complete on any thread within the filter's timeout. The proxy preserves the order of requests
+ * and responses on each connection.
  *
- * <p><b>Questions.</b> What only the Kafka cluster knows, a filter asks it by the {@link
- * dev.sluice.filter.FilterKafkaClient} of its scope; no client's connection has to do with that.
+ * <p><b>Querying Kafka.</b> The factory context provides a {@link
+ * dev.sluice.filter.FilterKafkaClient} that is independent of client connections.
  *
- * <p><b>Chain.</b> Requests pass the filters in the order of the configuration, responses in the
- * opposite one. An answer in the broker's place passes, as a response, the filters that the request
- * had passed before. What the proxy itself does (replacing brokers' addresses, narrowing of API
- * versions) happens on the broker's side of all filters.
+ * <p><b>Ordering.</b> Requests pass through filters in configuration order, and responses in
+ * reverse order. A short-circuit response passes only through the preceding filters. The proxy
+ * rewrites broker addresses and API versions before any filter sees the response.
  *
- * <p>Each of these promises, and the test that shows it: {@code docs/filter-promises.md}.
+ * <p>{@code docs/filter-promises.md} lists these guarantees with their tests.
  */
 @NullMarked
 package dev.sluice.filter;

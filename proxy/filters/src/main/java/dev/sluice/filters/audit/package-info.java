@@ -1,9 +1,6 @@
 /**
- * Who asked for what, and what came of it, as lines of the log.
- *
- * <p>{@link dev.sluice.filters.audit.AuditLogFilterFactory} says which APIs are audited: unless
- * told otherwise those that change something for others. Names are told, values never: there are
- * passwords among them.
+ * The audit log filter, which logs requests and their outcomes. It logs resource names but never
+ * values, which may contain passwords.
  */
 @NullMarked
 package dev.sluice.filters.audit;

@@ -1,9 +1,7 @@
 /**
- * Records that do not follow the rules never reach a broker.
- *
- * <p>{@link dev.sluice.filters.produce.ProduceValidationFilterFactory} says what can be asked for.
- * A partition with a record that breaks a rule is taken out of its request and refused as brokers
- * refuse invalid records, which tells the producer which record it was and why; the others go on.
+ * The produce validation filter. It removes each partition that has an invalid record from the
+ * request and reports the record to the producer as a broker would. The other partitions are
+ * forwarded.
  */
 @NullMarked
 package dev.sluice.filters.produce;

@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Rewrites broker addresses, supported API versions and throttle times in responses. */
 @NullMarked
 package dev.sluice.protocol.rewrite;
 

@@ -1,4 +1,7 @@
-/** PLACEHOLDER. */
+/**
+ * Locates fields in a streamed response without decoding it, using scan plans compiled from Kafka's
+ * message schemas.
+ */
 @NullMarked
 package dev.sluice.protocol.scan;
 

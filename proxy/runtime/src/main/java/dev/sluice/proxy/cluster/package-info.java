@@ -1,4 +1,7 @@
-/** PLACEHOLDER. */
+/**
+ * Runs the lifecycle of each virtual cluster and manages its generations. A generation holds the
+ * resources of one configuration: endpoints, TLS contexts, filters and connections.
+ */
 @NullMarked
 package dev.sluice.proxy.cluster;
 

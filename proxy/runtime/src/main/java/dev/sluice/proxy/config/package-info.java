@@ -1,4 +1,7 @@
-/** PLACEHOLDER. */
+/**
+ * The immutable configuration of the proxy, and the address mappings and fingerprints derived from
+ * it. The application parses and validates the configuration file.
+ */
 @NullMarked
 package dev.sluice.proxy.config;
 

@@ -1,4 +1,7 @@
-/** PLACEHOLDER. */
+/**
+ * Schedules the closing or switching of client connections during a drain or reload, and reports
+ * the progress and result.
+ */
 @NullMarked
 package dev.sluice.proxy.drain;
 

@@ -1,4 +1,7 @@
-/** PLACEHOLDER. */
+/**
+ * Runs filter chains on decoded requests and responses, and provides the Kafka client that filters
+ * use for their own requests.
+ */
 @NullMarked
 package dev.sluice.proxy.filter;
 

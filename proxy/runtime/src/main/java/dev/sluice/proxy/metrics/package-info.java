@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Defines and records the metrics of the proxy, and limits the rate of repeated log messages. */
 @NullMarked
 package dev.sluice.proxy.metrics;
 

@@ -1,4 +1,7 @@
-/** PLACEHOLDER. */
+/**
+ * Netty infrastructure for client and broker connections: transports, executors, timers, socket
+ * options, DNS, TLS handlers and the PROXY protocol.
+ */
 @NullMarked
 package dev.sluice.proxy.net;
 

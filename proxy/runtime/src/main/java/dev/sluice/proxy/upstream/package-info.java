@@ -1,4 +1,6 @@
-/** PLACEHOLDER. */
+/**
+ * Discovers the brokers of the target Kafka cluster, caches their addresses and connects to them.
+ */
 @NullMarked
 package dev.sluice.proxy.upstream;
 
