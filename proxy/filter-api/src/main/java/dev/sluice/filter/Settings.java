@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** The values of a filter's settings. Immutable. */
 public final class Settings {
@@ -70,11 +71,24 @@ public final class Settings {
   public String digest() {
     try {
       var sha = MessageDigest.getInstance("SHA-256");
-      var text = new TreeMap<>(values).toString();
-      return HexFormat.of().formatHex(sha.digest(text.getBytes(StandardCharsets.UTF_8)));
+      var text = new StringBuilder();
+      new TreeMap<>(values)
+          .forEach((name, value) -> text.append(encode(name)).append(encode(value)));
+      return HexFormat.of().formatHex(sha.digest(text.toString().getBytes(StandardCharsets.UTF_8)));
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("expected every JDK to have SHA-256", e);
     }
+  }
+
+  /**
+   * Prefixes each scalar with its length, so that its content cannot be mistaken for a delimiter.
+   */
+  private static String encode(Object value) {
+    if (value instanceof List<?> list) {
+      return list.stream().map(Settings::encode).collect(Collectors.joining("", "[", "]"));
+    }
+    var text = String.valueOf(value);
+    return text.length() + ":" + text;
   }
 
   @Override

@@ -63,4 +63,24 @@ class SettingsTest {
         .isEqualTo(Settings.of(DEFINITIONS, Map.of("name", "Ada")).digest())
         .isNotEqualTo(Settings.of(DEFINITIONS, Map.of("name", "Bob")).digest());
   }
+
+  @Test
+  void shouldHaveDifferentDigestsWhenListElementsDiffer() {
+    List<Setting<?>> definitions = List.of(Setting.stringList("names", "The names."));
+    var lists =
+        List.of(List.of("a, b"), List.of("a", "b"), List.of("ab"), List.of(""), List.<String>of());
+
+    assertThat(lists)
+        .map(names -> Settings.of(definitions, Map.of("names", names)).digest())
+        .doesNotHaveDuplicates();
+  }
+
+  @Test
+  void shouldHaveDifferentDigestsWhenValueResemblesAnotherSetting() {
+    List<Setting<?>> definitions =
+        List.of(Setting.string("a", "The first."), Setting.string("b", "The second."));
+
+    assertThat(Settings.of(definitions, Map.of("a", "1, b=2", "b", "3")).digest())
+        .isNotEqualTo(Settings.of(definitions, Map.of("a", "1", "b", "2, b=3")).digest());
+  }
 }
