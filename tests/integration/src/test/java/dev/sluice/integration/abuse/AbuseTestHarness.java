@@ -1,7 +1,6 @@
 package dev.sluice.integration.abuse;
 
 import static dev.sluice.proxy.ConfigOverrides.withLimits;
-import static dev.sluice.proxy.ConfigOverrides.withUpstream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -13,6 +12,7 @@ import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.TestCertificateAuthority;
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -110,7 +110,8 @@ final class AbuseTestHarness implements AutoCloseable {
   }
 
   private static VirtualClusterConfig withUpstream(Endpoint broker, VirtualClusterConfig config) {
-    return withLimits(withUpstream(config, List.of(broker), Optional.empty()), LIMITS);
+    return withLimits(
+        ConfigOverrides.withUpstream(config, List.of(broker), Optional.empty()), LIMITS);
   }
 
   EmbeddedProxy proxy() {
