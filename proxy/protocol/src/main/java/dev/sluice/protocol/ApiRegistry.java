@@ -72,7 +72,7 @@ public final class ApiRegistry {
   /** Returns the decode mode of a request, or {@code OPAQUE} for an unsupported version. */
   public static DecodeMode requestDecodeMode(short key, short version) {
     return key == ApiKeys.PRODUCE.id && isVersionSupported(key, version)
-        ? DecodeMode.SKIMMED
+        ? DecodeMode.SCANNED
         : DecodeMode.OPAQUE;
   }
 
@@ -144,9 +144,9 @@ public final class ApiRegistry {
     private static DecodeMode responseMode(ApiKeys key, short version) {
       return switch (key) {
         case METADATA, FIND_COORDINATOR, DESCRIBE_CLUSTER, API_VERSIONS -> DecodeMode.DECODED;
-        case SHARE_FETCH, SHARE_ACKNOWLEDGE -> DecodeMode.SKIMMED;
-        case PRODUCE -> version >= 10 ? DecodeMode.SKIMMED : DecodeMode.OPAQUE;
-        case FETCH -> version >= 16 ? DecodeMode.SKIMMED : DecodeMode.OPAQUE;
+        case SHARE_FETCH, SHARE_ACKNOWLEDGE -> DecodeMode.SCANNED;
+        case PRODUCE -> version >= 10 ? DecodeMode.SCANNED : DecodeMode.OPAQUE;
+        case FETCH -> version >= 16 ? DecodeMode.SCANNED : DecodeMode.OPAQUE;
         default -> DecodeMode.OPAQUE;
       };
     }

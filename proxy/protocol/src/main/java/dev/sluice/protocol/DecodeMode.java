@@ -5,7 +5,7 @@ public enum DecodeMode {
   /** Forwarded unchanged; only the header is read. */
   OPAQUE,
   /** Streamed while a few fields are read or rewritten in place. */
-  SKIMMED,
+  SCANNED,
   /** Fully buffered, decoded, modified and re-encoded. */
   DECODED
 }

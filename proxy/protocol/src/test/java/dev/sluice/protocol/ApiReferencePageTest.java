@@ -36,7 +36,7 @@ class ApiReferencePageTest {
     page.append("# APIs\n\n");
     page.append("Generated from the table that the proxy goes by. Do not edit.\n\n");
     page.append(
-        "*opaque* passes as it came; *skimmed* passes as it came but for a few fields that are looked up in place;\n");
+        "*opaque* passes as it came; *scanned* passes as it came but for a few fields that are looked up in place;\n");
     page.append(
         "*decoded* is read whole and written anew. Where nothing is said of a version it is opaque.\n\n");
     page.append(

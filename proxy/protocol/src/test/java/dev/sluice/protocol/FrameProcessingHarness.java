@@ -109,7 +109,7 @@ final class FrameProcessingHarness {
       }
       switch (ApiRegistry.responseDecodeMode(key, version)) {
         case OPAQUE -> {}
-        case SKIMMED -> rewriteStreaming(key, version, frame, from, bytes);
+        case SCANNED -> rewriteStreaming(key, version, frame, from, bytes);
         case DECODED -> rewriteDecoded(key, version, frame.slice(from, bytes)).release();
       }
       if (isComplete(frame)) {

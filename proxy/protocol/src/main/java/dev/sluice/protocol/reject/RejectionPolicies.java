@@ -53,7 +53,7 @@ final class RejectionPolicies {
   private void addRecordRules() {
     addForTrait(
         ApiKeys.PRODUCE,
-        RequestTrait.UNANSWERED,
+        RequestTrait.ACKS_ZERO,
         new ForwardOrClose("there is no response: what is not forwarded is lost"));
     addDefault(
         error(

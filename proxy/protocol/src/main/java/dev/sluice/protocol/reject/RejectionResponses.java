@@ -119,11 +119,11 @@ public final class RejectionResponses {
 
   private static RequestTrait traitOf(AbstractRequest parsedRequest) {
     return switch (parsedRequest) {
-      case ProduceRequest produce when produce.acks() == 0 -> RequestTrait.UNANSWERED;
+      case ProduceRequest produce when produce.acks() == 0 -> RequestTrait.ACKS_ZERO;
       case InitProducerIdRequest init when init.data().transactionalId() != null ->
           RequestTrait.TRANSACTIONAL;
       case ShareFetchRequest fetch when hasAcknowledgements(fetch) -> RequestTrait.ACKNOWLEDGING;
-      default -> RequestTrait.PLAIN;
+      default -> RequestTrait.NONE;
     };
   }
 

@@ -3,9 +3,9 @@ package dev.sluice.protocol.reject;
 /** A property of a request, other than its API and version, that affects its rejection policy. */
 public enum RequestTrait {
   /** No special property. */
-  PLAIN,
+  NONE,
   /** A Produce request with {@code acks=0}, which has no response. */
-  UNANSWERED,
+  ACKS_ZERO,
   /** An InitProducerId request with a transactional ID. */
   TRANSACTIONAL,
   /** A ShareFetch request with acknowledgements. */

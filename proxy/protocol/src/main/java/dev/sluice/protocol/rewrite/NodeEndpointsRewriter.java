@@ -66,7 +66,7 @@ public final class NodeEndpointsRewriter {
   /**
    * Starts a response, discarding any unfinished one.
    *
-   * @param version the request version, whose response must be {@link DecodeMode#SKIMMED}
+   * @param version the request version, whose response must be {@link DecodeMode#SCANNED}
    * @param bodyBytes the response size without the length prefix
    * @param preserveLength whether the length prefix was already forwarded
    */

@@ -74,9 +74,9 @@ public final class ScanPlan {
     this.tagged = tagged;
   }
 
-  /** Returns the plan that finds the node endpoints in a {@link DecodeMode#SKIMMED} response. */
+  /** Returns the plan that finds the node endpoints in a {@link DecodeMode#SCANNED} response. */
   public static ScanPlan forNodeEndpoints(short key, short version) {
-    if (ApiRegistry.responseDecodeMode(key, version) == DecodeMode.SKIMMED) {
+    if (ApiRegistry.responseDecodeMode(key, version) == DecodeMode.SCANNED) {
       var plans = NODE_ENDPOINT_PLANS.get(ApiKeys.forId(key));
       var plan = plans == null ? null : plans[version];
       if (plan != null) {
@@ -84,7 +84,7 @@ public final class ScanPlan {
       }
     }
     throw new IllegalArgumentException(
-        "expected a response that is skimmed, found "
+        "expected a response that is scanned, found "
             + ApiRegistry.name(key)
             + " version "
             + version);
@@ -104,7 +104,7 @@ public final class ScanPlan {
       for (var version = ApiRegistry.minVersion(key.id);
           version <= ApiRegistry.maxVersion(key.id);
           version++) {
-        if (ApiRegistry.responseDecodeMode(key.id, version) == DecodeMode.SKIMMED) {
+        if (ApiRegistry.responseDecodeMode(key.id, version) == DecodeMode.SCANNED) {
           plans
                   .computeIfAbsent(
                       key, k -> new @Nullable ScanPlan[ApiRegistry.maxVersion(k.id) + 1])[version] =

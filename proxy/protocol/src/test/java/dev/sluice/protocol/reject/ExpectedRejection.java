@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.types.Struct;
 
-/** The expected rejection policy of an API, parsed from one line of refusals.txt. */
+/** The expected rejection policy of an API, parsed from one line of rejections.txt. */
 record ExpectedRejection(
     ApiKeys key,
     short minVersion,
@@ -19,9 +19,9 @@ record ExpectedRejection(
     String errorPaths) {
 
   static List<ExpectedRejection> loadAll() {
-    try (var in = ExpectedRejection.class.getResourceAsStream("/refusals.txt")) {
+    try (var in = ExpectedRejection.class.getResourceAsStream("/rejections.txt")) {
       if (in == null) {
-        throw new AssertionError("expected a resource refusals.txt, found none");
+        throw new AssertionError("expected a resource rejections.txt, found none");
       }
       return new String(in.readAllBytes(), StandardCharsets.UTF_8)
           .lines()

@@ -44,7 +44,7 @@ class RejectionPoliciesTest {
         }
         if (ApiRegistry.isVersionSupported(key.id, version)) {
           assertThat(expected).as(key + " v" + version).doesNotHaveDuplicates();
-          assertThat(expected).as(key + " v" + version).contains(RequestTrait.PLAIN);
+          assertThat(expected).as(key + " v" + version).contains(RequestTrait.NONE);
         } else {
           assertThat(expected).as(key + " v" + version).isEmpty();
         }
@@ -61,7 +61,7 @@ class RejectionPoliciesTest {
                 .noneMatch(l -> l.covers(expected.key(), version) && l.trait() == trait)) {
               assertThat(RejectionResponses.policyFor(expected.key().id, version, trait))
                   .isEqualTo(
-                      RejectionResponses.policyFor(expected.key().id, version, RequestTrait.PLAIN));
+                      RejectionResponses.policyFor(expected.key().id, version, RequestTrait.NONE));
             }
           }
         });
@@ -79,13 +79,13 @@ class RejectionPoliciesTest {
 
   @Test
   void shouldForwardOrCloseForUnsupportedApi() {
-    assertThat(describe(RejectionResponses.policyFor((short) 4, (short) 0, RequestTrait.PLAIN)))
+    assertThat(describe(RejectionResponses.policyFor((short) 4, (short) 0, RequestTrait.NONE)))
         .isEqualTo("forward, else close");
     assertThat(
             describe(
-                RejectionResponses.policyFor(ApiKeys.PRODUCE.id, (short) 99, RequestTrait.PLAIN)))
+                RejectionResponses.policyFor(ApiKeys.PRODUCE.id, (short) 99, RequestTrait.NONE)))
         .isEqualTo("forward, else close");
-    assertThat(describe(RejectionResponses.policyFor((short) -1, (short) -1, RequestTrait.PLAIN)))
+    assertThat(describe(RejectionResponses.policyFor((short) -1, (short) -1, RequestTrait.NONE)))
         .isEqualTo("forward, else close");
   }
 

@@ -18,12 +18,13 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that docs/generated/refusals.md is current. Run with {@code -Dgenerate=true} to update it.
+ * Checks that docs/generated/rejections.md is current. Run with {@code -Dgenerate=true} to update
+ * it.
  */
 class RejectionReferencePageTest {
 
   private static final Path PAGE =
-      Path.of(System.getProperty("basedir", "."), "../..", "docs", "generated", "refusals.md");
+      Path.of(System.getProperty("basedir", "."), "../..", "docs", "generated", "rejections.md");
 
   @Test
   void shouldMatchRejectionPolicies() throws IOException {
@@ -76,8 +77,8 @@ class RejectionReferencePageTest {
   private static String formatTrait(ApiKeys key, @Nullable RequestTrait trait) {
     return switch (trait) {
       case null -> defaultTraitLabel(key);
-      case PLAIN -> "others";
-      case UNANSWERED -> "acks=0";
+      case NONE -> "others";
+      case ACKS_ZERO -> "acks=0";
       case TRANSACTIONAL -> "with a transactional id";
       case ACKNOWLEDGING -> "with acknowledgements";
     };

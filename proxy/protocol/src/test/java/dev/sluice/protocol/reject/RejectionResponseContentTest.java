@@ -72,7 +72,7 @@ class RejectionResponseContentTest {
   @Test
   void shouldReturnEmptyFetchResponseWithSessionId() {
     for (var version : ApiKeys.FETCH.allVersions()) {
-      var request = request(findExpected(ApiKeys.FETCH, version, RequestTrait.PLAIN), version);
+      var request = request(findExpected(ApiKeys.FETCH, version, RequestTrait.NONE), version);
       var response = rejectAndParse(ApiKeys.FETCH, version, frame(ApiKeys.FETCH, version, request));
       assertThat(response.getInt("throttle_time_ms")).isEqualTo(THROTTLE_TIME_MS);
       assertThat(response.getArray("responses")).isEmpty();
@@ -86,8 +86,7 @@ class RejectionResponseContentTest {
   @Test
   void shouldReturnEmptyResponseForShareFetchWithoutAcknowledgements() {
     for (var version : ApiKeys.SHARE_FETCH.allVersions()) {
-      var request =
-          request(findExpected(ApiKeys.SHARE_FETCH, version, RequestTrait.PLAIN), version);
+      var request = request(findExpected(ApiKeys.SHARE_FETCH, version, RequestTrait.NONE), version);
       var response =
           rejectAndParse(
               ApiKeys.SHARE_FETCH, version, frame(ApiKeys.SHARE_FETCH, version, request));
@@ -117,7 +116,7 @@ class RejectionResponseContentTest {
   @Test
   void shouldOmitLeaderHintFromProduceResponse() {
     for (var version : ApiKeys.PRODUCE.allVersions()) {
-      var expected = findExpected(ApiKeys.PRODUCE, version, RequestTrait.PLAIN);
+      var expected = findExpected(ApiKeys.PRODUCE, version, RequestTrait.NONE);
       var frame = frame(ApiKeys.PRODUCE, version, request(expected, version));
       var out = reject(frame);
       var response = (ProduceResponseData) ReferenceCodec.parse(ApiKeys.PRODUCE, version, out);
@@ -161,7 +160,7 @@ class RejectionResponseContentTest {
 
   @Test
   void shouldNotModifyRequest() {
-    var expected = findExpected(ApiKeys.PRODUCE, (short) 11, RequestTrait.PLAIN);
+    var expected = findExpected(ApiKeys.PRODUCE, (short) 11, RequestTrait.NONE);
     var frame = frame(ApiKeys.PRODUCE, (short) 11, request(expected, (short) 11));
     var shifted = Unpooled.buffer().writeZero(3).writeBytes(frame.duplicate()).skipBytes(3);
     var response = reject(shifted);
@@ -233,7 +232,7 @@ class RejectionResponseContentTest {
   private Struct request(ExpectedRejection expected, short version) {
     var overrides = new HashMap<>(VALID_FIELD_VALUES);
     var trait = expected.trait();
-    overrides.put("acks", Optional.of((short) (trait == RequestTrait.UNANSWERED ? 0 : -1)));
+    overrides.put("acks", Optional.of((short) (trait == RequestTrait.ACKS_ZERO ? 0 : -1)));
     if (expected.key() == ApiKeys.INIT_PRODUCER_ID) {
       overrides.put(
           "transactional_id",

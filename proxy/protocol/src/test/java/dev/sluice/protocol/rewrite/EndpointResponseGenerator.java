@@ -38,7 +38,7 @@ final class EndpointResponseGenerator {
 
   static List<Short> versions(ApiKeys key) {
     return key.allVersions().stream()
-        .filter(version -> ApiRegistry.responseDecodeMode(key.id, version) == DecodeMode.SKIMMED)
+        .filter(version -> ApiRegistry.responseDecodeMode(key.id, version) == DecodeMode.SCANNED)
         .toList();
   }
 

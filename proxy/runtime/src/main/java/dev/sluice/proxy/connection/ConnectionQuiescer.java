@@ -181,7 +181,7 @@ final class ConnectionQuiescer implements TrafficInterceptor {
     if (!header.expectsResponse()) {
       return decide(new QuiesceEvent.AcksZeroRead(System.nanoTime()));
     }
-    var trait = acknowledging ? RequestTrait.ACKNOWLEDGING : RequestTrait.PLAIN;
+    var trait = acknowledging ? RequestTrait.ACKNOWLEDGING : RequestTrait.NONE;
     var request =
         RequestClassifier.classify(
             inFlight.nextPosition(), header.apiKey(), header.apiVersion(), maxWaitMs, trait);

@@ -41,7 +41,7 @@ public final class RequestClassifier {
         inFlight.apiKey(position),
         inFlight.version(position),
         maxWaitMs,
-        RequestTrait.PLAIN);
+        RequestTrait.NONE);
   }
 
   /**

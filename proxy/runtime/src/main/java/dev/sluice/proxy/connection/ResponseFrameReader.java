@@ -127,7 +127,7 @@ final class ResponseFrameReader {
     switch (decodeMode) {
       case OPAQUE -> {}
       case DECODED -> buffer = allocateBuffer((int) Math.min(remainingBytes, INITIAL_BUFFER_BYTES));
-      case SKIMMED -> startScan(in, index, bodyBytes);
+      case SCANNED -> startScan(in, index, bodyBytes);
     }
     return true;
   }
@@ -218,7 +218,7 @@ final class ResponseFrameReader {
     }
     return switch (decodeMode) {
       case OPAQUE -> count;
-      case SKIMMED ->
+      case SCANNED ->
           prefixBytes + endpointsRewriter().feed(in, index + prefixBytes, index + count);
       case DECODED -> {
         if (buffer != null) {
@@ -308,7 +308,7 @@ final class ResponseFrameReader {
     }
     var frame = buffer;
     if (frame == null) {
-      return decodeMode == DecodeMode.SKIMMED ? endpointsRewriter().takeTail() : null;
+      return decodeMode == DecodeMode.SCANNED ? endpointsRewriter().takeTail() : null;
     }
     buffer = null;
     try {
