@@ -12,6 +12,7 @@ import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.RequestHeader;
 import dev.sluice.filter.Settings;
 import dev.sluice.filter.ShortCircuit;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.ServiceLoader;
@@ -68,7 +69,7 @@ class TopicLimitFilterTest {
       var context =
           new FilterContext(
               new RequestHeader(ApiKeys.CREATE_TOPICS.id, VERSION, 1, "an-admin"),
-              new InetSocketAddress("127.0.0.1", 1));
+              new InetSocketAddress(InetAddress.getLoopbackAddress(), 1));
       var request = new CreateTopicsRequestData();
       request.topics().add(new CreatableTopic().setName("new"));
       return filter.onRequest(context, request).toCompletableFuture().join();
