@@ -6,6 +6,7 @@ import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.ProxyServer;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
@@ -98,7 +99,7 @@ public final class DemoCommand implements Callable<Integer> {
     }
     runner.printSummary();
     if (output.format() != OutputOption.Format.table) {
-      terminal.out().println(output.serialize(runner.toJson()));
+      terminal.out().println(output.serialize(Json.toTree(runner.result())));
     }
     return runner.passed() ? ExitStatus.SUCCESS : ExitStatus.FAILURE;
   }

@@ -1,7 +1,8 @@
 package dev.sluice.app.demo;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.cli.proxy.ReloadTable;
+import dev.sluice.app.http.Json;
+import dev.sluice.app.proxy.api.ReloadJson;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.LimitsConfig;
@@ -9,6 +10,7 @@ import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Objects;
 
 /** Demo step that reloads the {@code orders} virtual cluster through the management API. */
 final class DemoReload {
@@ -28,22 +30,23 @@ final class DemoReload {
     printChange(env, clusterConfig(previous), clusterConfig(next));
     UpCommand.writeConfig(env.kafka(), next);
     env.println("$ sluice reload");
-    var result = env.reload();
-    ReloadTable.format(result).forEach(env::println);
-    var connections = clusterResult(result).path("connections");
-    int initialConnections = connections.path("before").asInt();
-    int switched = connections.path("switched").asInt();
-    int closedByClient = connections.path("client_closed").asInt();
+    var response = env.reload();
+    ReloadTable.format(response).forEach(env::println);
+    var result = Json.fromTree(response, ReloadJson.class);
+    var cluster = clusterResult(result);
+    int initialConnections = cluster.connections().getOrDefault("before", 0);
+    int switched = cluster.connections().getOrDefault("switched", 0);
+    int closedByClient = cluster.connections().getOrDefault("client_closed", 0);
     boolean succeeded =
-        result.path("outcome").asText().equals("applied")
-            && clusterResult(result).path("mode").asText().equals("in_place")
+        result.outcome().equals("applied")
+            && "in_place".equals(cluster.mode())
             && switched > 0
             && switched + closedByClient == initialConnections;
     env.println(
         succeeded
             ? "  %d of %d connections were switched, none was closed for it"
                 .formatted(switched, initialConnections)
-            : "Expected every connection to be switched in place, found: " + result);
+            : "Expected every connection to be switched in place, found: " + response);
     return succeeded;
   }
 
@@ -84,12 +87,10 @@ final class DemoReload {
         .orElseThrow();
   }
 
-  private static JsonNode clusterResult(JsonNode result) {
-    for (var cluster : result.path("virtualClusters")) {
-      if (cluster.path("name").asText().equals(CLUSTER)) {
-        return cluster;
-      }
-    }
-    return result.path("virtualClusters").path(0);
+  private static ReloadJson.Cluster clusterResult(ReloadJson result) {
+    return Objects.requireNonNull(result.virtualClusters()).stream()
+        .filter(cluster -> cluster.name().equals(CLUSTER))
+        .findFirst()
+        .orElseThrow();
   }
 }

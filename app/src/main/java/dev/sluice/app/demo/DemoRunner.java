@@ -1,8 +1,5 @@
 package dev.sluice.app.demo;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
@@ -11,6 +8,7 @@ import dev.sluice.audit.report.ReportTable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -30,8 +28,7 @@ final class DemoRunner {
           "PAUSE: the longest without a record; in brackets, that before anything happened.");
 
   private final DemoEnvironment env;
-  private final ObjectNode result = new ObjectMapper().createObjectNode();
-  private final ArrayNode scenarios = result.putArray("acts");
+  private final List<ScenarioResult> scenarios = new ArrayList<>();
   private final List<AuditResult> auditResults = new ArrayList<>();
   private int stepNumber;
   private boolean stepsSucceeded = true;
@@ -46,8 +43,8 @@ final class DemoRunner {
     return stepsSucceeded && withinThresholds;
   }
 
-  ObjectNode toJson() {
-    return result.put("stepsAsExpected", stepsSucceeded).put("passed", passed());
+  Result result() {
+    return new Result(List.copyOf(scenarios), stepsSucceeded, passed());
   }
 
   void run(DemoScenario scenario) throws IOException, InterruptedException {
@@ -71,12 +68,13 @@ final class DemoRunner {
   }
 
   private void reportAudits(DemoScenario scenario, Map<DemoClients, AuditReport> reports) {
-    var audits = scenarios.addObject().put("name", scenario.name()).putObject("audits");
+    var audits = new LinkedHashMap<String, ReportJson>();
+    scenarios.add(new ScenarioResult(scenario.name(), audits));
     for (var entry : reports.entrySet()) {
       var clients = entry.getKey();
       var verdict = clients.thresholds().evaluate(entry.getValue());
       withinThresholds &= verdict.passed();
-      audits.set(clients.cluster(), ReportJson.toJson(entry.getValue(), verdict));
+      audits.put(clients.cluster(), ReportJson.of(entry.getValue(), verdict));
       env.println("");
       env.println(
           "What clients of " + clients.cluster() + " noticed, " + clients.description() + ":");
@@ -117,6 +115,11 @@ final class DemoRunner {
   private long sum(AuditMetric metric) {
     return auditResults.stream().mapToLong(audit -> audit.sum(metric)).sum();
   }
+
+  /** The output of {@code sluice demo -o json}. */
+  record Result(List<ScenarioResult> scenarios, boolean stepsAsExpected, boolean passed) {}
+
+  record ScenarioResult(String name, Map<String, ReportJson> audits) {}
 
   /** The audit report of one virtual cluster in one scenario. */
   private record AuditResult(DemoClients clients, DemoScenario scenario, AuditReport report) {

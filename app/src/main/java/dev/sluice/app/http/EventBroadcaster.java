@@ -1,8 +1,5 @@
 package dev.sluice.app.http;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.sluice.app.proxy.api.VirtualClusterJson;
 import io.javalin.http.Context;
 import io.javalin.http.sse.SseClient;
 import java.time.Duration;
@@ -49,7 +46,7 @@ public final class EventBroadcaster implements AutoCloseable {
   private final AtomicLong lastEventId = new AtomicLong();
 
   /** Sends the snapshot and then streams events, blocking until the client disconnects. */
-  public void serve(Context ctx, Supplier<JsonNode> snapshot) {
+  public void serve(Context ctx, Supplier<?> snapshot) {
     if (streams.size() >= MAX_CLIENTS) {
       throw new ProblemException(
           503,
@@ -67,9 +64,7 @@ public final class EventBroadcaster implements AutoCloseable {
       // than lost.
       stream.offer(
           new EventStream.Event(
-              lastEventId.incrementAndGet(),
-              "snapshot",
-              VirtualClusterJson.serialize(snapshot.get())));
+              lastEventId.incrementAndGet(), "snapshot", Json.serialize(snapshot.get())));
       stream.writeUntilClosed();
     } finally {
       streams.remove(stream);
@@ -81,11 +76,9 @@ public final class EventBroadcaster implements AutoCloseable {
   }
 
   /** Queues an event for all connected clients. */
-  public void publish(String type, ObjectNode node) {
+  public void publish(String type, Object data) {
     if (hasClients()) {
-      var event =
-          new EventStream.Event(
-              lastEventId.incrementAndGet(), type, VirtualClusterJson.serialize(node));
+      var event = new EventStream.Event(lastEventId.incrementAndGet(), type, Json.serialize(data));
       streams.forEach(stream -> stream.offer(event));
     }
   }

@@ -4,8 +4,8 @@ import io.javalin.config.JavalinConfig;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import io.javalin.http.HttpResponseException;
+import io.javalin.http.HttpStatus;
 import java.time.Duration;
-import java.util.Locale;
 import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,7 +66,7 @@ public final class HttpServerDefaults {
       case 404 -> "Not Found";
       case 405 -> "Method Not Allowed";
       case 413 -> "Content Too Large";
-      default -> e.getClass().getSimpleName().replace("Response", "").toLowerCase(Locale.ROOT);
+      default -> HttpStatus.forStatus(e.getStatus()).getMessage();
     };
   }
 

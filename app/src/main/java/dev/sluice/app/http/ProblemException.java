@@ -1,8 +1,6 @@
 package dev.sluice.app.http;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.sluice.app.proxy.api.VirtualClusterJson;
-import java.util.function.Consumer;
+import java.util.Map;
 
 /** Fails a request with an {@code application/problem+json} response (RFC 9457). */
 public final class ProblemException extends RuntimeException {
@@ -11,19 +9,18 @@ public final class ProblemException extends RuntimeException {
 
   private final int status;
   private final String title;
-  private final transient Consumer<ObjectNode> extensions;
+  private final transient Object extensions;
 
   public ProblemException(int status, String title, String detail) {
-    this(status, title, detail, _ -> {});
+    this(status, title, detail, Map.of());
   }
 
   /**
    * Creates a problem with extension members.
    *
-   * @param extensions adds the members to the response body
+   * @param extensions a record or map whose members are added to the response body
    */
-  public ProblemException(
-      int status, String title, String detail, Consumer<ObjectNode> extensions) {
+  public ProblemException(int status, String title, String detail, Object extensions) {
     super(detail);
     this.status = status;
     this.title = title;
@@ -35,17 +32,17 @@ public final class ProblemException extends RuntimeException {
   }
 
   public String body() {
-    var node = toJson(status, title, String.valueOf(getMessage()));
-    extensions.accept(node);
-    return VirtualClusterJson.serialize(node);
+    var body = Json.toTree(new Body(status, title, String.valueOf(getMessage())));
+    return Json.serialize(body.setAll(Json.toTree(extensions)));
   }
 
   public static String body(int status, String title, String detail) {
-    return VirtualClusterJson.serialize(toJson(status, title, detail));
+    return Json.serialize(new Body(status, title, detail));
   }
 
-  private static ObjectNode toJson(int status, String title, String detail) {
-    var node = VirtualClusterJson.object().put("type", "about:blank").put("title", title);
-    return node.put("status", status).put("detail", detail);
+  record Body(String type, String title, int status, String detail) {
+    Body(int status, String title, String detail) {
+      this("about:blank", title, status, detail);
+    }
   }
 }

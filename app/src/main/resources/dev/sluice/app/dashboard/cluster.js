@@ -23,7 +23,7 @@ const ACTION_DESCRIPTIONS = {
 const MAX_CARD_BLOCKERS = 2;
 
 const DRAIN_PURPOSE_LABELS = {
-  person: "Drains, as asked",
+  manual: "Drains, as asked",
   reload: "Drains for a reload",
   removal: "Drains, as it is configured no more",
   shutdown: "Drains, as the proxy shuts down",
@@ -88,27 +88,27 @@ function renderActions(cluster, onAction) {
 }
 
 /** Warns about brokers that are not advertised to clients. */
-const renderUnmappedNodes = ({ nodesLeftOut = [] }) =>
-  nodesLeftOut.length > 0 &&
-  element("p", { class: "warning" }, `Clients wait in vain for what broker ${nodesLeftOut.join(", ")} leads: no nodeIdRanges include it.`);
+const renderUnmappedNodes = ({ unmappedNodeIds = [] }) =>
+  unmappedNodeIds.length > 0 &&
+  element("p", { class: "warning" }, `Clients wait in vain for what broker ${unmappedNodeIds.join(", ")} leads: no nodeIdRanges include it.`);
 
 /** Renders the progress of draining the virtual cluster or its previous generation. */
 function renderDrain(cluster, limit = Infinity) {
-  const { purpose, way, deadline, connectionsAtFirst = 0, connectionsLeft = cluster.connections, waitsFor = [] } =
+  const { purpose, mode, deadline, initialConnections = 0, remainingConnections = cluster.connections, blockedBy = [] } =
     cluster.drain;
   const seconds = Math.max(0, Math.round((Date.parse(deadline) - Date.now()) / 1000));
-  const label = purpose ? DRAIN_PURPOSE_LABELS[purpose] : `Leaves the former generation (${way})`;
+  const label = purpose ? DRAIN_PURPOSE_LABELS[purpose] : `Leaves the former generation (${mode})`;
   return element(
     "div",
     { class: "drain" },
-    element("p", {}, `${label}: ${pluralize(connectionsLeft, "connection")} left, ${seconds} s at most.`),
-    connectionsAtFirst > 0 &&
+    element("p", {}, `${label}: ${pluralize(remainingConnections, "connection")} left, ${seconds} s at most.`),
+    initialConnections > 0 &&
       element("progress", {
-        max: connectionsAtFirst,
-        value: Math.max(0, connectionsAtFirst - connectionsLeft),
+        max: initialConnections,
+        value: Math.max(0, initialConnections - remainingConnections),
         "aria-label": "connections that are quiet",
       }),
-    waitsFor.length > 0 && renderBlockers(waitsFor.map(({ sentence }) => sentence), limit),
+    blockedBy.length > 0 && renderBlockers(blockedBy.map(({ message }) => message), limit),
   );
 }
 
@@ -123,7 +123,7 @@ function renderBlockers(messages, limit) {
   );
 }
 
-function renderLastDrain({ way, since, tookMillis, connections, outcomes }) {
+function renderLastDrain({ mode, since, durationMs, connections, outcomes }) {
   const summary = Object.entries(outcomes)
     .map(([outcome, count]) => `${count} ${outcome}`)
     .join(", ");
@@ -131,7 +131,7 @@ function renderLastDrain({ way, since, tookMillis, connections, outcomes }) {
     "section",
     {},
     element("h3", {}, "Last drain"),
-    element("p", {}, timeElement(since), ` ${way} · ${pluralize(connections, "connection")} in ${formatDuration(tookMillis)}${summary && `: ${summary}`}`),
+    element("p", {}, timeElement(since), ` ${mode} · ${pluralize(connections, "connection")} in ${formatDuration(durationMs)}${summary && `: ${summary}`}`),
   );
 }
 
@@ -165,7 +165,7 @@ export function renderDetails(cluster, onAction) {
       ["in flight", cluster.requestsInFlight],
       ["clients bootstrap from", cluster.bootstrapAddresses?.join(", ")],
       ["leads to", cluster.targetBootstrapServers?.join(", ")],
-      ["ports left and still open", cluster.lingeringPorts?.map(({ port }) => port).join(", ")],
+      ["ports left and still open", cluster.retiredPorts?.map(({ port }) => port).join(", ")],
     ]),
     cluster.drain && renderDrain(cluster),
     renderUnmappedNodes(cluster),

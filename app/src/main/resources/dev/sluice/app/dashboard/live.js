@@ -64,14 +64,14 @@ export function subscribe({ onUpdate, onReload, onConnectionChange }) {
     events.addEventListener("reload", onReload);
     events.addEventListener("roll", (event) => {
       const data = JSON.parse(event.data);
-      finished = Boolean(data.outcome);
+      finished = Boolean(data.result);
       if (finished) {
         onUpdate(undefined, data);
       } else {
         poll();
       }
     });
-    for (const kind of ["transition", "note", "drain", "drained", "reload"]) {
+    for (const kind of ["transition", "update", "drain", "drained", "reload"]) {
       events.addEventListener(kind, poll);
     }
   };

@@ -74,11 +74,11 @@ export async function planAndReload(confirm, showMessage) {
 
 const renderReload = (reload) => [element("p", {}, ...renderHeadline(reload)), ...renderChanges(reload)];
 
-const renderHeadline = ({ outcome, at, askedBy, source, millis }) => [
+const renderHeadline = ({ outcome, at, trigger, source, durationMs }) => [
   element("strong", { "data-outcome": outcome, class: SUCCESS_OUTCOMES.has(outcome) ? "success" : "failure" }, outcome),
   " · ",
   timeElement(at),
-  ` · asked by ${askedBy} · from ${source} · ${formatDuration(millis)}`,
+  ` · asked by ${trigger} · from ${source} · ${formatDuration(durationMs)}`,
 ];
 
 function renderChanges(reload) {
@@ -87,11 +87,11 @@ function renderChanges(reload) {
   const unchangedCount = clusters.length - changed.length;
   return [
     ...(reload.warnings ?? []).map((warning) => element("p", { class: "warning" }, warning)),
-    reload.findings?.length > 0 &&
+    reload.issues?.length > 0 &&
       table(
         "what was found in the configuration",
         ["line", "where", "found"],
-        reload.findings.map(({ line, column, path, severity, message }) => [
+        reload.issues.map(({ line, column, path, severity, message }) => [
           `${line}:${column}`,
           path,
           element("span", { class: severity === "error" ? "failure" : "warning" }, message),
@@ -102,21 +102,21 @@ function renderChanges(reload) {
     changed.length > 0 &&
       table(
         "what became of each virtual cluster",
-        ["virtual cluster", "change", "why", "way", "outcome", "took", "connections"],
+        ["virtual cluster", "change", "reason", "mode", "outcome", "took", "connections"],
         changed.map(clusterRow),
       ),
     unchangedCount > 0 && element("p", {}, unchangedCount === 1 ? "One is left as it is." : `${unchangedCount} are left as they are.`),
   ].filter(Boolean);
 }
 
-function clusterRow({ name, change, aspects = [], message, why, way, ways = [], outcome, asAsked, millis, connections = {} }) {
+function clusterRow({ name, change, changedSections = [], message, reason, mode, modes = [], outcome, succeeded, durationMs, connections = {} }) {
   return [
     name,
-    [change, aspects.join(", ")].filter(Boolean).join(": "),
-    element("span", { class: asAsked === false ? "failure" : "" }, message ?? why),
-    way ?? ways.join(" or "),
+    [change, changedSections.join(", ")].filter(Boolean).join(": "),
+    element("span", { class: succeeded === false ? "failure" : "" }, message ?? reason),
+    mode ?? modes.join(" or "),
     outcome,
-    millis === undefined ? "" : formatDuration(millis),
+    durationMs === undefined ? "" : formatDuration(durationMs),
     Object.entries(connections)
       .filter(([, count]) => count > 0)
       .map(([label, count]) => `${count} ${label}`)

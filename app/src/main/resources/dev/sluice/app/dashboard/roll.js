@@ -8,13 +8,13 @@ const CURRENT_ROLL_PATH = "api/v1/rolls/current";
 
 /** Maps each node state to the virtual cluster state whose badge color it uses. */
 const NODE_STATE_COLORS = {
-  Steady: "serving",
-  Starting: "initializing",
-  CatchingUp: "initializing",
-  Recovering: "initializing",
-  NotRunning: "failed",
-  NotReady: "failed",
-  Unknown: "draining",
+  ready: "serving",
+  starting: "initializing",
+  catching_up: "initializing",
+  recovering: "initializing",
+  not_running: "failed",
+  not_ready: "failed",
+  unknown: "draining",
 };
 
 const loadLatest = latestOnly();
@@ -37,39 +37,39 @@ export async function showRoll(section, body, finalStatus) {
   }
 }
 
-/** Announces each batch and the outcome to screen readers. */
-function announceProgress({ report, state, plan, outcome }) {
-  const current = outcome?.how ?? `${state} ${report.batches.length}`;
+/** Announces each batch and the result to screen readers. */
+function announceProgress({ report, state, message, result }) {
+  const current = result?.outcome ?? `${state} ${report.batches.length}`;
   if (lastAnnounced !== undefined && lastAnnounced !== current) {
-    announce(localizeTimestamps(outcome?.sentence ?? plan));
+    announce(localizeTimestamps(result?.message ?? message));
   }
   lastAnnounced = current;
-  document.title = `${outcome?.how ?? state} · roll · Sluice`;
+  document.title = `${result?.outcome ?? state} · roll · Sluice`;
 }
 
 function renderRoll(roll) {
   announceProgress(roll);
-  const { report, servers, blocked, outcome, forecast } = roll;
-  const restarting = outcome ? [] : restartingNodes(report.batches.at(-1));
-  const upcoming = outcome ? [] : upcomingSteps(forecast?.steps ?? [], restarting);
+  const { report, nodes, blocked, result, remainingPlan } = roll;
+  const restarting = result ? [] : restartingNodes(report.batches.at(-1));
+  const upcoming = result ? [] : upcomingSteps(remainingPlan?.steps ?? [], restarting);
   const seconds = upcoming.reduce((sum, step) => sum + step.estimateSeconds, 0);
   return [
     element(
       "p",
       { class: "top" },
-      element("strong", { class: "badge", "data-roll": outcome?.how ?? roll.state }, outcome?.how ?? roll.state),
-      element("span", { class: outcome && outcome.how !== "finished" ? "failure" : "" }, localizeTimestamps(outcome?.sentence ?? roll.plan)),
+      element("strong", { class: "badge", "data-roll": result?.outcome ?? roll.state }, result?.outcome ?? roll.state),
+      element("span", { class: result && result.outcome !== "finished" ? "failure" : "" }, localizeTimestamps(result?.message ?? roll.message)),
     ),
-    renderLogTails(outcome?.lastWords),
+    renderLogTails(result?.logTail),
     definitionList([
-      ["began", new Date(report.began).toLocaleTimeString()],
-      ["lasting", formatDuration(report.seconds * 1000)],
+      ["began", new Date(report.startedAt).toLocaleTimeString()],
+      ["lasting", formatDuration(report.durationSeconds * 1000)],
       ["batches done", report.batches.length - (restarting.length > 0 ? 1 : 0)],
-      ["to come", outcome ? undefined : upcoming.length],
+      ["to come", result ? undefined : upcoming.length],
       ["these take about", seconds > 0 ? formatDuration(seconds * 1000) : undefined],
-      ["partitions seen below their minimum", report.belowMinimum.length],
+      ["partitions seen below their minimum", report.underMinIsr.length],
     ]),
-    renderProgress(servers),
+    renderProgress(nodes),
     element("h3", {}, "Batches"),
     element(
       "ol",
@@ -82,13 +82,13 @@ function renderRoll(roll) {
     element("h3", {}, "Servers"),
     table(
       "servers",
-      ["server", "roles", "condition", "needs", "why"],
-      servers.map((item) => [
-        String(item.server),
+      ["server", "roles", "state", "needs", "why"],
+      nodes.map((item) => [
+        String(item.nodeId),
         item.roles.join(", "),
-        badge(NODE_STATE_COLORS[item.condition], item.condition),
-        item.need === NO_ACTION ? "nothing" : localizeTimestamps(item.need),
-        item.why === item.condition.toLowerCase() ? "" : localizeTimestamps(item.why),
+        badge(NODE_STATE_COLORS[item.state], item.state),
+        item.requiredAction === NO_ACTION ? "nothing" : localizeTimestamps(item.requiredAction),
+        item.state === "ready" ? "" : localizeTimestamps(item.reason),
       ]),
     ),
     renderWaitTimes(report.waitedSeconds),
@@ -97,20 +97,20 @@ function renderRoll(roll) {
 
 /** Returns the nodes of a batch that are still restarting. Reconfigured nodes stay up. */
 const restartingNodes = (batch) =>
-  (batch?.servers ?? [])
-    .filter(({ what, tookSeconds, failure }) => tookSeconds === undefined && !failure && !what.startsWith("reconfigure"))
-    .map(({ server }) => String(server));
+  (batch?.nodes ?? [])
+    .filter(({ action, durationSeconds, failure }) => durationSeconds === undefined && !failure && !action.startsWith("reconfigure"))
+    .map(({ nodeId }) => String(nodeId));
 
 /** Omits steps that have started since the plan was computed. */
 const upcomingSteps = (steps, restarting) => steps.filter(({ targets }) => !Object.keys(targets).some((id) => restarting.includes(id)));
 
-function renderProgress(servers) {
-  const readyCount = servers.filter(({ need, condition }) => need === NO_ACTION && condition === "Steady").length;
-  const label = `${readyCount} of ${servers.length} servers are steady and need nothing more`;
+function renderProgress(nodes) {
+  const readyCount = nodes.filter(({ requiredAction, state }) => requiredAction === NO_ACTION && state === "ready").length;
+  const label = `${readyCount} of ${nodes.length} servers are steady and need nothing more`;
   return element(
     "label",
     { class: "progress" },
-    element("progress", { max: servers.length, value: readyCount, "aria-label": label }),
+    element("progress", { max: nodes.length, value: readyCount, "aria-label": label }),
     label,
   );
 }
@@ -128,13 +128,13 @@ function renderBatch(status, title, timing, chips) {
   );
 }
 
-function renderStartedBatch({ at, stage, servers }, number, active) {
-  const chips = servers.map(({ server, what, tookSeconds, failure }) => {
+function renderStartedBatch({ at, stage, nodes }, number, active) {
+  const chips = nodes.map(({ nodeId, action, durationSeconds, failure }) => {
     if (failure) {
-      return renderNodeChip(server, "failed", `failed: ${failure}`);
+      return renderNodeChip(nodeId, "failed", `failed: ${failure}`);
     }
-    const restartTime = tookSeconds === undefined ? "" : `back after ${formatDuration(tookSeconds * 1000)}`;
-    return renderNodeChip(server, restartTime || !active ? "done" : "active", restartTime || (active ? "under way" : what));
+    const restartTime = durationSeconds === undefined ? "" : `back after ${formatDuration(durationSeconds * 1000)}`;
+    return renderNodeChip(nodeId, restartTime || !active ? "done" : "active", restartTime || (active ? "under way" : action));
   });
   return renderBatch(active ? "active" : "done", `${number} · ${stage}`, [active ? "since " : "at ", timeElement(at)], chips);
 }
@@ -158,13 +158,13 @@ function renderBlockers(blocked, restarting, upcoming) {
         element("h3", {}, "What waits on what"),
         waitMessage && element("p", {}, waitMessage),
         blocked.length > 0 &&
-          table("what is blocked", ["server", "rule", "why"], blocked.map((item) => [String(item.server), item.rule, item.why])),
+          table("what is blocked", ["server", "rule", "why"], blocked.map((item) => [String(item.nodeId), item.rule, item.reason])),
       ]
     : [];
 }
 
 function renderBatchLimits(upcoming, startedCount) {
-  const rows = upcoming.flatMap(({ limiting }, index) => limiting.map((message) => [String(startedCount + index + 1), message]));
+  const rows = upcoming.flatMap(({ conflicts }, index) => conflicts.map((message) => [String(startedCount + index + 1), message]));
   return rows.length > 0
     ? [element("h3", {}, "What keeps batches small"), table("partitions that keep batches small", ["batch", "why"], rows)]
     : [];

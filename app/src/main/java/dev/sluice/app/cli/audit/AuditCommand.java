@@ -6,6 +6,7 @@ import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.app.http.Json;
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.client.LogbackSource;
 import dev.sluice.audit.config.AuditConfig;
@@ -182,7 +183,7 @@ public final class AuditCommand implements Callable<Integer> {
     if (output.format() == OutputOption.Format.table) {
       ReportTable.format(report, verdict).forEach(terminal.out()::println);
     } else {
-      terminal.out().println(output.serialize(ReportJson.toJson(report, verdict)));
+      terminal.out().println(output.serialize(Json.toTree(ReportJson.of(report, verdict))));
     }
     return verdict.passed() ? ExitStatus.SUCCESS : ExitStatus.FAILURE;
   }

@@ -4,8 +4,9 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.NullNode;
-import dev.sluice.app.cli.proxy.ReloadTable;
 import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.app.http.Json;
+import dev.sluice.app.proxy.api.ReloadJson;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -193,7 +194,9 @@ public final class ManagementClient implements AutoCloseable {
       var problem = mapper.readTree(response.body());
       if (problem.hasNonNull("detail")) {
         var lines = new ArrayList<String>();
-        problem.path("issues").forEach(issue -> lines.add(ReloadTable.formatIssue(problem, issue)));
+        if (problem.has("issues")) {
+          lines.addAll(Json.fromTree(problem, ReloadJson.class).formatIssues());
+        }
         lines.add(problem.get("detail").asText());
         return String.join("\n", lines);
       }

@@ -9,9 +9,14 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.ProgressLine;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.app.http.Json;
+import dev.sluice.app.proxy.api.DrainJson;
+import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
@@ -47,7 +52,7 @@ final class ClusterOperationMixin {
    * @param drains whether the operation produces a drain report
    */
   record Operation(
-      String path, String targetState, Predicate<JsonNode> inProgress, boolean drains) {}
+      String path, String targetState, Predicate<VirtualClusterJson> inProgress, boolean drains) {}
 
   /** Submits the operation, waits for it, prints the result and returns the exit status. */
   int execute(Operation operation, Terminal terminal) throws InterruptedException {
@@ -65,21 +70,21 @@ final class ClusterOperationMixin {
     var before = client.get(path);
     var status = client.post(path + "/" + operation.path());
     var deadline = Instant.now().plus(DEFAULT_TIMEOUT);
-    while (operation.inProgress().test(status) && Instant.now().isBefore(deadline)) {
-      progress.update(name + ": " + DrainFormatter.formatProgress(status));
+    while (operation.inProgress().test(parse(status)) && Instant.now().isBefore(deadline)) {
+      progress.update(name + ": " + DrainFormatter.formatProgress(parse(status)));
       Thread.sleep(POLL_INTERVAL);
       status = client.get(path);
-      deadline = extendDeadline(deadline, status.path("drain").path("deadline"));
+      deadline = extendDeadline(deadline, parse(status).drain());
     }
     progress.clear();
     return operation.drains() ? awaitDrainReport(client, path, before, status) : status;
   }
 
-  private static Instant extendDeadline(Instant deadline, JsonNode drainDeadline) {
-    if (!drainDeadline.isTextual()) {
+  private static Instant extendDeadline(Instant deadline, @Nullable DrainJson drain) {
+    if (drain == null || drain.deadline() == null) {
       return deadline;
     }
-    var extended = Instant.parse(drainDeadline.asText()).plus(DEADLINE_GRACE_PERIOD);
+    var extended = drain.deadline().plus(DEADLINE_GRACE_PERIOD);
     return extended.isAfter(deadline) ? extended : deadline;
   }
 
@@ -88,7 +93,7 @@ final class ClusterOperationMixin {
       throws InterruptedException {
     var status = finalStatus;
     var deadline = Instant.now().plus(REPORT_TIMEOUT);
-    while (status.path("lastDrain").equals(before.path("lastDrain"))
+    while (Objects.equals(parse(status).lastDrain(), parse(before).lastDrain())
         && Instant.now().isBefore(deadline)) {
       Thread.sleep(POLL_INTERVAL);
       status = client.get(path);
@@ -96,22 +101,27 @@ final class ClusterOperationMixin {
     return status;
   }
 
-  private int printResult(Operation operation, JsonNode status, Terminal terminal) {
-    var state = status.path("state").asText();
-    var message = name + " is " + state + ": " + status.path("reason").path("message").asText();
+  private int printResult(Operation operation, JsonNode response, Terminal terminal) {
+    var status = parse(response);
+    var state = status.state();
+    var message = name + " is " + state + ": " + status.reason().message();
     boolean succeeded =
         state.equals(operation.targetState()) && !operation.inProgress().test(status);
     if (output.format() != OutputOption.Format.table) {
-      terminal.out().println(output.serialize(status));
+      terminal.out().println(output.serialize(response));
     } else if (succeeded) {
       terminal.out().println(message);
       if (operation.drains()) {
-        DrainFormatter.formatReport(status.path("lastDrain")).forEach(terminal.out()::println);
+        DrainFormatter.formatReport(status.lastDrain()).forEach(terminal.out()::println);
       }
     }
     if (!succeeded) {
       throw new CommandFailedException(message);
     }
     return ExitStatus.SUCCESS;
+  }
+
+  private static VirtualClusterJson parse(JsonNode response) {
+    return Json.fromTree(response, VirtualClusterJson.class);
   }
 }

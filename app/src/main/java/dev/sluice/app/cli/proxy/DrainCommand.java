@@ -1,7 +1,7 @@
 package dev.sluice.app.cli.proxy;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,7 +32,7 @@ public final class DrainCommand implements Callable<Integer> {
         terminal);
   }
 
-  private static boolean isInProgress(JsonNode cluster) {
-    return cluster.path("state").asText().equals("draining");
+  private static boolean isInProgress(VirtualClusterJson cluster) {
+    return cluster.state().equals("draining");
   }
 }

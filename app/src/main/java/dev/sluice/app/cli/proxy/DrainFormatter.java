@@ -1,9 +1,12 @@
 package dev.sluice.app.cli.proxy;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.app.proxy.api.DrainJson;
+import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Formats the progress and results of drains and handovers. */
 final class DrainFormatter {
@@ -13,58 +16,48 @@ final class DrainFormatter {
   private DrainFormatter() {}
 
   /** Formats the progress of the current drain, or the cluster's state if there is none. */
-  static String formatProgress(JsonNode cluster) {
-    var drain = cluster.path("drain");
-    return drain.has("initialConnections")
-        ? formatRemaining(drain)
-            + ", "
-            + cluster.path("requestsInFlight").asInt()
-            + " requests in flight"
-        : cluster.path("state").asText();
+  static String formatProgress(VirtualClusterJson cluster) {
+    var drain = cluster.drain();
+    return drain != null && drain.initialConnections() != null
+        ? formatRemaining(drain) + ", " + cluster.requestsInFlight() + " requests in flight"
+        : cluster.state();
   }
 
-  static String formatRemaining(JsonNode drain) {
+  static String formatRemaining(DrainJson drain) {
     return "%d of %d connections left"
-        .formatted(
-            drain.path("remainingConnections").asInt(), drain.path("initialConnections").asInt());
+        .formatted(drain.remainingConnections(), drain.initialConnections());
   }
 
   /** Formats a drain report. Returns no lines if the report is missing. */
-  static List<String> formatReport(JsonNode report) {
+  static List<String> formatReport(DrainJson.@Nullable Report report) {
     var lines = new ArrayList<String>();
-    if (!report.has("durationMs")) {
+    if (report == null) {
       return lines;
     }
     lines.add(
         "  %s connections in %s s%s"
             .formatted(
-                report.path("connections").asText(),
-                String.format(
-                    Locale.ROOT, "%.1f", report.path("durationMs").asInt() / MILLIS_PER_SECOND),
-                formatCounts(": ", report.path("outcomes"))));
+                report.connections(),
+                String.format(Locale.ROOT, "%.1f", report.durationMs() / MILLIS_PER_SECOND),
+                formatCounts(": ", report.totals().outcomes())));
     lines.add(
         "  requests answered early %s, refused %s, unanswered %s"
             .formatted(
-                report.path("earlyResponses").asInt(),
-                formatTotal(report.path("rejected")),
-                formatTotal(report.path("unanswered"))));
+                report.totals().earlyResponses(),
+                formatTotal(report.totals().rejected()),
+                formatTotal(report.totals().unanswered())));
     return lines;
   }
 
-  private static String formatCounts(String prefix, JsonNode counts) {
+  private static String formatCounts(String prefix, Map<String, Integer> counts) {
     var parts = new ArrayList<String>();
-    counts
-        .properties()
-        .forEach(entry -> parts.add(entry.getValue().asInt() + " " + entry.getKey()));
+    counts.forEach((label, count) -> parts.add(count + " " + label));
     return parts.isEmpty() ? "" : prefix + String.join(", ", parts);
   }
 
   /** Formats the sum followed by its breakdown. */
-  private static String formatTotal(JsonNode counts) {
-    int sum = 0;
-    for (var count : counts) {
-      sum += count.asInt();
-    }
+  private static String formatTotal(Map<String, Integer> counts) {
+    int sum = counts.values().stream().mapToInt(Integer::intValue).sum();
     return sum == 0 ? "0" : sum + formatCounts(" (", counts) + ")";
   }
 }

@@ -2,8 +2,11 @@ package dev.sluice.app.cli.proxy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.console.TableFormatter;
+import dev.sluice.app.http.Json;
+import dev.sluice.app.proxy.api.ReloadJson;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Formats a reload result as a table. */
 public final class ReloadTable {
@@ -14,77 +17,55 @@ public final class ReloadTable {
 
   private ReloadTable() {}
 
-  public static List<String> format(JsonNode result) {
-    var lines = new ArrayList<String>();
-    result.path("issues").forEach(issue -> lines.add(formatIssue(result, issue)));
-    result.path("warnings").forEach(warning -> lines.add("Warning: " + warning.asText()));
-    var rows = rows(result);
-    if (!rows.isEmpty()) {
-      rows.addFirst(HEADERS);
+  /** Formats a response, which is a reload result or a problem that includes one. */
+  public static List<String> format(JsonNode response) {
+    var result = Json.fromTree(response, ReloadJson.class);
+    var lines = new ArrayList<>(result.formatIssues());
+    if (result.warnings() != null) {
+      result.warnings().forEach(warning -> lines.add("Warning: " + warning));
+    }
+    var clusters = result.virtualClusters();
+    if (clusters == null) {
+      lines.add(response.path("detail").asText());
+      return lines;
+    }
+    var affected =
+        clusters.stream().filter(cluster -> !cluster.change().equals("unchanged")).toList();
+    if (!affected.isEmpty()) {
+      var rows = new ArrayList<>(List.of(HEADERS));
+      affected.forEach(cluster -> rows.add(row(cluster)));
       lines.addAll(TableFormatter.format(rows));
     }
-    lines.add(
-        result.has("virtualClusters") ? summary(result, rows) : result.path("detail").asText());
+    lines.add(summary(result, affected.size(), clusters.size()));
     return lines;
   }
 
-  /** Formats an issue as {@code file:line:column: message}. */
-  public static String formatIssue(JsonNode result, JsonNode issue) {
-    var warning = issue.path("severity").asText().equals("warning") ? "warning: " : "";
-    var path = issue.path("path").asText();
-    return result.path("source").asText("configuration")
-        + ":"
-        + issue.path("line").asInt()
-        + ":"
-        + issue.path("column").asInt()
-        + ": "
-        + warning
-        + (path.isEmpty() ? "" : path + ": ")
-        + issue.path("message").asText();
-  }
-
-  private static List<List<String>> rows(JsonNode result) {
-    var rows = new ArrayList<List<String>>();
-    for (var cluster : result.path("virtualClusters")) {
-      if (!cluster.path("change").asText().equals("unchanged")) {
-        rows.add(row(cluster));
-      }
-    }
-    return rows;
-  }
-
-  private static List<String> row(JsonNode cluster) {
+  private static List<String> row(ReloadJson.Cluster cluster) {
+    boolean failed = cluster.succeeded() != null && !cluster.succeeded();
     return List.of(
-        cluster.path("name").asText(),
-        cluster.path("change").asText(),
-        cluster.path("outcome").asText(EMPTY_CELL),
-        formatMode(cluster),
-        cluster.has("durationMs") ? cluster.path("durationMs").asLong() + "ms" : EMPTY_CELL,
-        cluster.path("succeeded").asBoolean(true)
-            ? cluster.path("reason").asText()
-            : cluster.path("message").asText());
+        cluster.name(),
+        cluster.change(),
+        cell(cluster.outcome()),
+        cluster.modes().isEmpty() ? cell(cluster.mode()) : String.join(" or ", cluster.modes()),
+        cluster.durationMs() == null ? EMPTY_CELL : cluster.durationMs() + "ms",
+        failed ? cell(cluster.message()) : cluster.reason());
   }
 
-  /** Returns the switch mode, or all possible modes for a dry run. */
-  private static String formatMode(JsonNode cluster) {
-    var modes = new ArrayList<String>();
-    cluster.path("modes").forEach(mode -> modes.add(mode.asText()));
-    return modes.isEmpty() ? cluster.path("mode").asText(EMPTY_CELL) : String.join(" or ", modes);
+  private static String cell(@Nullable String value) {
+    return value == null ? EMPTY_CELL : value;
   }
 
-  private static String summary(JsonNode result, List<List<String>> rows) {
-    int affected = Math.max(0, rows.size() - 1);
-    int total = result.path("virtualClusters").size();
+  private static String summary(ReloadJson result, int affected, int total) {
     return "Reload "
-        + result.path("outcome").asText()
+        + result.outcome()
         + ": "
         + affected
         + " of "
         + total
         + " virtual clusters affected, "
-        + result.path("durationMs").asLong()
+        + result.durationMs()
         + "ms, from "
-        + result.path("source").asText()
+        + result.source()
         + ".";
   }
 }

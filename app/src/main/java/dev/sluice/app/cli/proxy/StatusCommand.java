@@ -9,6 +9,9 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TerminalRenderer;
+import dev.sluice.app.http.Json;
+import dev.sluice.app.proxy.api.ProxyJson;
+import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,31 +88,26 @@ public final class StatusCommand implements Callable<Integer> {
   }
 
   private List<String> format(JsonNode status) {
-    var clusters = new ArrayList<JsonNode>();
-    if (status.has("virtualClusters")) {
-      status.get("virtualClusters").forEach(clusters::add);
-    } else {
-      clusters.add(status);
-    }
-    var lines =
-        new ArrayList<>(
-            StatusTable.format(clusters, Clock.systemUTC().instant(), terminal.interactive()));
     if (name != null) {
-      lines.addAll(TlsFormatter.format(status));
+      var cluster = Json.fromTree(status, VirtualClusterJson.class);
+      return formatTable(List.of(cluster), TlsFormatter.format(cluster));
     }
-    if (status.has("configuration")) {
-      lines.add(formatConfigSource(status.get("configuration")));
-    }
+    var proxy = Json.fromTree(status, ProxyJson.class);
+    return formatTable(proxy.virtualClusters(), List.of(formatConfigSource(proxy.configuration())));
+  }
+
+  private List<String> formatTable(List<VirtualClusterJson> clusters, List<String> footer) {
+    var now = Clock.systemUTC().instant();
+    var lines = new ArrayList<>(StatusTable.format(clusters, now, terminal.interactive()));
+    lines.addAll(footer);
     return lines;
   }
 
-  private static String formatConfigSource(JsonNode config) {
+  private static String formatConfigSource(ProxyJson.Configuration config) {
     return "Configuration from "
-        + config.path("source").asText()
+        + config.source()
         + " since "
-        + config.path("since").asText()
-        + (config.path("complete").asBoolean(true)
-            ? ""
-            : "; not all of it is in force, see GET /api/v1/reloads/last");
+        + config.since()
+        + (config.complete() ? "" : "; not all of it is in force, see GET /api/v1/reloads/last");
   }
 }

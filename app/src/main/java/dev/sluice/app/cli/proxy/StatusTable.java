@@ -1,8 +1,8 @@
 package dev.sluice.app.cli.proxy;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.config.ConfigValues;
 import dev.sluice.app.console.TableFormatter;
+import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -28,7 +28,7 @@ final class StatusTable {
    * @param interactive whether to use colors and elapsed times; otherwise timestamps are shown, so
    *     that a line changes only when its cluster does
    */
-  static List<String> format(List<JsonNode> clusters, Instant now, boolean interactive) {
+  static List<String> format(List<VirtualClusterJson> clusters, Instant now, boolean interactive) {
     var rows = new ArrayList<List<String>>();
     rows.add(
         interactive ? HEADERS : HEADERS.stream().map(h -> h.equals("FOR") ? "SINCE" : h).toList());
@@ -49,37 +49,40 @@ final class StatusTable {
     return lines;
   }
 
-  private static List<String> row(JsonNode cluster, Instant now, boolean interactive) {
-    var since = cluster.path("since").asText();
+  private static List<String> row(VirtualClusterJson cluster, Instant now, boolean interactive) {
+    var since = cluster.since();
     return List.of(
-        cluster.path("name").asText(),
-        cluster.path("state").asText(),
-        interactive ? formatAge(Duration.between(Instant.parse(since), now)) : since,
-        cluster.path("generation").asText(),
-        cluster.path("connections").asText(),
-        cluster.path("requestsInFlight").asText(),
-        cluster.path("bootstrapAddresses").path(0).asText("-"),
+        cluster.name(),
+        cluster.state(),
+        interactive ? formatAge(Duration.between(since, now)) : since.toString(),
+        String.valueOf(cluster.generation()),
+        String.valueOf(cluster.connections()),
+        String.valueOf(cluster.requestsInFlight()),
+        cluster.bootstrapAddresses().stream().findFirst().orElse("-"),
         reason(cluster));
   }
 
   /** Returns the reason for the state, followed by any drain progress. */
-  private static String reason(JsonNode cluster) {
-    var reason = cluster.path("reason").path("message").asText();
-    var drain = cluster.path("drain");
-    return drain.has("initialConnections")
+  private static String reason(VirtualClusterJson cluster) {
+    var reason = cluster.reason().message();
+    var drain = cluster.drain();
+    return drain != null && drain.initialConnections() != null
         ? reason + " " + DrainFormatter.formatRemaining(drain) + "."
         : reason;
   }
 
   /** Returns one line per connection that delays a slow drain or handover. */
-  private static List<String> blockingConnections(JsonNode cluster) {
-    var name = cluster.path("name").asText();
-    var blockedBy = cluster.path("drain").path("blockedBy");
-    var lines = new ArrayList<String>();
-    for (var connection : blockedBy) {
-      lines.add(name + ": waits for " + connection.path("message").asText());
+  private static List<String> blockingConnections(VirtualClusterJson cluster) {
+    var name = cluster.name();
+    var drain = cluster.drain();
+    if (drain == null || drain.remainingConnections() == null) {
+      return List.of();
     }
-    int omitted = cluster.path("drain").path("remainingConnections").asInt() - lines.size();
+    var lines = new ArrayList<String>();
+    for (var connection : drain.blockedBy()) {
+      lines.add(name + ": waits for " + connection.message());
+    }
+    int omitted = drain.remainingConnections() - lines.size();
     if (!lines.isEmpty() && omitted > 0) {
       lines.add(name + ": waits for " + omitted + " more");
     }
@@ -87,34 +90,34 @@ final class StatusTable {
   }
 
   /** Lists the ports that remain open only for clients with stale metadata. */
-  private static List<String> retiredPorts(JsonNode cluster) {
-    var ports = cluster.path("retiredPorts");
+  private static List<String> retiredPorts(VirtualClusterJson cluster) {
+    var ports = cluster.retiredPorts();
     if (ports.isEmpty()) {
       return List.of();
     }
     var listed = new ArrayList<String>();
-    var latestDeadline = "";
+    var latestDeadline = Instant.MIN;
     for (var port : ports) {
       if (listed.size() < MAX_LISTED_PORTS) {
-        listed.add(port.path("port").asText());
+        listed.add(String.valueOf(port.port()));
       }
-      var deadline = port.path("until").asText();
-      latestDeadline = deadline.compareTo(latestDeadline) > 0 ? deadline : latestDeadline;
+      var deadline = port.until();
+      latestDeadline = deadline.isAfter(latestDeadline) ? deadline : latestDeadline;
     }
     if (ports.size() > listed.size()) {
       listed.add(ports.size() - listed.size() + " more");
     }
     return List.of(
         "%s: stays at ports that it has left (%s) for clients that still know them, until %s at the latest."
-            .formatted(cluster.path("name").asText(), String.join(", ", listed), latestDeadline));
+            .formatted(cluster.name(), String.join(", ", listed), latestDeadline));
   }
 
-  private static List<String> unmappedNodeWarnings(JsonNode cluster) {
+  private static List<String> unmappedNodeWarnings(VirtualClusterJson cluster) {
     var warnings = new ArrayList<String>();
-    for (var node : cluster.path("unmappedNodeIds")) {
+    for (int nodeId : cluster.unmappedNodeIds()) {
       warnings.add(
           "%s: clients wait in vain for what broker %d leads: no nodeIdRanges include it."
-              .formatted(cluster.path("name").asText(), node.asInt()));
+              .formatted(cluster.name(), nodeId));
     }
     return warnings;
   }

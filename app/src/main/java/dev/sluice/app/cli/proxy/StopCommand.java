@@ -5,7 +5,10 @@ import dev.sluice.app.cli.client.ManagementClientOptions;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.app.http.Json;
+import dev.sluice.app.proxy.api.ShutdownJson;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -36,8 +39,8 @@ public final class StopCommand implements Callable<Integer> {
   }
 
   private static void stop(ManagementClient client) throws InterruptedException {
-    var timeout =
-        Duration.parse(client.post("/api/v1/stop").path("shutdownTimeout").asText("PT60S"));
+    var response = Json.fromTree(client.post("/api/v1/stop"), ShutdownJson.class);
+    var timeout = Duration.parse(Objects.requireNonNullElse(response.shutdownTimeout(), "PT60S"));
     var deadlineNanos = System.nanoTime() + timeout.plusSeconds(5).toNanos();
     while (client.isReachable()) {
       if (System.nanoTime() - deadlineNanos > 0) {

@@ -1,6 +1,7 @@
 package dev.sluice.app.cli.proxy;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.app.proxy.api.GatewayJson;
+import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -14,63 +15,58 @@ final class TlsFormatter {
   private TlsFormatter() {}
 
   /** Returns one line per gateway that uses TLS. */
-  static List<String> format(JsonNode cluster) {
+  static List<String> format(VirtualClusterJson cluster) {
     var lines = new ArrayList<String>();
-    for (var gateway : cluster.path("gateways")) {
-      var tls = gateway.path("tls");
-      if (!tls.isMissingNode()) {
+    for (var gateway : cluster.gateways()) {
+      var tls = gateway.tls();
+      if (tls != null) {
         lines.add(gatewayLabel(cluster, gateway) + ": " + formatTls(tls));
       }
     }
     return lines;
   }
 
-  private static String formatTls(JsonNode tls) {
+  private static String formatTls(GatewayJson.Tls tls) {
     var clientAuth =
-        switch (tls.path("clientAuth").asText()) {
-          case "REQUIRED" -> "clients have to show a certificate";
-          case "REQUESTED" -> "clients may show a certificate";
-          default -> "clients are asked for no certificate";
+        switch (tls.clientAuth()) {
+          case REQUIRED -> "clients have to show a certificate";
+          case REQUESTED -> "clients may show a certificate";
+          case NONE -> "clients are asked for no certificate";
         };
-    var certificate = tls.path("certificate");
-    if (certificate.isMissingNode()) {
+    var certificate = tls.certificate();
+    if (certificate == null) {
       return "TLS, not set up; " + clientAuth;
     }
     return "%s; %s; shows %s for %s, good until %s"
         .formatted(
-            join(tls.path("protocols")),
+            String.join(", ", tls.protocols()),
             clientAuth,
-            certificate.path("subject").asText(),
-            certificate.path("names").isEmpty() ? "no name" : join(certificate.path("names")),
-            certificate.path("notAfter").asText());
+            certificate.subject(),
+            certificate.names().isEmpty() ? "no name" : String.join(", ", certificate.names()),
+            certificate.notAfter());
   }
 
   /** Returns one line per certificate that has expired or expires soon. */
-  static List<String> expiryWarnings(JsonNode cluster, Instant now) {
+  static List<String> expiryWarnings(VirtualClusterJson cluster, Instant now) {
     var warnings = new ArrayList<String>();
-    for (var gateway : cluster.path("gateways")) {
-      var notAfter = gateway.path("tls").path("certificate").path("notAfter");
-      if (notAfter.isTextual()
-          && Instant.parse(notAfter.asText()).isBefore(now.plus(EXPIRY_WARNING_PERIOD))) {
-        boolean expired = Instant.parse(notAfter.asText()).isBefore(now);
+    for (var gateway : cluster.gateways()) {
+      var tls = gateway.tls();
+      if (tls == null || tls.certificate() == null) {
+        continue;
+      }
+      var notAfter = tls.certificate().notAfter();
+      if (notAfter.isBefore(now.plus(EXPIRY_WARNING_PERIOD))) {
+        boolean expired = notAfter.isBefore(now);
         warnings.add(
             "%s: the certificate that clients are shown %s at %s; renew it."
                 .formatted(
-                    gatewayLabel(cluster, gateway),
-                    expired ? "has expired" : "expires",
-                    notAfter.asText()));
+                    gatewayLabel(cluster, gateway), expired ? "has expired" : "expires", notAfter));
       }
     }
     return warnings;
   }
 
-  private static String gatewayLabel(JsonNode cluster, JsonNode gateway) {
-    return cluster.path("name").asText() + ", gateway " + gateway.path("name").asText();
-  }
-
-  private static String join(JsonNode array) {
-    var values = new ArrayList<String>();
-    array.forEach(element -> values.add(element.asText()));
-    return String.join(", ", values);
+  private static String gatewayLabel(VirtualClusterJson cluster, GatewayJson gateway) {
+    return cluster.name() + ", gateway " + gateway.name();
   }
 }

@@ -4,8 +4,9 @@ import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.RollSession;
-import dev.sluice.app.roller.api.RollJson;
+import dev.sluice.app.roller.api.RollPlanJson;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.RollOptions;
@@ -64,7 +65,7 @@ public final class RollPlanCommand implements Callable<Integer> {
       terminal.out().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
       RollTable.format(plan).forEach(terminal.out()::println);
     } else {
-      terminal.out().println(output.serialize(RollJson.of(plan)));
+      terminal.out().println(output.serialize(Json.toTree(RollPlanJson.of(plan))));
     }
     return plan.nextDecision() instanceof RollDecision.Halt(_, _, var reason)
             && (reason instanceof HaltReason.MissingAcls

@@ -7,6 +7,7 @@ import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TokenFileOption;
+import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.RollSession;
 import dev.sluice.app.roller.api.MetricsFileWriter;
 import dev.sluice.app.roller.api.RollJson;
@@ -190,7 +191,10 @@ public final class RollRunCommand implements Callable<Integer> {
           .out()
           .println(
               output.serialize(
-                  current.map(RollJson::of).orElseGet(JsonNodeFactory.instance::objectNode)));
+                  current
+                      .map(RollJson::of)
+                      .map(Json::toTree)
+                      .orElseGet(JsonNodeFactory.instance::objectNode)));
     }
     return switch (outcome) {
       case RollOutcome.Finished _ -> ExitStatus.SUCCESS;

@@ -13,7 +13,9 @@ import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TerminalRenderer;
 import dev.sluice.app.console.TokenFileOption;
+import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.RollSession;
+import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.app.roller.config.RollConfigLoader;
 import dev.sluice.app.roller.config.RollConfigLoader.Result.Accepted;
 import dev.sluice.app.roller.config.RollConfigLoader.Result.Rejected;
@@ -150,19 +152,13 @@ public final class RollStatusCommand implements Callable<Integer> {
   private static List<String> format(JsonNode status) {
     var lines = new ArrayList<String>();
     if (!status.has("journal")) {
-      lines.add(status.path("state").asText() + ": " + status.path("plan").asText());
-      status
-          .path("servers")
-          .forEach(
-              node ->
-                  lines.add(
-                      RollTable.truncateTimestamps(
-                          "server "
-                              + node.path("server").asText()
-                              + " is "
-                              + node.path("why").asText()
-                              + "; "
-                              + node.path("need").asText())));
+      var roll = Json.fromTree(status, RollJson.class);
+      lines.add(roll.state() + ": " + roll.message());
+      for (var node : roll.nodes()) {
+        lines.add(
+            RollTable.truncateTimestamps(
+                "server " + node.nodeId() + " is " + node.reason() + "; " + node.requiredAction()));
+      }
       return lines;
     }
     if (status.path("journal").isEmpty()) {

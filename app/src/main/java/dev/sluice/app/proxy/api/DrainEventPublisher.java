@@ -1,6 +1,5 @@
 package dev.sluice.app.proxy.api;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import java.time.Duration;
@@ -16,13 +15,17 @@ final class DrainEventPublisher implements AutoCloseable {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
   interface EventSink {
-    void publish(String type, ObjectNode event);
+    void publish(String type, Object event);
   }
+
+  record ProgressEvent(String virtualCluster, DrainJson drain) {}
+
+  record CompletionEvent(String virtualCluster, DrainJson.Report lastDrain) {}
 
   private final Proxy proxy;
   private final EventSink sink;
-  private final Map<String, ObjectNode> lastProgress = new HashMap<>();
-  private final Map<String, ObjectNode> lastReports = new HashMap<>();
+  private final Map<String, DrainJson> lastProgress = new HashMap<>();
+  private final Map<String, DrainJson.Report> lastReports = new HashMap<>();
   private final Thread thread;
 
   DrainEventPublisher(Proxy proxy, EventSink sink) {
@@ -49,12 +52,11 @@ final class DrainEventPublisher implements AutoCloseable {
 
   private void poll(VirtualClusterStatus status) {
     var name = status.lifecycle().name();
-    var drain =
-        status.drain().map(progress -> DrainJson.put(VirtualClusterJson.object(), progress));
+    var drain = status.drain().map(DrainJson::of);
     if (drain.isEmpty()) {
       lastProgress.remove(name);
     } else if (!drain.get().equals(lastProgress.put(name, drain.get()))) {
-      publish("drain", name, "drain", drain.get());
+      sink.publish("drain", new ProgressEvent(name, drain.get()));
     }
     updateLastReport(status, true);
   }
@@ -63,15 +65,9 @@ final class DrainEventPublisher implements AutoCloseable {
     var name = status.lifecycle().name();
     status
         .lastDrain()
-        .map(DrainJson::of)
+        .map(DrainJson.Report::of)
         .filter(report -> !report.equals(lastReports.put(name, report)) && publishChange)
-        .ifPresent(report -> publish("drained", name, "lastDrain", report));
-  }
-
-  private void publish(String type, String name, String key, ObjectNode value) {
-    var event = VirtualClusterJson.object().put("virtualCluster", name);
-    event.set(key, value);
-    sink.publish(type, event);
+        .ifPresent(report -> sink.publish("drained", new CompletionEvent(name, report)));
   }
 
   @Override

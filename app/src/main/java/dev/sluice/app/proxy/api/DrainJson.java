@@ -1,69 +1,127 @@
 package dev.sluice.app.proxy.api;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import dev.sluice.lifecycle.VirtualClusterState.Draining;
 import dev.sluice.lifecycle.quiesce.QuiesceReport;
+import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.connection.RemainingConnection;
 import dev.sluice.proxy.drain.DrainProgress;
 import dev.sluice.proxy.drain.DrainReport;
-import java.util.Locale;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
-/** Converts drain progress and drain reports to JSON. */
-final class DrainJson {
+/**
+ * A drain or handover in progress. Only the purpose and deadline are present until progress is
+ * reported.
+ *
+ * @param purpose absent if the virtual cluster keeps serving
+ */
+public record DrainJson(
+    @Nullable String purpose,
+    @Nullable Instant deadline,
+    @Nullable String mode,
+    @Nullable Instant since,
+    @Nullable Integer initialConnections,
+    @Nullable Integer remainingConnections,
+    @Nullable Integer drainedConnections,
+    @JsonInclude(Include.NON_EMPTY) List<Blocker> blockedBy,
+    @JsonUnwrapped @Nullable Totals totals) {
 
-  private DrainJson() {}
-
-  /** Adds the progress fields to the node and returns it. */
-  static ObjectNode put(ObjectNode node, DrainProgress progress) {
-    node.put("mode", label(progress.mode()))
-        .put("since", VirtualClusterJson.formatTime(progress.startedAt()))
-        .put("deadline", VirtualClusterJson.formatTime(progress.deadline()))
-        .put("initialConnections", progress.initialConnections())
-        .put("remainingConnections", progress.remainingConnections())
-        .put("drainedConnections", progress.drainedConnections());
-    if (!progress.blockedBy().isEmpty()) {
-      var blockedBy = node.putArray("blockedBy");
-      progress.blockedBy().forEach(connection -> put(blockedBy.addObject(), connection));
+  /** A connection that delays the drain. */
+  public record Blocker(
+      String clientId,
+      String address,
+      String reason,
+      String message,
+      long durationMs,
+      int requestsInFlight,
+      @Nullable String api) {
+    static Blocker of(RemainingConnection connection) {
+      return new Blocker(
+          connection.clientId(),
+          connection.address(),
+          connection.blockedBy().label(),
+          connection.toString(),
+          connection.waitTime().toMillis(),
+          connection.requestsInFlight(),
+          connection.api().orElse(null));
     }
-    return put(node, progress.totals());
   }
 
-  private static void put(ObjectNode node, RemainingConnection connection) {
-    node.put("clientId", connection.clientId())
-        .put("address", connection.address())
-        .put("reason", connection.blockedBy().label())
-        .put("message", connection.toString())
-        .put("durationMs", connection.waitTime().toMillis())
-        .put("requestsInFlight", connection.requestsInFlight());
-    connection.api().ifPresent(api -> node.put("api", api));
+  /** A completed drain or handover. */
+  public record Report(
+      String mode,
+      int generation,
+      Instant since,
+      long durationMs,
+      int connections,
+      @JsonUnwrapped Totals totals) {
+    static Report of(DrainReport report) {
+      return new Report(
+          report.mode().label(),
+          report.generation(),
+          report.startedAt(),
+          report.duration().toMillis(),
+          report.connections(),
+          Totals.of(report.totals()));
+    }
   }
 
-  static ObjectNode of(DrainReport report) {
-    var node =
-        VirtualClusterJson.object()
-            .put("mode", label(report.mode()))
-            .put("generation", report.generation())
-            .put("since", VirtualClusterJson.formatTime(report.startedAt()))
-            .put("durationMs", report.duration().toMillis())
-            .put("connections", report.connections());
-    return put(node, report.totals());
+  /** Counters summed over the drained connections. */
+  public record Totals(
+      Map<String, Integer> outcomes,
+      Map<String, Integer> rejected,
+      Map<String, Integer> unanswered,
+      int acksZeroRequestsLost,
+      int throttledResponses,
+      int earlyResponses,
+      int lateResponsesDropped,
+      int reconnectTimeouts) {
+    static Totals of(QuiesceReport report) {
+      var outcomes = new LinkedHashMap<String, Integer>();
+      report.outcomes().forEach((outcome, count) -> outcomes.put(outcome.label(), count));
+      return new Totals(
+          outcomes,
+          report.rejected(),
+          report.unanswered(),
+          report.acksZeroRequestsLost(),
+          report.throttledResponses(),
+          report.earlyResponses(),
+          report.lateResponsesDropped(),
+          report.reconnectTimeouts());
+    }
   }
 
-  private static ObjectNode put(ObjectNode node, QuiesceReport counters) {
-    var outcomes = node.putObject("outcomes");
-    counters.outcomes().forEach((outcome, count) -> outcomes.put(outcome.label(), count));
-    var rejected = node.putObject("rejected");
-    counters.rejected().forEach(rejected::put);
-    var unanswered = node.putObject("unanswered");
-    counters.unanswered().forEach(unanswered::put);
-    return node.put("acksZeroRequestsLost", counters.acksZeroRequestsLost())
-        .put("throttledResponses", counters.throttledResponses())
-        .put("earlyResponses", counters.earlyResponses())
-        .put("lateResponsesDropped", counters.lateResponsesDropped())
-        .put("reconnectTimeouts", counters.reconnectTimeouts());
+  static Optional<DrainJson> current(VirtualClusterStatus status) {
+    if (!(status.lifecycle().state() instanceof Draining draining)) {
+      return status.drain().map(DrainJson::of);
+    }
+    var purpose = draining.purpose().label();
+    var pending =
+        new DrainJson(purpose, draining.deadline(), null, null, null, null, null, List.of(), null);
+    return Optional.of(status.drain().map(progress -> of(purpose, progress)).orElse(pending));
   }
 
-  private static String label(SwitchMode mode) {
-    return mode.name().toLowerCase(Locale.ROOT);
+  static DrainJson of(DrainProgress progress) {
+    return of(null, progress);
+  }
+
+  private static DrainJson of(@Nullable String purpose, DrainProgress progress) {
+    return new DrainJson(
+        purpose,
+        progress.deadline(),
+        progress.mode().label(),
+        progress.startedAt(),
+        progress.initialConnections(),
+        progress.remainingConnections(),
+        progress.drainedConnections(),
+        progress.blockedBy().stream().map(Blocker::of).toList(),
+        Totals.of(progress.totals()));
   }
 }

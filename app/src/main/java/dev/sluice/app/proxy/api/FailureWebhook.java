@@ -1,5 +1,6 @@
 package dev.sluice.app.proxy.api;
 
+import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.config.EscalationConfig;
 import dev.sluice.app.proxy.config.EscalationConfig.Argument;
 import dev.sluice.lifecycle.LifecycleSnapshot;
@@ -15,6 +16,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -102,16 +104,27 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
 
   private Message createMessage(String event, String name, Failed failed) {
     var arguments = config.args().stream().map(a -> argumentValue(a, name, failed)).toArray();
-    var node = VirtualClusterJson.object();
-    node.put("text", config.messageFormat().formatted(arguments));
-    node.put("event", event);
-    node.put("virtualCluster", name);
-    node.put("at", VirtualClusterJson.formatTime(failed.failure().at()));
-    node.put("attempts", failed.attempts());
-    node.put("code", failed.failure().code());
-    node.put("message", failed.failure().cause());
-    return new Message(name, VirtualClusterJson.serialize(node));
+    var failure = failed.failure();
+    var payload =
+        new Payload(
+            config.messageFormat().formatted(arguments),
+            event,
+            name,
+            failure.at(),
+            failed.attempts(),
+            failure.code(),
+            failure.cause());
+    return new Message(name, Json.serialize(payload));
   }
+
+  record Payload(
+      String text,
+      String event,
+      String virtualCluster,
+      Instant at,
+      int attempts,
+      String code,
+      String message) {}
 
   private static String argumentValue(Argument argument, String name, Failed failed) {
     return switch (argument) {

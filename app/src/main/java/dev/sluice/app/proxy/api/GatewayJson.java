@@ -1,48 +1,46 @@
 package dev.sluice.app.proxy.api;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.sluice.proxy.cluster.VirtualClusterStatus;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import dev.sluice.app.http.Json;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.tls.ServerTlsContext;
-import java.util.Locale;
-import java.util.Optional;
+import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** Converts gateway addresses and TLS settings to JSON, omitting secrets. */
-final class GatewayJson {
+/** The address and TLS settings of a gateway, without secrets. */
+public record GatewayJson(
+    String name, String bootstrapAddress, String proxyProtocol, @Nullable Tls tls) {
 
-  private GatewayJson() {}
-
-  /** Adds the gateways of a virtual cluster in configuration order. */
-  static void put(ObjectNode cluster, VirtualClusterStatus status) {
-    var gateways = cluster.putArray("gateways");
-    for (var gateway : status.config().gateways()) {
-      gateways.add(of(gateway, Optional.ofNullable(status.gatewayTls().get(gateway.name()))));
+  /** TLS settings. The protocols and certificate are absent until the keys are loaded. */
+  public record Tls(
+      ClientAuth clientAuth,
+      @JsonInclude(Include.NON_EMPTY) List<String> protocols,
+      @Nullable Certificate certificate) {
+    static Tls of(ClientAuth clientAuth, @Nullable ServerTlsContext context) {
+      return context == null
+          ? new Tls(clientAuth, List.of(), null)
+          : new Tls(clientAuth, List.copyOf(context.protocols()), Certificate.of(context));
     }
   }
 
-  private static ObjectNode of(GatewayConfig gateway, Optional<ServerTlsContext> tlsContext) {
-    var node = VirtualClusterJson.object();
-    node.put("name", gateway.name());
-    node.put("bootstrapAddress", gateway.bootstrapAddress().toString());
-    node.put("proxyProtocol", gateway.proxyProtocol().name().toLowerCase(Locale.ROOT));
-    gateway
-        .tls()
-        .ifPresent(
-            tlsConfig -> {
-              var tls = node.putObject("tls").put("clientAuth", tlsConfig.clientAuth().name());
-              tlsContext.ifPresent(context -> put(tls, context));
-            });
-    return node;
+  /** The certificate presented to clients. */
+  public record Certificate(
+      String subject, String issuer, Instant notBefore, Instant notAfter, List<String> names) {
+    static Certificate of(ServerTlsContext context) {
+      var info = context.certificate();
+      return new Certificate(
+          info.subject(), info.issuer(), info.notBefore(), info.notAfter(), info.subjectAltNames());
+    }
   }
 
-  private static void put(ObjectNode tls, ServerTlsContext context) {
-    tls.set("protocols", VirtualClusterJson.array(context.protocols()));
-    var certificate = context.certificate();
-    tls.putObject("certificate")
-        .put("subject", certificate.subject())
-        .put("issuer", certificate.issuer())
-        .put("notBefore", VirtualClusterJson.formatTime(certificate.notBefore()))
-        .put("notAfter", VirtualClusterJson.formatTime(certificate.notAfter()))
-        .set("names", VirtualClusterJson.array(certificate.subjectAltNames()));
+  static GatewayJson of(GatewayConfig gateway, @Nullable ServerTlsContext context) {
+    return new GatewayJson(
+        gateway.name(),
+        gateway.bootstrapAddress().toString(),
+        Json.label(gateway.proxyProtocol()),
+        gateway.tls().map(tls -> Tls.of(tls.clientAuth(), context)).orElse(null));
   }
 }

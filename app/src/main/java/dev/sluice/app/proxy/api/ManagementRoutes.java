@@ -1,7 +1,7 @@
 package dev.sluice.app.proxy.api;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.http.EventBroadcaster;
+import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.app.proxy.config.ManagementConfig;
@@ -15,8 +15,11 @@ import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Defines the routes of the proxy's management API. */
 final class ManagementRoutes {
@@ -30,6 +33,8 @@ final class ManagementRoutes {
   private static final int MAX_BODY_BYTES = 16 * 1024;
   private static final String JSON = "application/json";
   private static final String PROMETHEUS_TEXT = "text/plain; version=0.0.4; charset=utf-8";
+
+  record ReadinessJson(boolean ready, @Nullable List<String> reasons) {}
 
   private final Proxy proxy;
   private final Readiness.Policy readinessPolicy;
@@ -57,7 +62,7 @@ final class ManagementRoutes {
   void register(RoutesConfig routes) {
     routes.before(authorizer::authorize);
     routes.before(ManagementRoutes::checkBody);
-    routes.get("/livez", ctx -> respond(ctx, VirtualClusterJson.object().put("alive", true)));
+    routes.get("/livez", ctx -> respond(ctx, Map.of("alive", true)));
     routes.get("/readyz", this::readyz);
     routes.get(CLUSTERS_PATH, ctx -> respond(ctx, snapshot()));
     var clusterRoutes = new VirtualClusterRoutes(proxy);
@@ -119,12 +124,9 @@ final class ManagementRoutes {
 
   private void readyz(Context ctx) {
     var readiness = readiness();
-    var node = VirtualClusterJson.object().put("ready", readiness.ready());
-    if (authorizer.mayReadStatus(ctx)) {
-      node.set("reasons", VirtualClusterJson.array(readiness.reasons()));
-    }
+    var reasons = authorizer.mayReadStatus(ctx) ? readiness.reasons() : null;
     ctx.status(readiness.ready() ? 200 : 503);
-    respond(ctx, node);
+    respond(ctx, new ReadinessJson(readiness.ready(), reasons));
   }
 
   private Readiness readiness() {
@@ -137,20 +139,18 @@ final class ManagementRoutes {
     return new Readiness(false, reasons);
   }
 
-  private JsonNode snapshot() {
-    var node = VirtualClusterJson.of(proxy, readiness());
-    node.set("configuration", ReloadJson.of(reloader.activeSource()));
-    return node;
+  private ProxyJson snapshot() {
+    return ProxyJson.of(proxy, readiness(), reloader.activeSource());
   }
 
   private void stop(Context ctx) {
     proxy.stop("asked through the management API");
     ctx.status(202);
-    respond(ctx, VirtualClusterJson.object().put("shutdownTimeout", shutdownTimeout.toString()));
+    respond(ctx, new ShutdownJson(shutdownTimeout.toString()));
   }
 
-  static void respond(Context ctx, JsonNode node) {
-    ctx.contentType(JSON).result(VirtualClusterJson.serialize(node));
+  static void respond(Context ctx, Object body) {
+    ctx.contentType(JSON).result(Json.serialize(body));
   }
 
   private static String openApi() throws IOException {

@@ -6,9 +6,18 @@ import dev.sluice.app.proxy.reload.ReloadResult;
 import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.proxy.cluster.LifecycleListener;
+import java.time.Instant;
 
 /** Publishes lifecycle transitions and reload results as server-sent events. */
 final class ProxyEventPublisher implements LifecycleListener, ReloadListener {
+
+  record TransitionEvent(
+      String virtualCluster,
+      String from,
+      String to,
+      Instant since,
+      int generation,
+      VirtualClusterJson.Reason reason) {}
 
   private final EventBroadcaster events;
 
@@ -32,14 +41,15 @@ final class ProxyEventPublisher implements LifecycleListener, ReloadListener {
     if (!events.hasClients()) {
       return;
     }
-    var node = VirtualClusterJson.object();
-    node.put("virtualCluster", after.name());
-    node.put("from", before.state().kind().label());
-    node.put("to", after.state().kind().label());
-    node.put("since", VirtualClusterJson.formatTime(after.since()));
-    node.put("generation", after.generation());
-    node.set("reason", VirtualClusterJson.of(result.reason()));
-    events.publish(type, node);
+    events.publish(
+        type,
+        new TransitionEvent(
+            after.name(),
+            before.state().kind().label(),
+            after.state().kind().label(),
+            after.since(),
+            after.generation(),
+            VirtualClusterJson.Reason.of(result.reason())));
   }
 
   @Override

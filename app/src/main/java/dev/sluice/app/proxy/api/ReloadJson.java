@@ -1,10 +1,12 @@
 package dev.sluice.app.proxy.api;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import dev.sluice.app.config.ConfigIssue;
-import dev.sluice.app.http.ProblemException;
-import dev.sluice.app.proxy.reload.ConfigReloader;
-import dev.sluice.app.proxy.reload.ConfigSource;
+import dev.sluice.app.config.ConfigIssue.Severity;
+import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.reload.ReloadResult;
 import dev.sluice.app.proxy.reload.ReloadResult.Disposition;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
@@ -14,176 +16,131 @@ import dev.sluice.lifecycle.reload.ClusterOutcome.RolledBack;
 import dev.sluice.lifecycle.reload.ClusterOutcome.Switched;
 import dev.sluice.lifecycle.reload.ConfigSection;
 import dev.sluice.proxy.drain.DrainReport;
-import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.ClusterReport;
-import dev.sluice.proxy.reload.ReloadReport.Outcome;
+import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
-/** Converts reload results to the JSON documented in {@code openapi.json}. */
-public final class ReloadJson {
+/**
+ * The result of a reload, as documented in {@code openapi.json}.
+ *
+ * @param sections the changed sections that require a process restart
+ * @param virtualClusters absent if the configuration was rejected
+ */
+public record ReloadJson(
+    long number,
+    String outcome,
+    String trigger,
+    String source,
+    Instant at,
+    long durationMs,
+    @Nullable List<String> warnings,
+    @Nullable List<Issue> issues,
+    @JsonInclude(Include.NON_EMPTY) List<String> sections,
+    @JsonSetter(nulls = Nulls.SET) @Nullable List<Cluster> virtualClusters) {
 
-  private ReloadJson() {}
-
-  static ObjectNode of(ConfigSource source) {
-    return VirtualClusterJson.object()
-        .put("source", source.source())
-        .put("since", VirtualClusterJson.formatTime(source.since()))
-        .put("reload", source.reloadNumber())
-        .put("complete", source.fullyApplied());
-  }
-
-  public static ObjectNode of(ReloadResult result) {
-    var node = VirtualClusterJson.object();
-    node.put("number", result.number());
-    node.put("outcome", result.outcome());
-    node.put("trigger", result.trigger());
-    node.put("source", result.source());
-    node.put("at", VirtualClusterJson.formatTime(result.requestedAt()));
-    node.put("durationMs", result.duration().toMillis());
-    switch (result.disposition()) {
-      case Disposition.Completed(var report, var issues) -> {
-        node.set("warnings", VirtualClusterJson.array(report.warnings()));
-        addIssues(node, issues);
-        var clusters = node.putArray("virtualClusters");
-        report.clusters().forEach(cluster -> clusters.add(of(cluster)));
-      }
-      case Disposition.Invalid(var issues) -> addIssues(node, issues);
-      case Disposition.RestartRequired(var sections) ->
-          node.set("sections", VirtualClusterJson.array(sections));
+  /** An error or warning in the configuration. */
+  public record Issue(String severity, String path, int line, int column, String message) {
+    static Issue of(ConfigIssue issue) {
+      return new Issue(
+          Json.label(issue.severity()),
+          issue.path(),
+          issue.line(),
+          issue.column(),
+          issue.message());
     }
-    return node;
+
+    ConfigIssue toConfigIssue() {
+      var level = severity.equals("warning") ? Severity.WARNING : Severity.ERROR;
+      return new ConfigIssue(level, path, line, column, message);
+    }
   }
 
-  /** Converts an unsuccessful reload to an RFC 9457 problem that includes the full result. */
-  static ProblemException toProblem(ReloadResult result) {
-    var status =
-        switch (result.disposition()) {
-          case Disposition.Invalid _, Disposition.RestartRequired _ -> Status.UNPROCESSABLE;
-          case Disposition.Completed(var report, _) ->
-              report.outcome() == Outcome.ABORTED ? Status.UNAVAILABLE : Status.CONFLICT;
+  /**
+   * The change to one virtual cluster and, unless this is a dry run, its outcome.
+   *
+   * @param modes the possible switch modes in a dry run
+   * @param connections the previous generation's connections, by outcome
+   */
+  public record Cluster(
+      String name,
+      String change,
+      @JsonInclude(Include.NON_EMPTY) List<String> changedSections,
+      String reason,
+      @JsonInclude(Include.NON_EMPTY) List<String> modes,
+      @Nullable String outcome,
+      @Nullable Boolean succeeded,
+      @Nullable String mode,
+      @Nullable String message,
+      @Nullable Long durationMs,
+      @JsonInclude(Include.NON_EMPTY) Map<String, Integer> connections) {
+
+    static Cluster of(ClusterReport cluster) {
+      var change = cluster.change();
+      var outcome = cluster.outcome();
+      return new Cluster(
+          change.name(),
+          change.kind(),
+          change instanceof Changed changed
+              ? changed.changedSections().stream().map(ConfigSection::label).toList()
+              : List.of(),
+          change.message(),
+          cluster.modes().stream().map(SwitchMode::label).toList(),
+          outcome.map(ClusterOutcome::label).orElse(null),
+          outcome.map(ClusterOutcome::succeeded).orElse(null),
+          outcome.flatMap(Cluster::switchMode).map(SwitchMode::label).orElse(null),
+          outcome.map(ClusterOutcome::message).orElse(null),
+          outcome.isPresent() ? cluster.duration().toMillis() : null,
+          cluster.drain().map(Cluster::countConnections).orElse(Map.of()));
+    }
+
+    private static Optional<SwitchMode> switchMode(ClusterOutcome outcome) {
+      return switch (outcome) {
+        case Switched(var decision) -> Optional.of(decision.mode());
+        case RolledBack(var decision, _) -> Optional.of(decision.mode());
+        default -> Optional.empty();
+      };
+    }
+
+    private static Map<String, Integer> countConnections(DrainReport drain) {
+      var totals = DrainJson.Totals.of(drain.totals());
+      var counts = new LinkedHashMap<String, Integer>();
+      counts.put("before", drain.connections());
+      counts.putAll(totals.outcomes());
+      counts.put("unanswered", totals.unanswered().values().stream().reduce(0, Integer::sum));
+      return counts;
+    }
+  }
+
+  static ReloadJson of(ReloadResult result) {
+    var disposition = result.disposition();
+    var report = disposition instanceof Disposition.Completed completed ? completed.report() : null;
+    var issues =
+        switch (disposition) {
+          case Disposition.Completed completed -> completed.warnings();
+          case Disposition.Invalid invalid -> invalid.issues();
+          case Disposition.RestartRequired _ -> null;
         };
-    return new ProblemException(
-        status.code, status.title, detail(result), node -> node.setAll(of(result)));
+    return new ReloadJson(
+        result.number(),
+        result.outcome(),
+        result.trigger(),
+        result.source(),
+        result.requestedAt(),
+        result.duration().toMillis(),
+        report == null ? null : report.warnings(),
+        issues == null ? null : issues.stream().map(Issue::of).toList(),
+        disposition instanceof Disposition.RestartRequired(var sections) ? sections : List.of(),
+        report == null ? null : report.clusters().stream().map(Cluster::of).toList());
   }
 
-  private enum Status {
-    CONFLICT(409, "Conflict"),
-    UNPROCESSABLE(422, "Unprocessable Content"),
-    UNAVAILABLE(503, "Service Unavailable");
-
-    private final int code;
-    private final String title;
-
-    Status(int code, String title) {
-      this.code = code;
-      this.title = title;
-    }
-  }
-
-  private static String detail(ReloadResult result) {
-    return switch (result.disposition()) {
-      case Disposition.Invalid(var issues) ->
-          "Expected a valid configuration from "
-              + result.source()
-              + ", found "
-              + formatErrorCount(ConfigReloader.errors(issues).size())
-              + "; nothing was touched.";
-      case Disposition.RestartRequired(var sections) ->
-          "Expected no change of what holds for as long as the process runs, found another "
-              + String.join(", ", sections)
-              + "; nothing was touched. Start the process again for that.";
-      case Disposition.Completed(var report, _) ->
-          switch (report.outcome()) {
-            case SUPERSEDED -> "It never ran: a newer reload was asked for while it waited.";
-            case ABORTED -> "The proxy shut down before it was done.";
-            default ->
-                "Expected every virtual cluster to come to what was asked for, found that "
-                    + String.join(", ", failedClusterNames(report))
-                    + " did not; see what is told of each.";
-          };
-    };
-  }
-
-  private static List<String> failedClusterNames(ReloadReport report) {
-    return report.clusters().stream()
-        .filter(cluster -> cluster.outcome().filter(outcome -> !outcome.succeeded()).isPresent())
-        .map(cluster -> cluster.change().name())
-        .toList();
-  }
-
-  private static String formatErrorCount(int errors) {
-    return errors + (errors == 1 ? " error" : " errors");
-  }
-
-  private static void addIssues(ObjectNode node, List<ConfigIssue> issues) {
-    var array = node.putArray("issues");
-    for (var issue : issues) {
-      array
-          .addObject()
-          .put("severity", issue.severity().name().toLowerCase(Locale.ROOT))
-          .put("path", issue.path())
-          .put("line", issue.line())
-          .put("column", issue.column())
-          .put("message", issue.message());
-    }
-  }
-
-  private static ObjectNode of(ClusterReport cluster) {
-    var node = VirtualClusterJson.object();
-    node.put("name", cluster.change().name());
-    node.put("change", cluster.change().kind());
-    if (cluster.change() instanceof Changed changed) {
-      node.set(
-          "changedSections",
-          VirtualClusterJson.array(
-              changed.changedSections().stream().map(ConfigSection::label).toList()));
-    }
-    node.put("reason", cluster.change().message());
-    if (!cluster.modes().isEmpty()) {
-      node.set(
-          "modes",
-          VirtualClusterJson.array(cluster.modes().stream().map(ReloadJson::label).toList()));
-    }
-    cluster.outcome().ifPresent(outcome -> addOutcome(node, outcome, cluster));
-    cluster.drain().ifPresent(drain -> node.set("connections", of(drain)));
-    return node;
-  }
-
-  private static void addOutcome(ObjectNode node, ClusterOutcome outcome, ClusterReport cluster) {
-    node.put("outcome", outcome.label());
-    node.put("succeeded", outcome.succeeded());
-    mode(outcome).ifPresent(mode -> node.put("mode", label(mode)));
-    node.put("message", outcome.message());
-    node.put("durationMs", cluster.duration().toMillis());
-  }
-
-  private static Optional<SwitchMode> mode(ClusterOutcome outcome) {
-    return switch (outcome) {
-      case Switched(var decision) -> Optional.of(decision.mode());
-      case RolledBack(var decision, _) -> Optional.of(decision.mode());
-      default -> Optional.empty();
-    };
-  }
-
-  private static String label(SwitchMode mode) {
-    return mode.name().toLowerCase(Locale.ROOT);
-  }
-
-  /** Counts the previous generation's connections by outcome. */
-  private static ObjectNode of(DrainReport drain) {
-    var node = VirtualClusterJson.object();
-    node.put("before", drain.connections());
-    drain
-        .totals()
-        .outcomes()
-        .forEach((outcome, formatErrorCount) -> node.put(outcome.label(), formatErrorCount));
-    node.put("unanswered", totalUnanswered(drain));
-    return node;
-  }
-
-  private static int totalUnanswered(DrainReport drain) {
-    return drain.totals().unanswered().values().stream().mapToInt(Integer::intValue).sum();
+  /** Formats each issue as {@code file:line:column: message}. */
+  public List<String> formatIssues() {
+    return issues == null
+        ? List.of()
+        : issues.stream().map(issue -> issue.toConfigIssue().format(source)).toList();
   }
 }

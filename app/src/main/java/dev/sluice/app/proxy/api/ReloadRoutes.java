@@ -1,7 +1,7 @@
 package dev.sluice.app.proxy.api;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.config.FileReadResult;
+import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.app.http.QueryFlag;
@@ -69,16 +69,18 @@ final class ReloadRoutes {
     var result = await(submission.result());
     if (result.isEmpty()) {
       ctx.status(202).header("Location", RELOADS_PATH + submission.number());
-      respond(ctx, runningStatus(submission.number()));
+      respond(ctx, new RunningReload(submission.number()));
     } else if (result.get().succeeded()) {
       respond(ctx, ReloadJson.of(result.get()));
     } else {
-      throw ReloadJson.toProblem(result.get());
+      throw ReloadProblems.toProblem(result.get());
     }
   }
 
-  private static JsonNode runningStatus(long number) {
-    return VirtualClusterJson.object().put("number", number).put("outcome", "running");
+  record RunningReload(long number, String outcome) {
+    RunningReload(long number) {
+      this(number, "running");
+    }
   }
 
   private ConfigReloader.Submission submit(Context ctx) {
@@ -142,7 +144,7 @@ final class ReloadRoutes {
     var parameter = ctx.pathParam("number");
     var number = parseNumber(parameter);
     if (reloader.isInProgress(number)) {
-      respond(ctx, runningStatus(number));
+      respond(ctx, new RunningReload(number));
       return;
     }
     var result =
@@ -182,7 +184,7 @@ final class ReloadRoutes {
     }
   }
 
-  private static void respond(Context ctx, JsonNode node) {
-    ctx.contentType(JSON).result(VirtualClusterJson.serialize(node));
+  private static void respond(Context ctx, Object body) {
+    ctx.contentType(JSON).result(Json.serialize(body));
   }
 }

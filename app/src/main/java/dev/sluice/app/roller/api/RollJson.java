@@ -1,152 +1,102 @@
 package dev.sluice.app.roller.api;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.sluice.app.http.Json;
 import dev.sluice.planner.model.BlockedNode;
-import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollDecision;
-import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollState;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollReport;
 import dev.sluice.roller.RollStatusTracker;
+import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/** Converts roll status and plans to JSON for the API and {@code -o json}. */
-public final class RollJson {
+/**
+ * The status of a roll in the API and in {@code -o json} output.
+ *
+ * @param result absent while the roll is in progress
+ * @param remainingPlan absent once the roll has ended
+ */
+public record RollJson(
+    String state,
+    String at,
+    String message,
+    @Nullable Result result,
+    List<NodeJson.Blocked> blocked,
+    List<NodeJson> nodes,
+    Report report,
+    RollPlanJson.@Nullable Schedule remainingPlan) {
 
-  private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
+  /** The outcome of the roll, with log tails by node ID if it halted. */
+  public record Result(
+      String outcome, String message, @Nullable Map<Integer, List<String>> logTail) {
+    static Result of(RollOutcome outcome) {
+      return new Result(
+          outcome.label(),
+          outcome.message(),
+          outcome instanceof RollOutcome.Halted halted ? halted.logTails() : null);
+    }
+  }
 
-  private RollJson() {}
+  /** The progress so far. */
+  public record Report(
+      String startedAt,
+      long durationSeconds,
+      List<Batch> batches,
+      Map<String, Long> waitedSeconds,
+      List<String> underMinIsr,
+      double maxObservationSeconds) {
+    static Report of(RollReport report) {
+      var waited = new LinkedHashMap<String, Long>();
+      report.waitTimes().forEach((reason, time) -> waited.put(reason, time.toSeconds()));
+      return new Report(
+          report.startedAt().toString(),
+          report.duration().toSeconds(),
+          report.batches().stream().map(Batch::of).toList(),
+          waited,
+          report.underMinIsr(),
+          seconds(report.maxObservationTime()));
+    }
+  }
 
-  /**
-   * Converts the status of a roll. The remaining plan is computed only while the roll is in
-   * progress.
-   */
-  public static ObjectNode of(RollStatusTracker.Status status) {
-    var json = JSON.objectNode();
+  /** A batch that has started. */
+  public record Batch(String at, String stage, List<NodeAction> nodes) {
+    static Batch of(RollReport.Batch batch) {
+      return new Batch(
+          batch.startedAt().toString(),
+          Json.label(batch.stage()),
+          batch.actions().stream().map(NodeAction::of).toList());
+    }
+  }
+
+  /** The restart or reconfiguration of one node. */
+  public record NodeAction(
+      int nodeId, String action, @Nullable Double durationSeconds, @Nullable String failure) {
+    static NodeAction of(RollReport.NodeAction action) {
+      return new NodeAction(
+          action.nodeId(),
+          action.description(),
+          action.duration().map(RollJson::seconds).orElse(null),
+          action.failure().orElse(null));
+    }
+  }
+
+  public static RollJson of(RollStatusTracker.Status status) {
     var decision = status.decision();
-    json.put("state", state(decision));
-    json.put("at", decision.time().toString());
-    json.put("plan", decision.message());
-    status.outcome().ifPresent(outcome -> json.set("outcome", of(outcome)));
-    json.set("blocked", blocked(blockedNodes(decision)));
-    json.set("servers", nodes(decision.nodes()));
-    json.set("report", of(status.report()));
-    if (status.outcome().isEmpty()) {
-      status.planSupplier().get().ifPresent(plan -> json.set("forecast", remainingSteps(plan)));
-    }
-    return json;
-  }
-
-  /** Converts a plan. */
-  public static ObjectNode of(RollPlan plan) {
-    var json = JSON.objectNode();
-    json.put("state", state(plan.nextDecision()));
-    json.put("at", plan.nextDecision().time().toString());
-    json.put("next", plan.nextDecision().message());
-    json.set("servers", nodes(plan.nextDecision().nodes()));
-    json.setAll(remainingSteps(plan));
-    return json;
-  }
-
-  private static ObjectNode remainingSteps(RollPlan plan) {
-    var json = JSON.objectNode();
-    json.put("estimateSeconds", plan.estimatedDuration().toSeconds());
-    var steps = json.putArray("steps");
-    for (var step : plan.steps()) {
-      var stepJson = steps.addObject();
-      stepJson.put("stage", label(step.stage().name()));
-      stepJson.put("estimateSeconds", step.estimatedDuration().toSeconds());
-      var targets = stepJson.putObject("targets");
-      step.targets()
-          .forEach((id, requiredAction) -> targets.put(id.toString(), requiredAction.message()));
-      var constraints = stepJson.putArray("limiting");
-      step.conflicts().forEach(constraint -> constraints.add(constraint.message()));
-    }
-    json.set("blocked", blocked(plan.blocked()));
-    return json;
-  }
-
-  private static ObjectNode of(RollOutcome outcome) {
-    var json = JSON.objectNode();
-    json.put("how", outcome.label());
-    json.put("sentence", outcome.message());
-    if (outcome instanceof RollOutcome.Halted(_, var logTail)) {
-      var logTailJson = json.putObject("lastWords");
-      logTail.forEach((id, lines) -> lines.forEach(logTailJson.putArray(id.toString())::add));
-    }
-    return json;
-  }
-
-  private static ObjectNode of(RollReport report) {
-    var json = JSON.objectNode();
-    json.put("began", report.startedAt().toString());
-    json.put("seconds", report.duration().toSeconds());
-    var batches = json.putArray("batches");
-    for (var batch : report.batches()) {
-      var batchJson = batches.addObject();
-      batchJson.put("at", batch.startedAt().toString());
-      batchJson.put("stage", label(batch.stage().name()));
-      var nodes = batchJson.putArray("servers");
-      for (var action : batch.actions()) {
-        var actionJson = nodes.addObject();
-        actionJson.put("server", action.nodeId());
-        actionJson.put("what", action.description());
-        action
-            .duration()
-            .ifPresent(duration -> actionJson.put("durationSeconds", duration.toMillis() / 1000.0));
-        action.failure().ifPresent(failure -> actionJson.put("failure", failure));
-      }
-    }
-    var waited = json.putObject("waitedSeconds");
-    report.waitTimes().forEach((reason, time) -> waited.put(reason, time.toSeconds()));
-    report.underMinIsr().forEach(json.putArray("underMinIsr")::add);
-    json.put("maxObservationSeconds", report.maxObservationTime().toMillis() / 1000.0);
-    return json;
-  }
-
-  private static ArrayNode nodes(List<NodeAssessment> nodes) {
-    var array = JSON.arrayNode();
-    for (var node : nodes) {
-      var json = array.addObject();
-      json.put("server", node.nodeId());
-      var roles = json.putArray("roles");
-      node.roles().forEach(role -> roles.add(label(role.name())));
-      json.put("condition", node.state().label());
-      json.put("why", node.state().message());
-      json.put("need", node.requiredAction().message());
-      var configs = json.putArray("configs");
-      for (var change : node.configChanges()) {
-        configs
-            .addObject()
-            .put("key", change.key())
-            .put("desiredKey", change.desiredKey())
-            .put("action", change.action().name().toLowerCase(Locale.ROOT))
-            .put("scope", change.scope().name().toLowerCase(Locale.ROOT))
-            .put("source", change.source().name().toLowerCase(Locale.ROOT))
-            .put("current", change.current())
-            .put("desired", change.desired())
-            .put("resulting", change.resulting())
-            .put("destructive", change.destructive());
-      }
-    }
-    return array;
-  }
-
-  private static ArrayNode blocked(List<BlockedNode> blockedNodes) {
-    var array = JSON.arrayNode();
-    for (var blocked : blockedNodes) {
-      array
-          .addObject()
-          .put("server", blocked.nodeId())
-          .put("rule", label(blocked.reason().rule().name()))
-          .put("why", blocked.message());
-    }
-    return array;
+    return new RollJson(
+        RollState.of(decision).label(),
+        decision.time().toString(),
+        decision.message(),
+        status.outcome().map(Result::of).orElse(null),
+        blockedNodes(decision).stream().map(NodeJson.Blocked::of).toList(),
+        decision.nodes().stream().map(NodeJson::of).toList(),
+        Report.of(status.report()),
+        status.outcome().isEmpty()
+            ? status.planSupplier().get().map(RollPlanJson.Schedule::of).orElse(null)
+            : null);
   }
 
   /** Returns the blocked nodes that the decision lists, if any. */
@@ -159,11 +109,7 @@ public final class RollJson {
     };
   }
 
-  private static String state(RollDecision decision) {
-    return RollState.of(decision).label();
-  }
-
-  private static String label(String name) {
-    return name.toLowerCase(Locale.ROOT).replace('_', '-');
+  private static double seconds(Duration duration) {
+    return duration.toMillis() / 1000.0;
   }
 }

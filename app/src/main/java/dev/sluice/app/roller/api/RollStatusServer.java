@@ -1,13 +1,11 @@
 package dev.sluice.app.roller.api;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.http.Dashboard;
 import dev.sluice.app.http.EventBroadcaster;
 import dev.sluice.app.http.HttpServerDefaults;
+import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.http.ProblemException;
-import dev.sluice.app.proxy.api.VirtualClusterJson;
 import dev.sluice.kubernetes.ControllerHealth;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.Observation;
@@ -20,6 +18,7 @@ import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -36,6 +35,13 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
   private static final int UNAVAILABLE = 503;
   private static final String JSON = "application/json";
   private static final String PROMETHEUS_TEXT = "text/plain; version=0.0.4; charset=utf-8";
+
+  record Health(boolean alive, boolean leader, boolean healthy, String at, String message) {}
+
+  /** The health fields that unauthenticated callers may read. */
+  record PublicHealth(boolean alive, boolean healthy) {}
+
+  record DecisionEvent(String at, String message) {}
 
   private final Javalin javalin;
   private final EventBroadcaster events;
@@ -99,20 +105,16 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
   private static void respondWithHealth(
       Context ctx, ManagementAuthorizer authorizer, ControllerHealth health, boolean healthy) {
     var status = health.status();
-    var node =
-        JsonNodeFactory.instance
-            .objectNode()
-            .put("alive", health.isAlive())
-            .put("leader", status.leader())
-            .put("healthy", status.healthy())
-            .put("at", status.updatedAt().toString())
-            .put("message", status.message());
-    if (!authorizer.mayReadStatus(ctx)) {
-      node.retain("alive", "healthy");
-    }
-    ctx.status(healthy ? OK : UNAVAILABLE)
-        .contentType(JSON)
-        .result(VirtualClusterJson.serialize(node));
+    var body =
+        authorizer.mayReadStatus(ctx)
+            ? new Health(
+                health.isAlive(),
+                status.leader(),
+                status.healthy(),
+                status.updatedAt().toString(),
+                status.message())
+            : new PublicHealth(health.isAlive(), status.healthy());
+    ctx.status(healthy ? OK : UNAVAILABLE).contentType(JSON).result(Json.serialize(body));
   }
 
   private static RollStatusServer start(
@@ -151,12 +153,12 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
       throw new ProblemException(
           404, "Not Found", "Expected a roll under way, found none that has looked yet.");
     }
-    ctx.contentType(JSON).result(VirtualClusterJson.serialize(RollJson.of(current.get())));
+    ctx.contentType(JSON).result(Json.serialize(RollJson.of(current.get())));
   }
 
   /** Identifies this server as a roller. Clients fetch the status separately. */
-  private static ObjectNode initialEvent() {
-    return JsonNodeFactory.instance.objectNode().put("rolls", true);
+  private static Map<String, Boolean> initialEvent() {
+    return Map.of("rolls", true);
   }
 
   @Override
@@ -181,12 +183,7 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
   }
 
   private void publish(RollDecision decision) {
-    events.publish(
-        "roll",
-        JsonNodeFactory.instance
-            .objectNode()
-            .put("at", decision.time().toString())
-            .put("message", decision.message()));
+    events.publish("roll", new DecisionEvent(decision.time().toString(), decision.message()));
   }
 
   @Override

@@ -2,8 +2,9 @@ package dev.sluice.app.cli.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.app.http.Json;
+import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -90,16 +91,18 @@ class StatusTableTest {
         .asString()
         .contains("has expired");
     assertThat(format(cluster.formatted("1970-03-03T00:00:00Z"))).hasSize(2);
-    assertThat(
-            TlsFormatter.format(
-                new ObjectMapper().readTree(cluster.formatted("1970-03-03T00:00:00Z"))))
+    assertThat(TlsFormatter.format(parse(cluster.formatted("1970-03-03T00:00:00Z"))))
         .containsExactly(
             "orders, gateway tls: TLSv1.3; clients have to show a certificate; shows CN=orders for"
                 + " a.example, b.example, good until 1970-03-03T00:00:00Z");
   }
 
   private static List<String> format(String cluster) throws Exception {
-    JsonNode node = new ObjectMapper().readTree(cluster);
-    return StatusTable.format(List.of(node), Instant.EPOCH, false);
+
+    return StatusTable.format(List.of(parse(cluster)), Instant.EPOCH, false);
+  }
+
+  private static VirtualClusterJson parse(String cluster) throws Exception {
+    return Json.fromTree(new ObjectMapper().readTree(cluster), VirtualClusterJson.class);
   }
 }

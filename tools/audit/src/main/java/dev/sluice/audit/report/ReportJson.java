@@ -1,43 +1,51 @@
 package dev.sluice.audit.report;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import dev.sluice.audit.ledger.AuditReport;
 import dev.sluice.audit.ledger.AuditVerdict;
 import dev.sluice.audit.ledger.ClientReport;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
-/** Formats an audit report as JSON, broken down by phase. */
-public final class ReportJson {
+/** The JSON representation of an audit report and its verdict. */
+public record ReportJson(
+    boolean passed,
+    List<String> violations,
+    List<String> ignoredDuringWarmup,
+    List<String> skipped,
+    List<Client> clients) {
 
-  private static final JsonMapper JSON = JsonMapper.builder().build();
-
-  private ReportJson() {}
-
-  /** Returns the report and its verdict as one JSON object. */
-  public static JsonNode toJson(AuditReport report, AuditVerdict verdict) {
-    ObjectNode root = JSON.createObjectNode();
-    root.put("passed", verdict.passed());
-    verdict.violations().forEach(root.putArray("breaches")::add);
-    verdict.ignoredDuringWarmup().forEach(root.putArray("excused")::add);
-    report.skipped().forEach(root.putArray("skipped")::add);
-    var clients = root.putArray("clients");
-    report.clients().forEach(client -> put(clients.addObject(), client));
-    return root;
+  /** The results of one client, by phase. */
+  public record Client(String client, String role, Map<String, Phase> phases) {
+    static Client of(ClientReport report) {
+      var phases = new LinkedHashMap<String, Phase>();
+      report.phases().forEach((phase, stats) -> phases.put(label(phase), Phase.of(stats)));
+      return new Client(report.client(), label(report.role()), phases);
+    }
   }
 
-  private static void put(ObjectNode node, ClientReport client) {
-    node.put("client", client.client());
-    node.put("role", client.role().name().toLowerCase(Locale.ROOT));
-    ObjectNode phases = node.putObject("windows");
-    client.phases().forEach((phase, stats) -> put(phases.putObject(phase.label()), stats));
+  /** The results of one phase. Each count is written as a field of its own. */
+  public record Phase(
+      @JsonAnyGetter Map<String, Long> counts, long longestPauseMs, Map<String, Long> incidents) {
+    static Phase of(ClientReport.PhaseStats stats) {
+      var counts = new LinkedHashMap<String, Long>();
+      stats.counts().forEach((metric, count) -> counts.put(metric.label(), count));
+      return new Phase(counts, stats.longestPause().toMillis(), stats.messageCounts());
+    }
   }
 
-  private static void put(ObjectNode node, ClientReport.PhaseStats stats) {
-    stats.counts().forEach((metric, count) -> node.put(metric.label(), count));
-    node.put("longestPauseMs", stats.longestPause().toMillis());
-    ObjectNode messageCounts = node.putObject("noticed");
-    stats.messageCounts().forEach(messageCounts::put);
+  public static ReportJson of(AuditReport report, AuditVerdict verdict) {
+    return new ReportJson(
+        verdict.passed(),
+        verdict.violations(),
+        verdict.ignoredDuringWarmup(),
+        report.skipped(),
+        report.clients().stream().map(Client::of).toList());
+  }
+
+  private static String label(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT);
   }
 }

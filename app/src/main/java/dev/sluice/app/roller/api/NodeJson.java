@@ -1,0 +1,68 @@
+package dev.sluice.app.roller.api;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import dev.sluice.app.http.Json;
+import dev.sluice.planner.config.ConfigChange;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.NodeAssessment;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The state of a node and the action that it requires. */
+public record NodeJson(
+    int nodeId,
+    List<String> roles,
+    String state,
+    String reason,
+    String requiredAction,
+    List<Config> configs) {
+
+  /** A difference between the current and desired value of a config. */
+  @JsonInclude(Include.ALWAYS)
+  public record Config(
+      String key,
+      String desiredKey,
+      String action,
+      String scope,
+      String source,
+      @Nullable String current,
+      @Nullable String desired,
+      @Nullable String resulting,
+      boolean destructive) {
+    static Config of(ConfigChange change) {
+      return new Config(
+          change.key(),
+          change.desiredKey(),
+          Json.label(change.action()),
+          Json.label(change.scope()),
+          Json.label(change.source()),
+          change.current(),
+          change.desired(),
+          change.resulting(),
+          change.destructive());
+    }
+  }
+
+  /**
+   * A node that a safety rule blocks.
+   *
+   * @param rule the rule, spelled as in a configured exemption
+   */
+  public record Blocked(int nodeId, String rule, String reason) {
+    static Blocked of(BlockedNode node) {
+      return new Blocked(
+          node.nodeId(), Json.label(node.reason().rule()).replace('_', '-'), node.message());
+    }
+  }
+
+  static NodeJson of(NodeAssessment node) {
+    return new NodeJson(
+        node.nodeId(),
+        node.roles().stream().map(Json::label).toList(),
+        node.state().label(),
+        node.state().message(),
+        node.requiredAction().message(),
+        node.configChanges().stream().map(Config::of).toList());
+  }
+}
