@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,7 @@ class PackageStructureTest {
 
   private static final String PREFIX = "dev.sluice.";
   private static final int MAX_CYCLE_SIZE = 5;
+  private static final JavaClasses CLASSES = ProductionClasses.importAll();
 
   /** Dependencies between top-level classes, named without the common prefix. */
   private static final Map<String, Set<String>> DEPENDENCIES = importDependencies();
@@ -72,6 +74,44 @@ class PackageStructureTest {
           }
         });
     assertThat(violations).isEmpty();
+  }
+
+  @Test
+  void shouldDependOnlyOnLowerConnectionLayers() {
+    var ranks =
+        ranks(
+            "proxy.connection",
+            String.join(
+                " > ",
+                "ClientConnection ConnectionRegistry",
+                "GenerationSwitch",
+                "ConnectionQuiescer",
+                "ConnectionCloser",
+                "RequestHandler ResponseHandler",
+                "RequestFrameReader ResponseFrameReader",
+                "BrokerConnection ResponseWriter",
+                "ConnectionFilters FilterRequestHandler",
+                "ReadController"));
+    assertThat(DEPENDENCIES.keySet()).containsAll(ranks.keySet());
+    DEPENDENCIES.forEach(
+        (origin, targets) -> {
+          if (packageOf(origin).equals("proxy.connection")) {
+            int rank = ranks.getOrDefault(origin, Integer.MAX_VALUE);
+            assertThat(targets)
+                .as(origin)
+                .noneMatch(target -> ranks.getOrDefault(target, Integer.MAX_VALUE) < rank);
+          }
+        });
+  }
+
+  @Test
+  void shouldSetAutoReadOfConnectionsOnlyInReadController() {
+    var callers =
+        CLASSES.getPackage("dev.sluice.proxy.connection").getClasses().stream()
+            .flatMap(type -> type.getMethodCallsFromSelf().stream())
+            .filter(call -> call.getName().equals("setAutoRead"))
+            .map(call -> call.getOriginOwner().getSimpleName());
+    assertThat(callers).containsOnly("ReadController");
   }
 
   @Test
@@ -131,7 +171,7 @@ class PackageStructureTest {
 
   private static Map<String, Set<String>> importDependencies() {
     var dependencies = new TreeMap<String, Set<String>>();
-    for (var origin : ProductionClasses.importAll()) {
+    for (var origin : CLASSES) {
       var targets = dependencies.computeIfAbsent(topLevelName(origin), _ -> new TreeSet<>());
       origin.getDirectDependenciesFromSelf().stream()
           .map(dependency -> dependency.getTargetClass().getBaseComponentType())

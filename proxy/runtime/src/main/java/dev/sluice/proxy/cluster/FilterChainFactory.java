@@ -62,7 +62,7 @@ public final class FilterChainFactory {
     }
     Promise<FilterChain> promise = controlExecutor.newPromise();
     var factory = new FilterChainFactory(generation, clusterConfig, upstream, network, promise);
-    Thread.ofVirtual().name("filter-set-up").start(() -> factory.createChain(filters));
+    Thread.ofVirtual().name("filter-init").start(() -> factory.createChain(filters));
     var timer =
         controlExecutor.schedule(
             () -> promise.tryFailure(timeoutFailure(filters)),

@@ -1,4 +1,8 @@
-/** PLACEHOLDER. */
+/**
+ * The data path: forwards requests and responses between one client and one broker. Start with
+ * {@link dev.sluice.proxy.connection.ClientConnection}, which creates all other parts and shows
+ * both pipelines.
+ */
 @NullMarked
 package dev.sluice.proxy.connection;
 

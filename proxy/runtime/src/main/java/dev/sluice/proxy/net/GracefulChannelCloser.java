@@ -51,7 +51,10 @@ public final class GracefulChannelCloser {
     }
   }
 
-  /** Sends EOF after the pending writes, and closes the channel on the peer's EOF. */
+  /**
+   * Sends EOF after the pending writes, and closes the channel on the peer's EOF. The caller must
+   * keep reading from the channel.
+   */
   public void close() {
     if (closing) {
       return;

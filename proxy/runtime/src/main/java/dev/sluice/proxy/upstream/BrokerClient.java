@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * Sends the proxy's own requests on an otherwise idle broker connection and matches the responses
  * to them. The caller owns the channel and must close it after a failure.
  *
+ * <p>The owner of the channel must enable {@code autoRead}.
+ *
  * <p>Not thread-safe; use only on the channel's event loop.
  */
 public final class BrokerClient {
@@ -76,7 +78,6 @@ public final class BrokerClient {
     } else {
       channel.pipeline().addAfter(tls.name(), null, client.decoder);
     }
-    channel.config().setAutoRead(true);
     return client;
   }
 

@@ -103,6 +103,7 @@ final class BrokerDiscovery {
       return;
     }
     var channel = connectFuture.getNow();
+    channel.config().setAutoRead(true);
     BrokerClient.probe(channel, MetadataProbe::metadataRequest, MetadataProbe::parse)
         .addListener(
             (Future<ClusterMetadata> response) -> {
@@ -150,6 +151,7 @@ final class BrokerDiscovery {
                 return;
               }
               var channel = attempt.getNow();
+              channel.config().setAutoRead(true);
               BrokerClient.probe(channel, MetadataProbe::apiVersionsRequest, _ -> true)
                   .addListener(
                       response -> {
