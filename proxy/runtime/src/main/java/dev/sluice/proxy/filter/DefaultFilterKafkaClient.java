@@ -183,8 +183,8 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
             () -> {
               client = null;
               channel.close();
-              channel.config().setAutoRead(true);
             });
+    channel.config().setAutoRead(true);
     client = newClient;
     calls.forEach(call -> write(newClient, call));
   }
