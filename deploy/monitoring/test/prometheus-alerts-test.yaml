@@ -246,7 +246,7 @@ tests:
       - alertname: SluiceRollHalted
         eval_time: 1m
         exp_alerts:
-          - exp_labels: { severity: critical, instance: "r:9191", state: Halted }
+          - exp_labels: { severity: critical, instance: "r:9191", state: halted }
             exp_annotations: &halted
               summary: "A roll of Kafka has halted: it is not safe to go on"
               runbook: docs/guide/troubleshooting.md#a-roll-has-halted
@@ -268,7 +268,7 @@ tests:
       - alertname: SluiceRollWaiting
         eval_time: 30m
         exp_alerts:
-          - exp_labels: { severity: warning, instance: "r:9191", state: Waiting }
+          - exp_labels: { severity: warning, instance: "r:9191", state: waiting }
             exp_annotations:
               summary: "A roll of Kafka has been waiting for half an hour"
               runbook: docs/guide/troubleshooting.md#a-roll-waits
@@ -283,7 +283,7 @@ tests:
       - alertname: SluiceRollNodeNotReady
         eval_time: 10m
         exp_alerts:
-          - exp_labels: { severity: critical, instance: "r:9191", node_id: "2", state: NotReady }
+          - exp_labels: { severity: critical, instance: "r:9191", node_id: "2", state: not_ready }
             exp_annotations:
-              summary: "Server 2 has been NotReady for ten minutes"
+              summary: "Server 2 has been not_ready for ten minutes"
               runbook: docs/guide/troubleshooting.md#a-roll-has-halted
