@@ -23,7 +23,7 @@ final class EpollRegistrationWorkaround implements IoHandlerFactory {
 
   @Override
   public IoHandler newHandler(ThreadAwareExecutor executor) {
-    return new DelegatingIoHandler(delegate.newHandler(executor));
+    return new IoHandlerWrapper(delegate.newHandler(executor));
   }
 
   @Override
@@ -31,7 +31,7 @@ final class EpollRegistrationWorkaround implements IoHandlerFactory {
     return delegate.isChangingThreadSupported();
   }
 
-  private record DelegatingIoHandler(IoHandler delegate) implements IoHandler {
+  private record IoHandlerWrapper(IoHandler delegate) implements IoHandler {
 
     @Override
     public IoRegistration register(IoHandle handle) throws Exception {
