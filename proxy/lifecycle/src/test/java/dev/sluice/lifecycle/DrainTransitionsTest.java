@@ -62,11 +62,11 @@ class DrainTransitionsTest {
   @Test
   void shouldStopWhenManualDrainCompletesOrTimesOut() {
     tester
-        .when("draining (person)", new Quiesced(2))
+        .when("draining (manual)", new Quiesced(2))
         .assertState(new Stopped(2, StopReason.DRAINED, Optional.empty()))
         .assertActions(new ReleaseAll());
     tester
-        .when("draining (person)", new DeadlinePassed(DEADLINE))
+        .when("draining (manual)", new DeadlinePassed(DEADLINE))
         .assertState(new Stopped(2, StopReason.DRAINED, Optional.empty()))
         .assertActions(new ForceCloseConnections(2), new ReleaseAll());
   }
@@ -117,11 +117,11 @@ class DrainTransitionsTest {
   @Test
   void shouldSupersedeManualDrainOnRemovalOrShutdown() {
     tester
-        .when("draining (person)", new RemovalRequested(LATER))
+        .when("draining (manual)", new RemovalRequested(LATER))
         .assertState(draining(new DrainPurpose.Removal()))
         .assertActions(new ChangePurpose(new DrainPurpose.Removal()));
     tester
-        .when("draining (person)", new ShutdownRequested(LATER))
+        .when("draining (manual)", new ShutdownRequested(LATER))
         .assertState(draining(new DrainPurpose.Shutdown()))
         .assertActions(new ChangePurpose(new DrainPurpose.Shutdown()));
   }

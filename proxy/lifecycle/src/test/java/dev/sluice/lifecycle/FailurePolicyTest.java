@@ -81,7 +81,8 @@ class FailurePolicyTest {
   @Test
   void shouldIgnoreRemovalShutdownAndManualDrain() {
     for (var state : LifecycleSamples.states().values()) {
-      for (String event : new String[] {"removal asked", "shutdown asked", "drain asked"}) {
+      for (String event :
+          new String[] {"removal requested", "shutdown requested", "drain requested"}) {
         var result = LifecycleStateMachine.handle(state, LifecycleSamples.event(event));
         assertThat(SERVE_NONE.evaluate(result)).isEqualTo(FailureOutcome.NO_ACTION);
       }

@@ -66,10 +66,10 @@ public final class LifecycleSamples {
     states.put("serving (preparing the next)", new Serving(2, new GenerationChange.Preparing(3)));
     states.put("serving (next is ready)", new Serving(2, new GenerationChange.Ready(3)));
     states.put(
-        "serving (leaving the former)",
+        "serving (draining the previous)",
         new Serving(3, new GenerationChange.Retiring(2, SwitchMode.HANDOVER, DEADLINE)));
     states.put("draining (reload)", draining(new DrainPurpose.Reload(3, Fallback.ROLL_BACK)));
-    states.put("draining (person)", draining(new DrainPurpose.Manual()));
+    states.put("draining (manual)", draining(new DrainPurpose.Manual()));
     states.put("draining (removal)", draining(new DrainPurpose.Removal()));
     states.put("draining (shutdown)", draining(new DrainPurpose.Shutdown()));
     states.put("failed (retry scheduled)", new Failed(failure(2), RETRY_LATER, Barrier.OPEN));
@@ -89,21 +89,21 @@ public final class LifecycleSamples {
     events.put("prepare failed (2, last)", new LifecycleEvent.PrepareFailed(failure(2), EXHAUSTED));
     events.put("prepare failed (3)", new LifecycleEvent.PrepareFailed(failure(3), RETRY_LATER));
     events.put("barrier opened", new LifecycleEvent.BarrierOpened());
-    events.put("switch asked (in place)", switchRequested(SwitchMode.IN_PLACE));
-    events.put("switch asked (handover)", switchRequested(SwitchMode.HANDOVER));
-    events.put("switch asked (drain)", switchRequested(SwitchMode.DRAIN));
+    events.put("switch requested (in place)", switchRequested(SwitchMode.IN_PLACE));
+    events.put("switch requested (handover)", switchRequested(SwitchMode.HANDOVER));
+    events.put("switch requested (drain)", switchRequested(SwitchMode.DRAIN));
     events.put("reload cancelled (3)", new LifecycleEvent.ReloadCancelled(3));
-    events.put("retry asked", new LifecycleEvent.RetryRequested());
+    events.put("retry requested", new LifecycleEvent.RetryRequested());
     events.put("retry due", new LifecycleEvent.RetryDue(RETRY_TIME));
-    events.put("retry due (a void one)", new LifecycleEvent.RetryDue(NOW));
-    events.put("drain asked", new LifecycleEvent.DrainRequested(LATER));
-    events.put("removal asked", new LifecycleEvent.RemovalRequested(LATER));
-    events.put("shutdown asked", new LifecycleEvent.ShutdownRequested(LATER));
-    events.put("shutdown asked (sooner)", new LifecycleEvent.ShutdownRequested(EARLIER));
+    events.put("retry due (stale)", new LifecycleEvent.RetryDue(NOW));
+    events.put("drain requested", new LifecycleEvent.DrainRequested(LATER));
+    events.put("removal requested", new LifecycleEvent.RemovalRequested(LATER));
+    events.put("shutdown requested", new LifecycleEvent.ShutdownRequested(LATER));
+    events.put("shutdown requested (sooner)", new LifecycleEvent.ShutdownRequested(EARLIER));
     events.put("quiesced (2)", new LifecycleEvent.Quiesced(2));
     events.put("quiesced (1)", new LifecycleEvent.Quiesced(1));
     events.put("deadline passed", new LifecycleEvent.DeadlinePassed(DEADLINE));
-    events.put("deadline passed (a void one)", new LifecycleEvent.DeadlinePassed(EARLIER));
+    events.put("deadline passed (stale)", new LifecycleEvent.DeadlinePassed(EARLIER));
     return Collections.unmodifiableMap(events);
   }
 

@@ -32,7 +32,8 @@ class ProxyStateTest {
 
   @Test
   void shouldBePartialUnlessAllClustersServe() {
-    assertThat(proxyState("serving", "serving (leaving the former)")).isEqualTo(ProxyState.SERVING);
+    assertThat(proxyState("serving", "serving (draining the previous)"))
+        .isEqualTo(ProxyState.SERVING);
     assertThat(proxyState("serving", "failed (exhausted)")).isEqualTo(ProxyState.PARTIAL);
     assertThat(proxyState("serving", "stopped")).isEqualTo(ProxyState.PARTIAL);
   }
@@ -86,7 +87,7 @@ class ProxyStateTest {
 
   @Test
   void shouldIgnoreManuallyDrainedClustersForReadiness() {
-    assertThat(readiness(Policy.ALL, NOW, "serving", "stopped", "draining (person)").ready())
+    assertThat(readiness(Policy.ALL, NOW, "serving", "stopped", "draining (manual)").ready())
         .isTrue();
   }
 

@@ -99,9 +99,9 @@ class TransitionMatrixTest {
         switch (result) {
           case TransitionResult.Transitioned transitioned ->
               "-> " + TransitionEdge.label(transitioned.state());
-          case TransitionResult.Updated _ -> "noted";
-          case TransitionResult.Ignored _ -> "stayed";
-          case TransitionResult.Rejected _ -> "refused";
+          case TransitionResult.Updated _ -> "updated";
+          case TransitionResult.Ignored _ -> "ignored";
+          case TransitionResult.Rejected _ -> "rejected";
         };
     var actions =
         result.actions().stream().map(action -> action.getClass().getSimpleName()).toList();

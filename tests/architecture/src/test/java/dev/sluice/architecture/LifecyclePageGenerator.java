@@ -48,8 +48,8 @@ final class LifecyclePageGenerator {
             "",
             "## Every event in every state",
             "",
-            "*noted*: a fact within the state changes, no entry in the history. *stayed*: a benign"
-                + " race, nothing changes. *refused*: not possible now (409), nothing changes."
+            "*updated*: a fact within the state changes, no entry in the history. *ignored*: a benign"
+                + " race, nothing changes. *rejected*: not possible now (409), nothing changes."
                 + " Several answers: they depend on the facts of the state.",
             "",
             header(),
@@ -141,9 +141,9 @@ final class LifecyclePageGenerator {
     return switch (result) {
       case TransitionResult.Transitioned transitioned ->
           "**" + transitioned.state().kind().label() + "**";
-      case TransitionResult.Updated _ -> "noted";
-      case TransitionResult.Ignored _ -> "stayed";
-      case TransitionResult.Rejected _ -> "refused";
+      case TransitionResult.Updated _ -> "updated";
+      case TransitionResult.Ignored _ -> "ignored";
+      case TransitionResult.Rejected _ -> "rejected";
     };
   }
 
