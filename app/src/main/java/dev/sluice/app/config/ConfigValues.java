@@ -30,7 +30,7 @@ public final class ConfigValues {
             .plusMillis(groupValue(matcher, 4)));
   }
 
-  /** Parses a size such as {@code 100MiB} or {@code 1048576} into bytes. */
+  /** Parses a size such as {@code 100MiB} or {@code 1048576} into bytes, saturating on overflow. */
   static Optional<Long> parseSize(String text) {
     var matcher = SIZE.matcher(text);
     if (!matcher.matches()) {
@@ -43,7 +43,8 @@ public final class ConfigValues {
           case "GiB" -> 30;
           case null, default -> 0;
         };
-    return Optional.of(groupValue(matcher, 1) << shift);
+    var amount = groupValue(matcher, 1);
+    return Optional.of(amount > (Long.MAX_VALUE >> shift) ? Long.MAX_VALUE : amount << shift);
   }
 
   /** Parses an address such as {@code kafka-0:9092} or {@code [::1]:9092}. */

@@ -28,6 +28,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ProxyConfigLoaderTest {
 
@@ -412,6 +414,15 @@ class ProxyConfigLoaderTest {
         .singleElement()
         .asString()
         .contains("management.tokenFile: expected a file that can be read");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"3GiB", "8589934592GiB", "9999999999GiB"})
+  void shouldRejectMaxFrameSizeAboveLimit(String size) {
+    assertThat(issues(MINIMAL_CONFIG + "    limits: { maxFrameSize: " + size + " }\n"))
+        .singleElement()
+        .asString()
+        .contains("maxFrameSize: expected at most", size);
   }
 
   private static String cluster(String name, int port) {
