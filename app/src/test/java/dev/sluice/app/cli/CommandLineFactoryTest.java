@@ -143,6 +143,14 @@ class CommandLineFactoryTest {
         .contains("-n '__sluice_at' -a validate");
   }
 
+  @Test
+  void shouldRejectEmptyReloadFileWithoutCallingProxy() throws IOException {
+    var file = writeConfig("");
+
+    assertThat(run("reload", "-c", file)).isEqualTo(ExitStatus.FAILURE);
+    assertThat(err.toString()).contains("Configuration file " + file + " is empty");
+  }
+
   private int run(String... arguments) {
     var terminal = new Terminal(new PrintWriter(out, true), new PrintWriter(err, true), false);
     return CommandLineFactory.create(terminal).execute(arguments);

@@ -93,7 +93,13 @@ public final class ReloadCommand implements Callable<Integer> {
 
   private static String readFile(Path file) {
     try {
-      return Files.readString(file);
+      var text = Files.readString(file);
+      if (text.isEmpty()) {
+        // The proxy treats an empty body as a request to reload its own file.
+        throw new CommandFailedException(
+            "Configuration file " + file + " is empty. Nothing was reloaded.");
+      }
+      return text;
     } catch (IOException e) {
       throw new CommandFailedException(
           "Expected a configuration in UTF-8 at " + file + ", found none that can be read.", e);
