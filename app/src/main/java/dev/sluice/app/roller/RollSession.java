@@ -56,7 +56,7 @@ public final class RollSession implements AutoCloseable {
               + ", found nobody who tells its id: "
               + e.getMessage(),
           e);
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | InterruptedException | RuntimeException e) {
       adminClients.close();
       kubernetes.ifPresent(KubernetesCluster::close);
       throw e;
