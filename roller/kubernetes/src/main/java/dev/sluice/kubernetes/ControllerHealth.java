@@ -3,9 +3,9 @@ package dev.sluice.kubernetes;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollListener;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 
 /**
  * Tracks the liveness and readiness of {@code sluice roll serve}.
@@ -20,12 +20,14 @@ public final class ControllerHealth implements RollListener {
    */
   public static final Duration LIVENESS_TIMEOUT = Duration.ofMinutes(3);
 
-  private final Clock clock;
+  private final InstantSource clock;
   private volatile Status status;
+  private volatile Instant livenessDeadline;
 
-  public ControllerHealth(Clock clock) {
+  public ControllerHealth(InstantSource clock) {
     this.clock = clock;
     this.status = new Status(clock.instant(), false, false, "starts");
+    this.livenessDeadline = status.updatedAt().plus(LIVENESS_TIMEOUT);
   }
 
   /**
@@ -40,28 +42,38 @@ public final class ControllerHealth implements RollListener {
     return status;
   }
 
-  /** Returns whether the controller thread has reported recently. */
+  /** Returns whether the controller thread has reported recently or is in a planned wait. */
   public boolean isAlive() {
-    return Duration.between(status.updatedAt(), clock.instant()).compareTo(LIVENESS_TIMEOUT) < 0;
+    return clock.instant().isBefore(livenessDeadline);
+  }
+
+  /** Restarts the liveness timeout so that it begins after the given delay. */
+  void resetLivenessTimeout(Duration delay) {
+    livenessDeadline = clock.instant().plus(delay).plus(LIVENESS_TIMEOUT);
   }
 
   /** Records that another instance holds the lease. */
   public void reportStandby(String message) {
-    status = new Status(clock.instant(), false, true, message);
+    update(false, true, message);
   }
 
   /** Records that this instance holds the lease and is healthy. */
   public void reportLeading(String message) {
-    status = new Status(clock.instant(), true, true, message);
+    update(true, true, message);
   }
 
   /** Records that an observation or a roll failed. */
   public void reportFailure(String message) {
-    status = new Status(clock.instant(), status.leader(), false, message);
+    update(status.leader(), false, message);
   }
 
   @Override
   public void onDecision(Observation observation, RollDecision decision) {
     reportLeading(decision.message());
+  }
+
+  private void update(boolean leader, boolean healthy, String message) {
+    resetLivenessTimeout(Duration.ZERO);
+    status = new Status(clock.instant(), leader, healthy, message);
   }
 }

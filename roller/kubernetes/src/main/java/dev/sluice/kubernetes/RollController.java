@@ -195,7 +195,9 @@ public final class RollController {
   }
 
   private void awaitChange() throws InterruptedException {
+    health.resetLivenessTimeout(pollInterval);
     boolean _ = wakeups.tryAcquire(pollInterval.toMillis(), TimeUnit.MILLISECONDS);
+    health.resetLivenessTimeout(Duration.ZERO);
   }
 
   private void backOff(Duration delay) throws InterruptedException {

@@ -208,7 +208,7 @@ class KubernetesClusterTest {
         List.of());
   }
 
-  private static KubernetesSettings settings() {
+  static KubernetesSettings settings() {
     var brokers =
         new PodSelection(
             new TreeMap<>(Map.of("app", "kafka")),

@@ -1,0 +1,91 @@
+package dev.sluice.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.roller.RecoveryProbe;
+import dev.sluice.roller.RollLoopConfig;
+import dev.sluice.roller.cluster.AdminClients;
+import dev.sluice.roller.cluster.ClusterObserver;
+import dev.sluice.roller.cluster.DesiredConfigSource;
+import dev.sluice.roller.cluster.RollRunner;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+
+class RollControllerTest {
+
+  private static final String CLUSTER_ID = "c";
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration POLL_INTERVAL = Duration.ofHours(1);
+
+  private final AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH);
+  private final ControllerHealth health = new ControllerHealth(now::get);
+
+  @Test
+  void shouldStayAliveWhileWaitingLongerThanLivenessTimeout() throws Exception {
+    try (var apiServer = new SimApiServer();
+        var cluster = KubernetesCluster.of(apiServer.client(), KubernetesClusterTest.settings());
+        var adminClients = AdminClients.open("127.0.0.1:1", Optional.empty(), Map.of())) {
+      var controller =
+          new RollController(
+              createRunner(cluster, adminClients), cluster, health, health, POLL_INTERVAL);
+      var task =
+          new FutureTask<>(
+              () -> {
+                controller.run();
+                return true;
+              });
+      Thread.startVirtualThread(task);
+      try {
+        await("the controller is idle")
+            .atMost(TIMEOUT)
+            .until(() -> health.status().message().equals("no nodes"));
+
+        now.set(Instant.EPOCH.plus(POLL_INTERVAL));
+
+        await("the controller is alive").until(health::isAlive);
+      } finally {
+        controller.stop("the test ended");
+        task.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      }
+    }
+
+    now.updateAndGet(time -> time.plus(ControllerHealth.LIVENESS_TIMEOUT));
+    assertThat(health.isAlive()).as("the normal timeout applies after the wait").isFalse();
+  }
+
+  /** Creates a runner that cannot refresh its nodes, so that reconciliation needs no brokers. */
+  private static RollRunner createRunner(KubernetesCluster cluster, AdminClients adminClients)
+      throws Exception {
+    var loaded = new AtomicBoolean();
+    return new RollRunner(
+        () -> {
+          if (loaded.getAndSet(true)) {
+            throw new IOException("no nodes");
+          }
+          return new ClusterObserver.Context(
+              CLUSTER_ID,
+              adminClients,
+              cluster.platform(),
+              RecoveryProbe.NONE,
+              DesiredConfigSource.NONE,
+              List.of(),
+              Optional.empty(),
+              TIMEOUT);
+        },
+        new KubernetesRollStore(cluster, CLUSTER_ID),
+        List.of(),
+        RollPolicy.DEFAULT,
+        RollLoopConfig.DEFAULT);
+  }
+}
