@@ -23,6 +23,18 @@
       <artifactId>kafka-clients</artifactId>
     </dependency>
 
+    <!-- For ProcessPlatform. Optional, so that tests of the proxy do not inherit the roller. -->
+    <dependency>
+      <groupId>dev.sluice</groupId>
+      <artifactId>planner</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>dev.sluice</groupId>
+      <artifactId>roller</artifactId>
+      <optional>true</optional>
+    </dependency>
+
     <!-- Used only by the node JVMs. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
@@ -85,6 +97,7 @@
             <phase>package</phase>
             <configuration>
               <includeScope>runtime</includeScope>
+              <excludeGroupIds>dev.sluice</excludeGroupIds>
               <outputDirectory>${project.build.directory}/kafka</outputDirectory>
               <silent>true</silent>
             </configuration>
@@ -104,10 +117,14 @@
               <skip>${checks.skip}</skip>
               <rules>
                 <bannedDependencies>
-                  <message>embedded runs Kafka servers; it knows nothing of the proxy or the roller.</message>
+                  <message>local-cluster may depend on no Sluice modules other than planner and roller.</message>
                   <excludes>
                     <exclude>dev.sluice:*</exclude>
                   </excludes>
+                  <includes>
+                    <include>dev.sluice:planner</include>
+                    <include>dev.sluice:roller</include>
+                  </includes>
                 </bannedDependencies>
               </rules>
             </configuration>

@@ -60,7 +60,21 @@ class ModuleDependenciesTest {
       dependsOnlyOn(FILTERS, FILTERS, FILTER_API);
 
   @ArchTest
-  static final ArchRule LOCAL_CLUSTER_IS_INDEPENDENT = dependsOnlyOn(LOCAL_CLUSTER, LOCAL_CLUSTER);
+  static final ArchRule LOCAL_CLUSTER_DEPENDS_ONLY_ON_ROLLER_MODULES =
+      dependsOnlyOn(LOCAL_CLUSTER, LOCAL_CLUSTER, ROLLER, PLANNER);
+
+  @ArchTest
+  static final ArchRule ONLY_PROCESS_PLATFORM_CONNECTS_LOCAL_CLUSTER_TO_ROLLER =
+      noClasses()
+          .that()
+          .resideInAPackage(LOCAL_CLUSTER)
+          .and()
+          .doNotHaveSimpleName("ProcessPlatform")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(ROLLER, PLANNER)
+          .because("the supervisor and the nodes run without the roller on their class path")
+          .allowEmptyShould(true);
 
   @ArchTest static final ArchRule AUDIT_IS_INDEPENDENT = dependsOnlyOn(AUDIT, AUDIT);
 

@@ -82,12 +82,18 @@ record NodeDirectory(int id, Path root) {
   /** Returns a hash of the properties and arguments. */
   String revision() {
     try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
-      digest.update(Files.readAllBytes(argumentsFile()));
-      digest.update(Files.readAllBytes(propertiesFile()));
-      return HexFormat.of().formatHex(digest.digest(), 0, REVISION_BYTES);
+      return hash(Files.readAllBytes(argumentsFile()), Files.readAllBytes(propertiesFile()));
     } catch (IOException e) {
       throw new UncheckedIOException("Expected the files of a server in " + root, e);
+    }
+  }
+
+  static String hash(byte[] arguments, byte[] properties) {
+    try {
+      MessageDigest digest = MessageDigest.getInstance("SHA-256");
+      digest.update(arguments);
+      digest.update(properties);
+      return HexFormat.of().formatHex(digest.digest(), 0, REVISION_BYTES);
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("Every Java has SHA-256", e);
     }

@@ -1,4 +1,4 @@
-package dev.sluice.roller.platform;
+package dev.sluice.localcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
