@@ -2,7 +2,6 @@ package dev.sluice.kubernetes;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
-import dev.sluice.kubernetes.client.NamespacedApi.ResourceType;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.model.KubernetesSettings;
 import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
@@ -17,8 +16,6 @@ import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.Platform;
-import io.fabric8.kubernetes.api.model.DeleteOptions;
-import io.fabric8.kubernetes.api.model.DeleteOptionsBuilder;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
@@ -30,7 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Observes and restarts Kafka nodes that run as pods. */
-public final class KubernetesPlatform implements Platform {
+final class KubernetesPlatform implements Platform {
 
   /**
    * How long a restart waits for the replacement pod. Graceful termination can take longer, in
@@ -147,7 +144,7 @@ public final class KubernetesPlatform implements Platform {
       if (settings.action() == RestartMethod.EVICT) {
         evictor.evict(pod);
       } else {
-        api.delete(ResourceType.PODS, pod.name(), uidPrecondition(pod));
+        api.deletePod(pod);
       }
     } catch (KubernetesApiException e) {
       boolean gone =
@@ -159,15 +156,6 @@ public final class KubernetesPlatform implements Platform {
     } finally {
       reader.invalidate();
     }
-  }
-
-  /** Returns delete options that match this pod but not a replacement with the same name. */
-  public static DeleteOptions uidPrecondition(PodInfo pod) {
-    return new DeleteOptionsBuilder()
-        .withNewPreconditions()
-        .withUid(pod.uid())
-        .endPreconditions()
-        .build();
   }
 
   private void awaitReplacement(NodeConfig node, PodInfo oldPod)

@@ -10,8 +10,8 @@ import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
 import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.observe.PodWatcher;
 import dev.sluice.planner.snapshot.NodeRole;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
-import io.fabric8.kubernetes.api.model.PodList;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.net.URI;
@@ -36,7 +36,7 @@ class ListAndWatchTest {
 
   private static final String PODS = "GET /api/v1/namespaces/kafka/pods?";
   private static final String WATCHES = "watch=true";
-  private static final String LISTS = "pods?limit=500";
+  private static final String LISTS = "pods?labelSelector=app%3Dkafka&limit=500";
   private static final PodWatcher.Timing FAST_CHECKS =
       new PodWatcher.Timing(Duration.ofMillis(200), Duration.ofMillis(200));
 
@@ -163,7 +163,7 @@ class ListAndWatchTest {
         Map.of(),
         SimApiServer.failureBody(410, "the provided continue parameter is too old"));
 
-    assertThat(api().list(NamespacedApi.ResourceType.PODS, "app=kafka", PodList.class)).hasSize(1);
+    assertThat(api().list(Pod.class, "app=kafka")).hasSize(1);
     assertThat(requestCount("continue=next")).isEqualTo(1);
   }
 
@@ -176,7 +176,7 @@ class ListAndWatchTest {
         SimApiServer.failureBody(429, "too many requests"));
     long startNanos = System.nanoTime();
 
-    assertThat(api().list(NamespacedApi.ResourceType.PODS, "app=kafka", PodList.class)).hasSize(1);
+    assertThat(api().list(Pod.class, "app=kafka")).hasSize(1);
     assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
         .isGreaterThan(Duration.ofMillis(990));
     assertThat(requestCount(PODS)).isEqualTo(2);
@@ -229,5 +229,16 @@ class ListAndWatchTest {
         "kafka",
         RestartMethod.EVICT,
         Optional.empty());
+  }
+
+  @Test
+  void shouldReadLogWithSingleRequest() throws Exception {
+    api().readLog("kafka-9", "kafka", 7, 100, true);
+
+    assertThat(apiServer.requests())
+        .filteredOn(request -> request.contains("kafka-9"))
+        .singleElement()
+        .asString()
+        .contains("/log?", "container=kafka", "tailLines=7", "limitBytes=100", "previous=true");
   }
 }

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
-import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
@@ -18,7 +17,7 @@ import dev.sluice.kubernetes.restart.RestartAnnotationCleaner;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollRequest;
-import io.fabric8.kubernetes.api.model.SecretList;
+import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.rbac.RoleBuilder;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -108,14 +107,7 @@ class RealPodRollTest {
     cluster.platform(RestartMethod.DELETE).restart(FIRST_NODE, Optional.empty());
     cluster.awaitStatus(FIRST_NODE, PlatformStatus::ready);
 
-    assertThatThrownBy(
-            () ->
-                cluster
-                    .api()
-                    .delete(
-                        NamespacedApi.ResourceType.PODS,
-                        first.name(),
-                        KubernetesPlatform.uidPrecondition(first)))
+    assertThatThrownBy(() -> cluster.api().deletePod(first))
         .isInstanceOfSatisfying(
             KubernetesApiException.class,
             e -> assertThat(e.statusCode()).isEqualTo(KubernetesApiException.CONFLICT));
@@ -234,8 +226,7 @@ class RealPodRollTest {
       assertThat(outcome).as(outcome.message()).isInstanceOf(RollOutcome.Finished.class);
       assertThat(cluster.kubelet().creationCount("kafka-0")).isEqualTo(2);
       assertThat(cluster.kubelet().creationCount("kafka-1")).isEqualTo(2);
-      assertThatThrownBy(
-              () -> inCluster.api().list(NamespacedApi.ResourceType.SECRETS, "", SecretList.class))
+      assertThatThrownBy(() -> inCluster.api().list(Secret.class, ""))
           .hasMessageContaining("expected the permission to list secrets in namespace kafka");
     }
   }

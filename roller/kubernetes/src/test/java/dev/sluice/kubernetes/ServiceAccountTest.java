@@ -3,11 +3,11 @@ package dev.sluice.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
-import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.model.KubernetesSettings;
 import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
 import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.planner.snapshot.NodeRole;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.nio.file.Path;
 import java.util.List;
@@ -55,12 +55,7 @@ class ServiceAccountTest {
           KubernetesApiException.UNAUTHORIZED,
           Map.of(),
           SimApiServer.failureBody(401, "expired"));
-      cluster
-          .api()
-          .list(
-              NamespacedApi.ResourceType.PODS,
-              "app=kafka",
-              io.fabric8.kubernetes.api.model.PodList.class);
+      cluster.api().list(Pod.class, "app=kafka");
 
       assertThat(apiServer.requestsOf("second")).anyMatch(request -> request.startsWith(LIST_PODS));
     }

@@ -1,17 +1,25 @@
 package dev.sluice.kubernetes.client;
 
-import static java.util.Objects.requireNonNullElse;
-
 import dev.sluice.kubernetes.model.MessageFormats;
+import dev.sluice.kubernetes.model.PodInfo;
+import io.fabric8.kubernetes.api.model.APIGroup;
+import io.fabric8.kubernetes.api.model.APIResourceList;
+import io.fabric8.kubernetes.api.model.DeleteOptions;
+import io.fabric8.kubernetes.api.model.DeleteOptionsBuilder;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
-import io.fabric8.kubernetes.api.model.GenericKubernetesResourceList;
+import io.fabric8.kubernetes.api.model.GroupVersionForDiscovery;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.KubernetesResourceList;
+import io.fabric8.kubernetes.api.model.ListOptionsBuilder;
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.policy.v1.EvictionBuilder;
 import io.fabric8.kubernetes.client.Client;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.RequestConfigBuilder;
-import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.fabric8.kubernetes.client.dsl.Listable;
+import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
+import io.fabric8.kubernetes.client.utils.ApiVersionUtil;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -19,6 +27,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests for one namespace to the API server.
@@ -27,14 +37,15 @@ import java.util.concurrent.ConcurrentMap;
  */
 public final class NamespacedApi {
 
-  private static final int PAGE_SIZE = 500;
+  public static final String EVICTION_SUBRESOURCE = "eviction";
+
+  private static final long PAGE_SIZE = 500;
 
   /** Limits how often a listing starts over after its continue token has expired. */
   private static final int MAX_LIST_RESTARTS = 2;
 
   private final KubernetesClient client;
   private final Client noRetryClient;
-  private final KubernetesSerialization serialization;
   private final String namespace;
   private final ConcurrentMap<String, String> preferredVersions = new ConcurrentHashMap<>();
 
@@ -42,7 +53,6 @@ public final class NamespacedApi {
     this.client = client;
     this.noRetryClient =
         client.newClient(new RequestConfigBuilder().withRequestRetryBackoffLimit(0).build());
-    this.serialization = client.getKubernetesSerialization();
     this.namespace = namespace;
   }
 
@@ -54,34 +64,47 @@ public final class NamespacedApi {
     return client;
   }
 
-  /**
-   * A Kubernetes resource type.
-   *
-   * @param apiPath {@code /api/v1} or {@code /apis/GROUP/VERSION}
-   */
-  public record ResourceType(String apiPath, String plural) {
-    public static final ResourceType PODS = new ResourceType("/api/v1", "pods");
-    public static final ResourceType CONFIG_MAPS = new ResourceType("/api/v1", "configmaps");
-    public static final ResourceType SECRETS = new ResourceType("/api/v1", "secrets");
-    public static final ResourceType EVENTS = new ResourceType("/api/v1", "events");
-    public static final ResourceType STATEFUL_SETS =
-        new ResourceType("/apis/apps/v1", "statefulsets");
-    public static final ResourceType LEASES =
-        new ResourceType("/apis/coordination.k8s.io/v1", "leases");
-  }
-
-  public <T> Optional<T> get(ResourceType kind, String name, Class<T> type)
+  public <T extends HasMetadata> Optional<T> get(Class<T> type, String name)
       throws KubernetesApiException {
-    return read("get", kind.plural(), path(kind, name))
-        .map(text -> serialization.unmarshal(text, type));
+    return find(
+        HasMetadata.getPlural(type),
+        () -> client.resources(type).inNamespace(namespace).withName(name).get());
   }
 
-  public <T extends HasMetadata> List<T> list(
-      ResourceType kind, String selector, Class<? extends KubernetesResourceList<T>> type)
+  public Optional<GenericKubernetesResource> get(ResourceDefinitionContext type, String name)
+      throws KubernetesApiException {
+    return find(
+        type.getPlural(),
+        () -> client.genericKubernetesResources(type).inNamespace(namespace).withName(name).get());
+  }
+
+  public Optional<Node> getNode(String name) throws KubernetesApiException {
+    return find("nodes", () -> client.nodes().withName(name).get());
+  }
+
+  /** Returns the resource types of the core API group. */
+  public Optional<APIResourceList> coreResources() throws KubernetesApiException {
+    return find("the kinds of /api/v1", () -> client.getApiResources("v1"));
+  }
+
+  public <T extends HasMetadata> List<T> list(Class<T> type, String selector)
+      throws KubernetesApiException {
+    return list(
+        HasMetadata.getPlural(type), client.resources(type).inNamespace(namespace), selector);
+  }
+
+  public List<GenericKubernetesResource> list(ResourceDefinitionContext type, String selector)
+      throws KubernetesApiException {
+    return list(
+        type.getPlural(), client.genericKubernetesResources(type).inNamespace(namespace), selector);
+  }
+
+  private <T extends HasMetadata> List<T> list(
+      String resource, Listable<? extends KubernetesResourceList<T>> source, String selector)
       throws KubernetesApiException {
     for (int attempt = 0; ; attempt++) {
       try {
-        return listPages(kind, selector, type);
+        return call("list", resource, () -> listPages(source, selector));
       } catch (KubernetesApiException e) {
         if (e.statusCode() != KubernetesApiException.GONE || attempt == MAX_LIST_RESTARTS) {
           throw e;
@@ -90,83 +113,115 @@ public final class NamespacedApi {
     }
   }
 
-  private <T extends HasMetadata> List<T> listPages(
-      ResourceType kind, String selector, Class<? extends KubernetesResourceList<T>> type)
-      throws KubernetesApiException {
+  private static <T extends HasMetadata> List<T> listPages(
+      Listable<? extends KubernetesResourceList<T>> source, String selector) {
+    var options =
+        new ListOptionsBuilder()
+            .withLimit(PAGE_SIZE)
+            .withLabelSelector(selector.isEmpty() ? null : selector);
     List<T> items = new ArrayList<>();
-    String continueToken = "";
-    do {
-      String pagePath =
-          path(kind, "")
-              + "?limit="
-              + PAGE_SIZE
-              + (selector.isEmpty() ? "" : "&labelSelector=" + urlEncode(selector))
-              + (continueToken.isEmpty() ? "" : "&continue=" + urlEncode(continueToken));
-      KubernetesResourceList<T> list =
-          serialization.unmarshal(
-              read("list", kind.plural(), pagePath)
-                  .orElseThrow(() -> notFound("list", kind.plural())),
-              type);
-      items.addAll(list.getItems());
-      continueToken =
-          list.getMetadata() == null
-              ? ""
-              : requireNonNullElse(list.getMetadata().getContinue(), "");
-    } while (!continueToken.isEmpty());
-    return items;
+    while (true) {
+      KubernetesResourceList<T> page = source.list(options.build());
+      items.addAll(page.getItems());
+      String continueToken = page.getMetadata() == null ? null : page.getMetadata().getContinue();
+      if (continueToken == null || continueToken.isEmpty()) {
+        return items;
+      }
+      options.withContinue(continueToken);
+    }
   }
 
-  public List<GenericKubernetesResource> listGeneric(ResourceType kind, String selector)
-      throws KubernetesApiException {
-    return list(kind, selector, GenericKubernetesResourceList.class);
-  }
-
-  /** Reads the tail of a container's log. */
+  /**
+   * Reads the tail of a container's log.
+   *
+   * <p>Uses a raw request because Fabric8 cannot combine {@code limitBytes} with {@code previous}.
+   */
   public Optional<String> readLog(
       String pod, String container, int tailLines, int limitBytes, boolean previous)
       throws KubernetesApiException {
-    return read(
-        "get",
-        "pods/log",
-        path(ResourceType.PODS, pod)
-            + "/log?container=%s&tailLines=%d&limitBytes=%d&previous=%s"
-                .formatted(urlEncode(container), tailLines, limitBytes, previous));
+    String query =
+        "container=%s&tailLines=%d&limitBytes=%d&previous=%s"
+            .formatted(
+                URLEncoder.encode(container, StandardCharsets.UTF_8),
+                tailLines,
+                limitBytes,
+                previous);
+    return find("pods/log", () -> client.raw(podPath(pod) + "/log?" + query, "GET", null));
   }
 
-  /** Gets a resource by its absolute path, such as {@code /api/v1/nodes/NAME}. */
-  public <T> Optional<T> getByPath(String resource, String path, Class<T> type)
-      throws KubernetesApiException {
-    return read("get", resource, path).map(text -> serialization.unmarshal(text, type));
-  }
-
-  public <T> T create(ResourceType kind, T object, Class<T> type) throws KubernetesApiException {
-    return serialization.unmarshal(
-        write("create", kind.plural(), path(kind, ""), "POST", object, client), type);
+  public <T extends HasMetadata> T create(T object) throws KubernetesApiException {
+    return call(
+        "create",
+        object.getPlural(),
+        () -> client.resource(object).inNamespace(namespace).create());
   }
 
   /** Updates an object, failing with a conflict if it has changed since it was read. */
-  public <T extends HasMetadata> T replace(ResourceType kind, T object, Class<T> type)
-      throws KubernetesApiException {
-    String path = path(kind, object.getMetadata().getName());
-    return serialization.unmarshal(
-        write("update", kind.plural(), path, "PUT", object, client), type);
+  public <T extends HasMetadata> T update(T object) throws KubernetesApiException {
+    return call(
+        "update",
+        object.getPlural(),
+        () -> client.resource(object).inNamespace(namespace).update());
   }
 
-  /** Does not retry, because the caller may have lost the lease by then. */
-  public void delete(ResourceType kind, String name, Object options) throws KubernetesApiException {
-    write("delete", kind.plural(), path(kind, name), "DELETE", options, noRetryClient);
+  public void update(ResourceDefinitionContext type, GenericKubernetesResource object)
+      throws KubernetesApiException {
+    call(
+        "update",
+        type.getPlural(),
+        () ->
+            client
+                .genericKubernetesResources(type)
+                .inNamespace(namespace)
+                .resource(object)
+                .update());
   }
 
-  /** Posts to a subresource without retries, so that the caller sees a rejection immediately. */
-  public void createSubresource(ResourceType kind, String name, String subresource, Object object)
-      throws KubernetesApiException {
-    write(
+  /**
+   * Deletes a pod without retries, because the caller may have lost the lease by then.
+   *
+   * <p>Uses a raw request because Fabric8's {@code delete()} cannot send a UID precondition.
+   */
+  public void deletePod(PodInfo pod) throws KubernetesApiException {
+    call(
+        "delete",
+        "pods",
+        () -> noRetryClient.raw(podPath(pod.name()), "DELETE", uidPrecondition(pod)));
+  }
+
+  /**
+   * Evicts a pod without retries, so that the caller sees a rejection immediately.
+   *
+   * <p>Uses a raw request because Fabric8's {@code evict()} discards the reason for a rejection.
+   */
+  public void evictPod(PodInfo pod, String apiVersion) throws KubernetesApiException {
+    var eviction =
+        new EvictionBuilder()
+            .withApiVersion(apiVersion)
+            .withNewMetadata()
+            .withName(pod.name())
+            .withNamespace(namespace)
+            .endMetadata()
+            .withDeleteOptions(uidPrecondition(pod))
+            .build();
+    call(
         "create",
-        kind.plural() + "/" + subresource,
-        path(kind, name) + "/" + subresource,
-        "POST",
-        object,
-        noRetryClient);
+        "pods/" + EVICTION_SUBRESOURCE,
+        () ->
+            noRetryClient.raw(podPath(pod.name()) + "/" + EVICTION_SUBRESOURCE, "POST", eviction));
+  }
+
+  private String podPath(String name) {
+    return "/api/v1/namespaces/" + namespace + "/pods/" + name;
+  }
+
+  /** Returns delete options that match this pod but not a replacement with the same name. */
+  private static DeleteOptions uidPrecondition(PodInfo pod) {
+    return new DeleteOptionsBuilder()
+        .withNewPreconditions()
+        .withUid(pod.uid())
+        .endPreconditions()
+        .build();
   }
 
   /**
@@ -174,50 +229,49 @@ public final class NamespacedApi {
    *
    * @param defaultVersion the version to use if the server reports none
    */
-  public ResourceType preferredType(String group, String plural, String defaultVersion)
+  public ResourceDefinitionContext preferredType(String group, String kind, String defaultVersion)
       throws KubernetesApiException {
     String version = preferredVersions.get(group);
     if (version == null) {
       version =
-          getByPath(group, "/apis/" + group, GenericKubernetesResource.class)
-              .map(apiGroup -> apiGroup.<String>get("preferredVersion", "version"))
+          find(group, () -> client.getApiGroup(group))
+              .map(APIGroup::getPreferredVersion)
+              .map(GroupVersionForDiscovery::getVersion)
               .orElse(defaultVersion);
       preferredVersions.put(group, version);
     }
-    return new ResourceType("/apis/" + group + "/" + version, plural);
+    return resourceType(group + "/" + version, kind);
   }
 
-  private Optional<String> read(String verb, String resource, String path)
+  /** Describes a namespaced resource type without a discovery request. */
+  public static ResourceDefinitionContext resourceType(String apiVersion, String kind) {
+    return new ResourceDefinitionContext.Builder()
+        .withGroup(ApiVersionUtil.trimGroupOrNull(apiVersion))
+        .withVersion(ApiVersionUtil.trimVersion(apiVersion))
+        .withKind(kind)
+        .withNamespaced(true)
+        .build();
+  }
+
+  private <T> Optional<T> find(String resource, Supplier<@Nullable T> request)
       throws KubernetesApiException {
     try {
-      return Optional.ofNullable(client.raw(path, "GET", null));
+      return Optional.ofNullable(request.get());
     } catch (KubernetesClientException e) {
       if (e.getCode() == KubernetesApiException.NOT_FOUND) {
         return Optional.empty();
       }
-      throw toApiException(verb, resource, e);
+      throw toApiException("get", resource, namespace, e);
     }
   }
 
-  private String write(
-      String verb, String resource, String path, String method, Object body, Client requestClient)
+  private <T> T call(String verb, String resource, Supplier<T> request)
       throws KubernetesApiException {
     try {
-      String response = requestClient.raw(path, method, body);
-      if (response == null) {
-        throw notFound(verb, resource);
-      }
-      return response;
+      return request.get();
     } catch (KubernetesClientException e) {
-      throw toApiException(verb, resource, e);
+      throw toApiException(verb, resource, namespace, e);
     }
-  }
-
-  private KubernetesApiException notFound(String verb, String resource) {
-    return new KubernetesApiException(
-        "expected to %s %s in namespace %s, found none".formatted(verb, resource, namespace),
-        KubernetesApiException.NOT_FOUND,
-        null);
   }
 
   /** Returns a human-readable reason for a failed pod watch. */
@@ -225,16 +279,10 @@ public final class NamespacedApi {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof KubernetesClientException clientException) {
         return String.valueOf(
-            toApiException("watch", ResourceType.PODS.plural(), namespace, clientException)
-                .getMessage());
+            toApiException("watch", "pods", namespace, clientException).getMessage());
       }
     }
     return String.valueOf(failure.getMessage());
-  }
-
-  private KubernetesApiException toApiException(
-      String verb, String resource, KubernetesClientException e) {
-    return toApiException(verb, resource, namespace, e);
   }
 
   private static KubernetesApiException toApiException(
@@ -267,18 +315,5 @@ public final class NamespacedApi {
     return cause == null || cause.getMessage() == null
         ? detail
         : detail + ": " + cause.getMessage();
-  }
-
-  private String path(ResourceType kind, String name) {
-    return kind.apiPath()
-        + "/namespaces/"
-        + namespace
-        + "/"
-        + kind.plural()
-        + (name.isEmpty() ? "" : "/" + name);
-  }
-
-  private static String urlEncode(String text) {
-    return URLEncoder.encode(text, StandardCharsets.UTF_8);
   }
 }

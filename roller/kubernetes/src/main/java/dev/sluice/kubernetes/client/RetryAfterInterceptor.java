@@ -1,6 +1,5 @@
 package dev.sluice.kubernetes.client;
 
-import dev.sluice.kubernetes.restart.PodEvictor;
 import io.fabric8.kubernetes.client.http.HttpRequest;
 import io.fabric8.kubernetes.client.http.HttpResponse;
 import io.fabric8.kubernetes.client.http.Interceptor;
@@ -31,7 +30,7 @@ public final class RetryAfterInterceptor implements Interceptor {
     if (response.code() != KubernetesApiException.TOO_MANY_REQUESTS
         || seconds.isEmpty()
         || response.request().method().equals("DELETE")
-        || response.request().uri().getPath().endsWith("/" + PodEvictor.SUBRESOURCE)) {
+        || response.request().uri().getPath().endsWith("/" + NamespacedApi.EVICTION_SUBRESOURCE)) {
       return CompletableFuture.completedFuture(false);
     }
     long delaySeconds = Math.min(seconds.getAsLong(), MAX_DELAY.toSeconds());

@@ -8,7 +8,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
-import dev.sluice.kubernetes.client.NamespacedApi.ResourceType;
 import dev.sluice.kubernetes.model.ResourceNames;
 import dev.sluice.planner.history.HaltSnapshot;
 import dev.sluice.planner.history.ManagedConfigs;
@@ -67,7 +66,7 @@ public final class ConfigMapJournal implements RollJournal {
   private ConfigMapJournal(NamespacedApi api, String clusterId) throws IOException {
     this.api = api;
     this.name = ResourceNames.forCluster(clusterId);
-    this.configMap = api.get(ResourceType.CONFIG_MAPS, name, ConfigMap.class).orElse(null);
+    this.configMap = api.get(ConfigMap.class, name).orElse(null);
     Map<String, String> data =
         configMap == null || configMap.getData() == null ? Map.of() : configMap.getData();
     this.managedConfigs =
@@ -221,11 +220,11 @@ public final class ConfigMapJournal implements RollJournal {
               .endMetadata()
               .withData(Map.of(key, text))
               .build();
-      return api.create(ResourceType.CONFIG_MAPS, initial, ConfigMap.class);
+      return api.create(initial);
     }
     ConfigMap updated =
         new ConfigMapBuilder(requireNonNull(configMap)).addToData(key, text).build();
-    return api.replace(ResourceType.CONFIG_MAPS, updated, ConfigMap.class);
+    return api.update(updated);
   }
 
   @Override

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNullElse;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
-import dev.sluice.kubernetes.client.NamespacedApi.ResourceType;
 import dev.sluice.kubernetes.coordination.LeaseTakeoverRule.LeaseState;
 import dev.sluice.kubernetes.model.ResourceNames;
 import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
@@ -54,11 +53,9 @@ public final class LeaseAcquirer {
    * @throws LeaseHeldException if the holder has renewed the lease since the first attempt
    */
   public Optional<RollLease> tryAcquire(Consumer<String> onLost) throws IOException {
-    Optional<Lease> existing = api.get(ResourceType.LEASES, name, Lease.class);
+    Optional<Lease> existing = api.get(Lease.class, name);
     if (existing.isEmpty()) {
-      return tryWrite(
-          () -> api.create(ResourceType.LEASES, claim(new LeaseBuilder().build()), Lease.class),
-          onLost);
+      return tryWrite(() -> api.create(claim(new LeaseBuilder().build())), onLost);
     }
     LeaseTakeoverRule rule = takeoverRule(existing.get());
     holder = rule.holder();
@@ -80,9 +77,7 @@ public final class LeaseAcquirer {
             "expected that nobody else rolls this cluster, found that %s holds the lease %s; wait for it, or stop it"
                 .formatted(rule.holder(), name));
       }
-      case FREE ->
-          tryWrite(
-              () -> api.replace(ResourceType.LEASES, claim(existing.get()), Lease.class), onLost);
+      case FREE -> tryWrite(() -> api.update(claim(existing.get())), onLost);
     };
   }
 

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNullElse;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
-import dev.sluice.kubernetes.client.NamespacedApi.ResourceType;
 import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
 import io.fabric8.kubernetes.api.model.coordination.v1.LeaseBuilder;
 import java.io.Closeable;
@@ -101,7 +100,7 @@ public final class RollLease implements LeaseGuard, Closeable {
   private void renewOnce() {
     long requestTimeNanos = System.nanoTime();
     try {
-      lease = api.replace(ResourceType.LEASES, withHolder(lease, identity), Lease.class);
+      lease = api.update(withHolder(lease, identity));
       renewDeadlineNanos = renewDeadline(requestTimeNanos);
     } catch (KubernetesApiException e) {
       LOG.atWarn().addKeyValue("reason", e.getMessage()).log("Lease not renewed");
@@ -131,7 +130,7 @@ public final class RollLease implements LeaseGuard, Closeable {
    */
   private void refresh() {
     try {
-      var current = api.get(ResourceType.LEASES, lease.getMetadata().getName(), Lease.class);
+      var current = api.get(Lease.class, lease.getMetadata().getName());
       String holder =
           current.isEmpty() || current.get().getSpec() == null
               ? ""
@@ -170,7 +169,7 @@ public final class RollLease implements LeaseGuard, Closeable {
     try {
       renewalThread.join(CLOSE_TIMEOUT);
       if (wasHeld) {
-        api.replace(ResourceType.LEASES, withHolder(lease, ""), Lease.class);
+        api.update(withHolder(lease, ""));
       }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();

@@ -3,7 +3,6 @@ package dev.sluice.kubernetes.observe;
 import static java.util.Objects.requireNonNullElse;
 
 import dev.sluice.kubernetes.client.NamespacedApi;
-import dev.sluice.kubernetes.client.NamespacedApi.ResourceType;
 import dev.sluice.kubernetes.model.Annotations;
 import dev.sluice.kubernetes.model.KubernetesSettings;
 import dev.sluice.kubernetes.model.KubernetesSettings.ConfigLocation;
@@ -153,14 +152,14 @@ public final class KubernetesConfigSource implements DesiredConfigSource {
   }
 
   private Map<String, String> readConfigMap(String name) throws IOException {
-    return api.get(ResourceType.CONFIG_MAPS, name, ConfigMap.class)
+    return api.get(ConfigMap.class, name)
         .map(configMap -> requireNonNullElse(configMap.getData(), Map.<String, String>of()))
         .orElseThrow(() -> notFound("ConfigMap", name));
   }
 
   private Map<String, String> readSecret(String name) throws IOException {
     Map<String, String> encoded =
-        api.get(ResourceType.SECRETS, name, Secret.class)
+        api.get(Secret.class, name)
             .map(secret -> requireNonNullElse(secret.getData(), Map.<String, String>of()))
             .orElseThrow(() -> notFound("Secret", name));
     Map<String, String> decoded = new TreeMap<>();

@@ -2,7 +2,6 @@ package dev.sluice.kubernetes.observe;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
-import dev.sluice.kubernetes.client.NamespacedApi.ResourceType;
 import dev.sluice.kubernetes.model.DisruptionBudgetInfo;
 import dev.sluice.kubernetes.model.KubernetesNodeInfo;
 import dev.sluice.kubernetes.model.KubernetesSettings;
@@ -13,9 +12,8 @@ import dev.sluice.kubernetes.model.PodInfo;
 import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.model.PodSetSnapshot;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
-import io.fabric8.kubernetes.api.model.Node;
-import io.fabric8.kubernetes.api.model.PodList;
-import io.fabric8.kubernetes.api.model.apps.StatefulSetList;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -56,7 +54,6 @@ public final class PodSnapshotReader {
   private @Nullable PodSetSnapshot cachedSnapshot;
   private long cachedAtNanos;
   private long cacheEpoch;
-  private @Nullable ResourceType budgetType;
   private boolean nodesForbidden;
 
   public PodSnapshotReader(NamespacedApi api, KubernetesSettings settings) {
@@ -106,7 +103,7 @@ public final class PodSnapshotReader {
   private PodSetSnapshot fetch() throws KubernetesApiException {
     Map<String, PodInfo> pods = new LinkedHashMap<>();
     for (PodSelection selection : settings.selections()) {
-      for (var pod : api.list(ResourceType.PODS, selection.labelSelector(), PodList.class)) {
+      for (var pod : api.list(Pod.class, selection.labelSelector())) {
         PodInfo podInfo = ResourceMapper.toPodInfo(pod, settings.container());
         if (selection.matches(podInfo.labels())) {
           pods.putIfAbsent(podInfo.uid(), podInfo);
@@ -126,17 +123,17 @@ public final class PodSnapshotReader {
     Map<String, OwnerInfo> owners = new TreeMap<>();
     for (String cluster : strimziClusters(pods)) {
       Optional<String> forbiddenReason = strimziGuard.forbiddenReason(cluster);
-      ResourceType podSetType =
-          api.preferredType(OwnerKinds.STRIMZI_GROUP, "strimzipodsets", STRIMZI_VERSION);
+      var podSetType =
+          api.preferredType(OwnerKinds.STRIMZI_GROUP, OwnerKinds.STRIMZI_POD_SET, STRIMZI_VERSION);
       String selector = PodSelection.strimzi(cluster).labelSelector();
-      for (GenericKubernetesResource set : api.listGeneric(podSetType, selector)) {
+      for (GenericKubernetesResource set : api.list(podSetType, selector)) {
         OwnerInfo owner = ResourceMapper.toOwnerInfo(set).withForbiddenReason(forbiddenReason);
         owners.put(owner.uid(), owner);
       }
     }
     if (settings.selections().stream().anyMatch(selection -> selection.strimziCluster().isEmpty())
         || pods.stream().anyMatch(pod -> pod.isOwnedByStatefulSet())) {
-      for (var set : api.list(ResourceType.STATEFUL_SETS, "", StatefulSetList.class)) {
+      for (var set : api.list(StatefulSet.class, "")) {
         OwnerInfo owner = StatefulSetMapper.toOwnerInfo(set);
         owners.put(owner.uid(), owner);
       }
@@ -159,13 +156,9 @@ public final class PodSnapshotReader {
     if (settings.action() == RestartMethod.DELETE) {
       return List.of();
     }
-    ResourceType kind = budgetType;
-    if (kind == null) {
-      kind = api.preferredType("policy", "poddisruptionbudgets", "v1");
-      budgetType = kind;
-    }
+    var budgetType = api.preferredType("policy", "PodDisruptionBudget", "v1");
     List<DisruptionBudgetInfo> result = new ArrayList<>();
-    for (GenericKubernetesResource budget : api.listGeneric(kind, "")) {
+    for (GenericKubernetesResource budget : api.list(budgetType, "")) {
       result.add(ResourceMapper.toBudgetInfo(budget));
     }
     return result;
@@ -190,7 +183,7 @@ public final class PodSnapshotReader {
         break;
       }
       try {
-        api.getByPath("nodes", "/api/v1/nodes/" + name, Node.class)
+        api.getNode(name)
             .flatMap(ResourceMapper::toNotReadyNode)
             .ifPresent(node -> notReady.put(name, node));
       } catch (KubernetesApiException e) {

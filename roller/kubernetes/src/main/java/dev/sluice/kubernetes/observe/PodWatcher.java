@@ -2,10 +2,8 @@ package dev.sluice.kubernetes.observe;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
-import dev.sluice.kubernetes.client.NamespacedApi.ResourceType;
 import dev.sluice.kubernetes.model.PodSelection;
 import io.fabric8.kubernetes.api.model.Pod;
-import io.fabric8.kubernetes.api.model.PodList;
 import io.fabric8.kubernetes.client.informers.ResourceEventHandler;
 import io.fabric8.kubernetes.client.informers.SharedIndexInformer;
 import java.time.Duration;
@@ -149,7 +147,7 @@ public final class PodWatcher implements AutoCloseable {
     /** Lists the current resource versions by pod UID, or returns the fallback on failure. */
     private Map<String, String> listVersions(Map<String, String> fallback) {
       try {
-        return versions(api.list(ResourceType.PODS, selection.labelSelector(), PodList.class));
+        return versions(api.list(Pod.class, selection.labelSelector()));
       } catch (KubernetesApiException | RuntimeException _) {
         return fallback; // Polling and the informer already report API failures.
       }

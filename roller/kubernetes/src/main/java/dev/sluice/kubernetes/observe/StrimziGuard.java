@@ -26,10 +26,7 @@ final class StrimziGuard {
    */
   Optional<String> forbiddenReason(String cluster) throws KubernetesApiException {
     return forbiddenReason(
-        cluster,
-        api.namespace(),
-        api.get(
-            api.preferredType(GROUP, "kafkas", VERSION), cluster, GenericKubernetesResource.class));
+        cluster, api.namespace(), api.get(api.preferredType(GROUP, "Kafka", VERSION), cluster));
   }
 
   /**

@@ -1,22 +1,16 @@
 package dev.sluice.kubernetes.restart;
 
-import dev.sluice.kubernetes.KubernetesPlatform;
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
-import dev.sluice.kubernetes.client.NamespacedApi.ResourceType;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.model.PodInfo;
 import io.fabric8.kubernetes.api.model.APIResource;
-import io.fabric8.kubernetes.api.model.APIResourceList;
-import io.fabric8.kubernetes.api.model.policy.v1.EvictionBuilder;
 import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** Evicts pods using {@code policy/v1}, or {@code policy/v1beta1} before Kubernetes 1.22. */
 public final class PodEvictor {
-
-  public static final String SUBRESOURCE = "eviction";
 
   private final NamespacedApi api;
   private final LeaseGuard leaseGuard;
@@ -51,19 +45,11 @@ public final class PodEvictor {
    * @throws IOException if the retries time out, the request fails or the lease is lost
    */
   public void evict(PodInfo pod) throws IOException, InterruptedException {
-    var eviction =
-        new EvictionBuilder()
-            .withApiVersion(apiVersion())
-            .withNewMetadata()
-            .withName(pod.name())
-            .withNamespace(api.namespace())
-            .endMetadata()
-            .withDeleteOptions(KubernetesPlatform.uidPrecondition(pod))
-            .build();
+    String version = apiVersion();
     long deadlineNanos = System.nanoTime() + retryPolicy.timeout().toNanos();
     while (leaseGuard.isHeld()) {
       try {
-        api.createSubresource(ResourceType.PODS, pod.name(), SUBRESOURCE, eviction);
+        api.evictPod(pod, version);
         return;
       } catch (KubernetesApiException e) {
         if (e.statusCode() != KubernetesApiException.TOO_MANY_REQUESTS) {
@@ -85,11 +71,15 @@ public final class PodEvictor {
     String cached = apiVersion;
     if (cached == null) {
       cached =
-          api.getByPath("the kinds of /api/v1", "/api/v1", APIResourceList.class)
+          api.coreResources()
               .flatMap(
                   resources ->
                       resources.getResources().stream()
-                          .filter(resource -> resource.getName().equals("pods/" + SUBRESOURCE))
+                          .filter(
+                              resource ->
+                                  resource
+                                      .getName()
+                                      .equals("pods/" + NamespacedApi.EVICTION_SUBRESOURCE))
                           .findFirst())
               .map(PodEvictor::apiVersion)
               .orElse("policy/v1");

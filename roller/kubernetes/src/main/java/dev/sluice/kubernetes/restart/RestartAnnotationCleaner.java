@@ -2,19 +2,16 @@ package dev.sluice.kubernetes.restart;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
-import dev.sluice.kubernetes.client.NamespacedApi.ResourceType;
 import dev.sluice.kubernetes.model.ContainerInfo;
 import dev.sluice.kubernetes.model.OwnerInfo;
 import dev.sluice.kubernetes.model.PodInfo;
 import dev.sluice.kubernetes.model.PodSetSnapshot;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.kubernetes.observe.RestartAnnotations;
-import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,18 +70,15 @@ public final class RestartAnnotationCleaner {
   /** Removes the annotation unless a newer request has changed its value. */
   private void removeAnnotation(OwnerInfo owner, RestartAnnotations.Request request)
       throws KubernetesApiException {
-    String apiPrefix = owner.apiVersion().contains("/") ? "/apis/" : "/api/";
-    ResourceType kind =
-        new ResourceType(
-            apiPrefix + owner.apiVersion(), owner.kind().toLowerCase(Locale.ROOT) + "s");
-    var resource = api.get(kind, owner.name(), GenericKubernetesResource.class);
+    var type = NamespacedApi.resourceType(owner.apiVersion(), owner.kind());
+    var resource = api.get(type, owner.name());
     if (resource.isEmpty()) {
       return;
     }
     Map<String, String> annotations = new HashMap<>(resource.get().getMetadata().getAnnotations());
     if (annotations.remove(request.annotation(), request.value())) {
       resource.get().getMetadata().setAnnotations(annotations);
-      api.replace(kind, resource.get(), GenericKubernetesResource.class);
+      api.update(type, resource.get());
     }
   }
 }

@@ -2,7 +2,6 @@ package dev.sluice.kubernetes.restart;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
-import dev.sluice.kubernetes.client.NamespacedApi.ResourceType;
 import dev.sluice.kubernetes.model.MessageFormats;
 import dev.sluice.kubernetes.model.OwnerInfo;
 import dev.sluice.kubernetes.model.PodInfo;
@@ -150,7 +149,7 @@ public final class RestartEventPublisher implements RollListener, AutoCloseable 
     executor.execute(
         () -> {
           try {
-            api.create(ResourceType.EVENTS, event, Event.class);
+            api.create(event);
           } catch (KubernetesApiException e) {
             logFailure("event", e);
           }
