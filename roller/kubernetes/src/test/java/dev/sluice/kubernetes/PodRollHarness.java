@@ -43,7 +43,8 @@ final class PodRollHarness {
 
   /** Waits only for readiness, with no minimum ready time. */
   private static final RollPolicy POLICY =
-      RollPolicy.DEFAULT.withTimeouts(
+      withTimeouts(
+          RollPolicy.DEFAULT,
           new RollTimeouts(
               Duration.ofSeconds(30),
               Duration.ofMinutes(5),
@@ -155,5 +156,20 @@ final class PodRollHarness {
     public void onRollEnded(RollOutcome outcome) {
       eventPublisher.onRollEnded(outcome);
     }
+  }
+
+  private static RollPolicy withTimeouts(RollPolicy policy, RollTimeouts timeouts) {
+    return new RollPolicy(
+        timeouts,
+        policy.maxParallel(),
+        policy.minIsrMargin(),
+        policy.maxRestarts(),
+        policy.maxReconfigurations(),
+        policy.continueWithNodesDown(),
+        policy.skippedNodes(),
+        policy.exemptions(),
+        policy.maintenanceWindows(),
+        policy.estimates(),
+        policy.configApprovals());
   }
 }

@@ -114,7 +114,7 @@ class AvailabilityParityTest {
 
   @Test
   void shouldApplyMarginAndWarnWhenReplicationFactorIsTooLow() {
-    RollPolicy policy = RollPolicy.DEFAULT.withMinIsrMargin(1);
+    RollPolicy policy = TestPolicies.withMinIsrMargin(RollPolicy.DEFAULT, 1);
     assertThat(restartableNodes(brokers().topic("a", 2, replicas(0, 1, 2, 3), 0, 1, 2), policy))
         .containsExactly(3, 4);
     MockCluster threeReplicas = brokers().topic("a", 2, replicas(0, 1, 2), 0, 1, 2);
@@ -127,7 +127,8 @@ class AvailabilityParityTest {
   void shouldNotCountIsrMemberThatIsDown() {
     MockCluster cluster =
         brokers().upToDate(2).notRunning("it crashed", 2).topic("a", 1, replicas(0, 2), 0, 2);
-    assertThat(restartableNodes(cluster, RollPolicy.DEFAULT.withContinueWithNodesDown()))
+    assertThat(
+            restartableNodes(cluster, TestPolicies.withContinueWithNodesDown(RollPolicy.DEFAULT)))
         .doesNotContain(0);
   }
 

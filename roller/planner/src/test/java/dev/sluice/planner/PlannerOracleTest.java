@@ -84,7 +84,8 @@ class PlannerOracleTest {
   }
 
   private static int extraBatches(ModelCluster model, long seed) {
-    RollPolicy policy = RollPolicy.DEFAULT.withMaxParallel(MAX_NODES).withContinueWithNodesDown();
+    RollPolicy policy =
+        TestPolicies.withContinueWithNodesDown(RollPolicy.DEFAULT.withMaxParallel(MAX_NODES));
     RollPlan plan = Planner.plan(model.cluster().snapshot(), RollHistory.EMPTY, policy);
     int candidates = 0;
     for (int id = 0; id < model.nodeCount(); id++) {

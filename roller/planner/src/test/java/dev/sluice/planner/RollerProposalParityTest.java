@@ -454,7 +454,8 @@ class RollerProposalParityTest {
     MockCluster cluster =
         MockCluster.create().brokers(0, 1).allOutdated().topic("a", 1, replicas(0, 1), 0);
     RollPolicy policy =
-        RollPolicy.DEFAULT.withExemptions(Set.of(new Exemption(0, SafetyRule.MIN_ISR)));
+        TestPolicies.withExemptions(
+            RollPolicy.DEFAULT, Set.of(new Exemption(0, SafetyRule.MIN_ISR)));
     RollDecision.Execute action =
         (RollDecision.Execute) Planner.decide(cluster.snapshot(), RollHistory.EMPTY, policy);
     assertThat(action.targets()).containsOnlyKeys(0);
@@ -469,7 +470,7 @@ class RollerProposalParityTest {
             Set.of(DayOfWeek.SUNDAY), LocalTime.of(2, 0), Duration.ofMinutes(1), ZoneOffset.UTC);
     // The clock starts on a Sunday.
     MockCluster cluster = MockCluster.create().brokers(0, 1, 2, 3, 4, 5).allOutdated();
-    RollPolicy policy = RollPolicy.DEFAULT.withMaintenanceWindows(List.of(window));
+    RollPolicy policy = TestPolicies.withMaintenanceWindows(RollPolicy.DEFAULT, List.of(window));
     RollDecision beforeWindow = Planner.decide(cluster.snapshot(), RollHistory.EMPTY, policy);
     assertThat(beforeWindow.message()).contains("the next opens at 2026-03-01T02:00:00Z");
     assertThat(RollState.of(beforeWindow)).isInstanceOf(RollState.OutOfWindow.class);

@@ -12,6 +12,7 @@ import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.QuorumStatus;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -230,7 +231,7 @@ class RollLoopTest {
     try (var journal = FileJournal.open(file())) {
       var config = FAST_POLLING.withDeadline(Optional.of(cluster.now.plusSeconds(60)));
       new RollLoop(cluster, cluster, journal, listener, config)
-          .run(RollHistory.EMPTY, RollPolicy.DEFAULT.withMaintenanceWindows(List.of(window)));
+          .run(RollHistory.EMPTY, withMaintenanceWindows(RollPolicy.DEFAULT, List.of(window)));
     }
     assertThat(decisions.getFirst()).isInstanceOf(RollDecision.Execute.class);
     assertThat(cluster.actions).isEmpty();
@@ -290,7 +291,7 @@ class RollLoopTest {
                   && polls.incrementAndGet() < 10
                   && polls.get() % 2 == 1;
           return new Observation(
-              fail ? snapshot.withQuorum(Observed.missing("timed out")) : snapshot,
+              fail ? withQuorum(snapshot, Observed.missing("timed out")) : snapshot,
               List.of(new Observation.NonPreferredLeader("t", 0, 2)),
               List.of());
         };
@@ -372,5 +373,34 @@ class RollLoopTest {
         .hasMessageContaining("process " + ProcessHandle.current().pid());
     first.close();
     RollLock.acquire(dir).close();
+  }
+
+  private static RollPolicy withMaintenanceWindows(
+      RollPolicy policy, List<MaintenanceWindow> maintenanceWindows) {
+    return new RollPolicy(
+        policy.timeouts(),
+        policy.maxParallel(),
+        policy.minIsrMargin(),
+        policy.maxRestarts(),
+        policy.maxReconfigurations(),
+        policy.continueWithNodesDown(),
+        policy.skippedNodes(),
+        policy.exemptions(),
+        maintenanceWindows,
+        policy.estimates(),
+        policy.configApprovals());
+  }
+
+  private static ClusterSnapshot withQuorum(
+      ClusterSnapshot snapshot, Observed<QuorumStatus> quorum) {
+    return new ClusterSnapshot(
+        snapshot.now(),
+        snapshot.nodes(),
+        quorum,
+        snapshot.partitions(),
+        snapshot.reassignments(),
+        snapshot.concurrentRoll(),
+        snapshot.missingAcls(),
+        snapshot.estimatedChanges());
   }
 }

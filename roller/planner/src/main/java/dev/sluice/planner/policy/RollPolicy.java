@@ -78,36 +78,6 @@ public record RollPolicy(
         configApprovals);
   }
 
-  public RollPolicy withMinIsrMargin(int replicas) {
-    return new RollPolicy(
-        timeouts,
-        maxParallel,
-        replicas,
-        maxRestarts,
-        maxReconfigurations,
-        continueWithNodesDown,
-        skippedNodes,
-        exemptions,
-        maintenanceWindows,
-        estimates,
-        configApprovals);
-  }
-
-  public RollPolicy withTimeouts(RollTimeouts newTimeouts) {
-    return new RollPolicy(
-        newTimeouts,
-        maxParallel,
-        minIsrMargin,
-        maxRestarts,
-        maxReconfigurations,
-        continueWithNodesDown,
-        skippedNodes,
-        exemptions,
-        maintenanceWindows,
-        estimates,
-        configApprovals);
-  }
-
   public RollPolicy withSkippedNodes(Set<Integer> nodeIds) {
     return new RollPolicy(
         timeouts,
@@ -119,36 +89,6 @@ public record RollPolicy(
         nodeIds,
         exemptions,
         maintenanceWindows,
-        estimates,
-        configApprovals);
-  }
-
-  public RollPolicy withExemptions(Set<Exemption> newExemptions) {
-    return new RollPolicy(
-        timeouts,
-        maxParallel,
-        minIsrMargin,
-        maxRestarts,
-        maxReconfigurations,
-        continueWithNodesDown,
-        skippedNodes,
-        newExemptions,
-        maintenanceWindows,
-        estimates,
-        configApprovals);
-  }
-
-  public RollPolicy withMaintenanceWindows(List<MaintenanceWindow> newWindows) {
-    return new RollPolicy(
-        timeouts,
-        maxParallel,
-        minIsrMargin,
-        maxRestarts,
-        maxReconfigurations,
-        continueWithNodesDown,
-        skippedNodes,
-        exemptions,
-        newWindows,
         estimates,
         configApprovals);
   }
@@ -166,22 +106,6 @@ public record RollPolicy(
         maintenanceWindows,
         estimates,
         approvals);
-  }
-
-  /** Returns a policy that continues the roll while an up-to-date node is down. */
-  public RollPolicy withContinueWithNodesDown() {
-    return new RollPolicy(
-        timeouts,
-        maxParallel,
-        minIsrMargin,
-        maxRestarts,
-        maxReconfigurations,
-        true,
-        skippedNodes,
-        exemptions,
-        maintenanceWindows,
-        estimates,
-        configApprovals);
   }
 
   public boolean isExempt(int nodeId, SafetyRule rule) {

@@ -76,18 +76,6 @@ public record ClusterSnapshot(
         estimatedChanges);
   }
 
-  public ClusterSnapshot withQuorum(Observed<QuorumStatus> newQuorum) {
-    return new ClusterSnapshot(
-        now,
-        nodes,
-        newQuorum,
-        partitions,
-        reassignments,
-        concurrentRoll,
-        missingAcls,
-        estimatedChanges);
-  }
-
   public ClusterSnapshot withPartitions(Observed<PartitionTable> newPartitions) {
     return new ClusterSnapshot(
         now,

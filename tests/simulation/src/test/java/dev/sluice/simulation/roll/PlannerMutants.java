@@ -285,7 +285,8 @@ final class PlannerMutants {
   }
 
   private static ClusterSnapshot withAllVotersCaughtUp(ClusterSnapshot snapshot) {
-    return snapshot.withQuorum(
+    return withQuorum(
+        snapshot,
         snapshot
             .quorum()
             .map(
@@ -388,5 +389,18 @@ final class PlannerMutants {
         nodeHistory.healthySince(),
         nodeHistory.completedRestarts(),
         nodeHistory.totalRestartTime());
+  }
+
+  private static ClusterSnapshot withQuorum(
+      ClusterSnapshot snapshot, Observed<QuorumStatus> quorum) {
+    return new ClusterSnapshot(
+        snapshot.now(),
+        snapshot.nodes(),
+        quorum,
+        snapshot.partitions(),
+        snapshot.reassignments(),
+        snapshot.concurrentRoll(),
+        snapshot.missingAcls(),
+        snapshot.estimatedChanges());
   }
 }

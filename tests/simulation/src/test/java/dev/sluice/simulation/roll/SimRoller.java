@@ -186,7 +186,7 @@ final class SimRoller {
           .forEach(
               blockedNode ->
                   exemptions.add(new Exemption(blockedNode.nodeId(), blockedNode.reason().rule())));
-      policy = policy.withExemptions(exemptions);
+      policy = withExemptions(policy, exemptions);
     }
     if (!finalRoll) {
       cluster.configs.ifPresent(model -> policy = model.randomRequest(policy));
@@ -228,5 +228,20 @@ final class SimRoller {
       lastTraceMessage = message;
       cluster.trace.append(time.now() + " " + message);
     }
+  }
+
+  private static RollPolicy withExemptions(RollPolicy policy, Set<Exemption> exemptions) {
+    return new RollPolicy(
+        policy.timeouts(),
+        policy.maxParallel(),
+        policy.minIsrMargin(),
+        policy.maxRestarts(),
+        policy.maxReconfigurations(),
+        policy.continueWithNodesDown(),
+        policy.skippedNodes(),
+        exemptions,
+        policy.maintenanceWindows(),
+        policy.estimates(),
+        policy.configApprovals());
   }
 }
