@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /** Rejects config changes that go beyond what the operator asked for. */
-public final class ConfigChecks {
+final class ConfigChecks {
 
   private final List<NodeAssessment> nodes;
   private final List<NodeAssessment> selected;
@@ -48,7 +48,7 @@ public final class ConfigChecks {
 
   /** Returns the reason why a roll with nothing left to do has not succeeded, if there is one. */
   Optional<HaltReason> beforeCompletion() {
-    String keys = String.join(",", keys(selected, Action.CONFLICT));
+    String keys = String.join(",", NodeAssessment.configKeys(selected, Action.CONFLICT));
     return keys.isEmpty()
         ? Optional.empty()
         : Optional.of(
@@ -59,16 +59,6 @@ public final class ConfigChecks {
                     + " Change the dynamic config with kafka-configs, or pass --overwrite-dynamic-config "
                     + keys
                     + " (not possible for secrets, plugin configs and placeholders)."));
-  }
-
-  public static List<String> keys(List<NodeAssessment> nodes, Action action) {
-    return nodes.stream()
-        .flatMap(node -> node.configChanges().stream())
-        .filter(change -> change.action() == action)
-        .map(ConfigChange::key)
-        .distinct()
-        .sorted()
-        .toList();
   }
 
   private Optional<String> destructiveChange(List<NodeAssessment> candidates) {

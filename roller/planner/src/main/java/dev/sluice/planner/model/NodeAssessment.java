@@ -75,4 +75,15 @@ public record NodeAssessment(
   public String message() {
     return "server %d is %s; %s".formatted(nodeId, state.message(), requiredAction.message());
   }
+
+  /** Returns the sorted, distinct keys of the config changes that have the given action. */
+  public static List<String> configKeys(List<NodeAssessment> nodes, ConfigChange.Action action) {
+    return nodes.stream()
+        .flatMap(node -> node.configChanges().stream())
+        .filter(change -> change.action() == action)
+        .map(ConfigChange::key)
+        .distinct()
+        .sorted()
+        .toList();
+  }
 }

@@ -1,6 +1,5 @@
 package dev.sluice.planner.model;
 
-import dev.sluice.planner.ConfigChecks;
 import dev.sluice.planner.config.ConfigChange;
 import java.time.Instant;
 import java.util.Collections;
@@ -34,7 +33,7 @@ public sealed interface RollDecision {
 
     @Override
     public String message() {
-      List<String> drift = ConfigChecks.keys(nodes, ConfigChange.Action.DRIFT);
+      List<String> drift = NodeAssessment.configKeys(nodes, ConfigChange.Action.DRIFT);
       return "done"
           + BlockedNode.formatSuffix(skippedNodes)
           + (drift.isEmpty()
