@@ -2,9 +2,9 @@ package dev.sluice.app.cli.roller;
 
 import dev.sluice.app.console.TableFormatter;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.PlanFormat;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.roller.RollReport;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -88,14 +88,14 @@ public final class RollTable {
                   step.targets().keySet().stream()
                       .map(id -> "server " + id)
                       .collect(Collectors.joining(", ")),
-                  formatDuration(step.estimatedDuration())));
+                  PlanFormat.duration(step.estimatedDuration())));
       step.conflicts().forEach(constraint -> lines.add("     " + constraint.message()));
     }
     plan.blocked().forEach(blocked -> lines.add("  blocked: " + blocked.message()));
     if (!plan.steps().isEmpty()) {
       lines.add(
           "%d steps, about %s"
-              .formatted(plan.steps().size(), formatDuration(plan.estimatedDuration())));
+              .formatted(plan.steps().size(), PlanFormat.duration(plan.estimatedDuration())));
     }
     return lines;
   }
@@ -112,7 +112,7 @@ public final class RollTable {
                 Integer.toString(number),
                 truncateTimestamps(batch.startedAt().toString()),
                 Integer.toString(action.nodeId()),
-                action.duration().map(RollTable::formatDuration).orElse("-"),
+                action.duration().map(PlanFormat::duration).orElse("-"),
                 truncateTimestamps(
                     action.description()
                         + action.failure().map(reason -> " (failed: " + reason + ")").orElse(""))));
@@ -126,7 +126,7 @@ public final class RollTable {
         .waitTimes()
         .forEach(
             (reason, duration) ->
-                lines.add("waited " + formatDuration(duration) + " for " + reason));
+                lines.add("waited " + PlanFormat.duration(duration) + " for " + reason));
     lines.add(
         report.underMinIsr().isEmpty()
             ? "no partition that could help it was seen below its minimum"
@@ -135,18 +135,8 @@ public final class RollTable {
         "%d batches in %s; the longest look took %s"
             .formatted(
                 report.batches().size(),
-                formatDuration(report.duration()),
-                formatDuration(report.maxObservationTime())));
+                PlanFormat.duration(report.duration()),
+                PlanFormat.duration(report.maxObservationTime())));
     return lines;
-  }
-
-  static String formatDuration(Duration duration) {
-    var seconds = duration.toSeconds();
-    if (seconds < 60) {
-      return seconds + "s";
-    }
-    return seconds < 3600
-        ? seconds / 60 + "m" + seconds % 60 + "s"
-        : seconds / 3600 + "h" + seconds / 60 % 60 + "m";
   }
 }
