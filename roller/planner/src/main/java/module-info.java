@@ -1,7 +1,4 @@
-/**
- * What the roller does next, decided by pure functions. Stands on java.base alone: no clock, no
- * thread, no Kafka.
- */
+/** Plans rolling restarts with pure functions that use no I/O, clocks or threads. */
 module dev.sluice.planner {
   requires static transitive org.jspecify;
 

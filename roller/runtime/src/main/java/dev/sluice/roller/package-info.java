@@ -1,16 +1,9 @@
 /**
- * Rolls real servers. A {@link dev.sluice.roller.RollLoop} looks at everything at once ({@link
- * dev.sluice.roller.RollObserver}), lets the planner decide, looks once more when the decision is
- * to act, writes down what it is about to do ({@link dev.sluice.roller.RollJournal}), does it
- * ({@link dev.sluice.roller.RollExecutor}), and looks again. No plan outlives the look that it was
- * made from, and everything that must outlive this process is in the journal.
+ * Runs a roll. {@link dev.sluice.roller.RollLoop} observes the cluster, calls the planner, confirms
+ * an action with a second observation, journals it and executes it.
  *
- * <p>Ports are in this package; what they are made of lies in the packages below it: {@code
- * cluster} talks to Kafka, {@code platform} to whoever owns the servers' processes, {@code
- * recovery} to what knows about the replay of logs.
- *
- * <p>One thread runs a loop. Looks and actions use threads of their own, each within a bound, and
- * none of them decides anything.
+ * <p>One thread makes all decisions. Probes and actions run on other threads with timeouts. The
+ * subpackages implement the interfaces declared here.
  */
 @NullMarked
 package dev.sluice.roller;

@@ -1,4 +1,6 @@
-/** PLACEHOLDER. */
+/**
+ * Access to the API server (Kubernetes 1.20 or later), with paging, throttling and error mapping.
+ */
 @NullMarked
 package dev.sluice.kubernetes.client;
 

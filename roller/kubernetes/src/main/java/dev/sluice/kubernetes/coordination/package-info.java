@@ -1,4 +1,7 @@
-/** PLACEHOLDER. */
+/**
+ * The Lease that allows one roll per Kafka cluster, and the ConfigMap journal from which another
+ * process can resume it.
+ */
 @NullMarked
 package dev.sluice.kubernetes.coordination;
 

@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Settings and immutable views of pods, their owners and disruption budgets. */
 @NullMarked
 package dev.sluice.kubernetes.model;
 

@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** Reads and watches Kubernetes resources and maps them to the inputs of the planner. */
 @NullMarked
 package dev.sluice.kubernetes.observe;
 

@@ -1,4 +1,6 @@
-/** PLACEHOLDER. */
+/**
+ * Evicts pods, publishes restart events and removes the annotations of completed restart requests.
+ */
 @NullMarked
 package dev.sluice.kubernetes.restart;
 

@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** The results of planning: node states, decisions, plans and their reasons. */
 @NullMarked
 package dev.sluice.planner.model;
 

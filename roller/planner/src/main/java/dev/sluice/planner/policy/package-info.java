@@ -1,4 +1,4 @@
-/** PLACEHOLDER. */
+/** The operator's settings for a roll: limits, timeouts, exemptions and maintenance windows. */
 @NullMarked
 package dev.sluice.planner.policy;
 

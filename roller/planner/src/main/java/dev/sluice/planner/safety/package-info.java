@@ -1,4 +1,7 @@
-/** PLACEHOLDER. */
+/**
+ * Checks whether a restart would take a partition below min ISR or cost the controller quorum its
+ * majority.
+ */
 @NullMarked
 package dev.sluice.planner.safety;
 

@@ -1,9 +1,6 @@
 /**
- * The Kafka side of a roll. {@link dev.sluice.roller.cluster.ClusterObserver} asks platform,
- * recovery probe and Kafka about everything at once and puts a view together out of what answered
- * in time; {@link dev.sluice.roller.cluster.ClusterRollExecutor} restarts, reconfigures and elects.
- * Both share one {@link dev.sluice.roller.cluster.AdminClients}: one Admin client per kind of end
- * point.
+ * Observes a Kafka cluster with concurrent probes and executes restarts, config updates and leader
+ * elections.
  */
 @NullMarked
 package dev.sluice.roller.cluster;

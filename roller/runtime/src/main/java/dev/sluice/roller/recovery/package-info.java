@@ -1,7 +1,4 @@
-/**
- * What knows about the replay of a server's logs: an agent that answers over HTTP, or the server's
- * own metrics over JMX. Both answer within time-outs, and what they do not tell is not known.
- */
+/** Reads the progress of a broker's log recovery from an HTTP agent or JMX. */
 @NullMarked
 package dev.sluice.roller.recovery;
 
