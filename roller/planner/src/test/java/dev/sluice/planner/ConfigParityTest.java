@@ -35,8 +35,7 @@ class ConfigParityTest {
   private ConfigApprovals approvals = ConfigApprovals.NONE;
 
   static ConfigKeyCatalog loadCatalog() {
-    try (InputStream in =
-        ConfigParityTest.class.getResourceAsStream("configuration/kafka-4.4.0.tsv")) {
+    try (InputStream in = ConfigParityTest.class.getResourceAsStream("config/kafka-4.4.0.tsv")) {
       String text = new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
       return ConfigKeyCatalog.parse(text.lines().toList());
     } catch (IOException e) {

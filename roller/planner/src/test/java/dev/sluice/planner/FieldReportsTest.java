@@ -11,12 +11,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator;
 import org.junit.jupiter.api.Test;
 
 /** Tests the problems in docs/roller-field-reports.md that no other test covers. */
-@DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
 class FieldReportsTest {
 
   private static final Path PROJECT_ROOT = Path.of("../..");

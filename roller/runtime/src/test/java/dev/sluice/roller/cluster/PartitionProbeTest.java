@@ -9,12 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator;
 import org.junit.jupiter.api.Test;
 
 /** Tests the partition probe with a real Admin client and generated responses. */
-@DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
 class PartitionProbeTest {
 
   private static final int TIMEOUT_SECONDS = 120;
