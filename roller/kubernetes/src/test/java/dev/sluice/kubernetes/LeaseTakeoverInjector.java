@@ -21,6 +21,9 @@ public final class LeaseTakeoverInjector implements PodRollHarness.StepListener 
 
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
+  /** The platform checks the lease, and the evictor checks it again before its request. */
+  private static final int LEASE_CHECKS_PER_EVICTION = 2;
+
   private final KubernetesClient admin;
   private final Step step;
   private final int occurrence;
@@ -44,7 +47,8 @@ public final class LeaseTakeoverInjector implements PodRollHarness.StepListener 
         switch (step) {
           case OBSERVED -> 6;
           case DECIDED, BATCH_STARTED -> 3;
-          case LEASE_CHECKED, BATCH_EXECUTED -> 2;
+          case LEASE_CHECKED -> 2 * LEASE_CHECKS_PER_EVICTION;
+          case BATCH_EXECUTED -> 2;
         };
     return new LeaseTakeoverInjector(admin, step, 1 + random.nextInt(maxOccurrence));
   }
@@ -80,7 +84,9 @@ public final class LeaseTakeoverInjector implements PodRollHarness.StepListener 
     stepCount += current == step ? 1 : 0;
     completedBatches += current == Step.BATCH_EXECUTED ? 1 : 0;
     if (expectedRestarts < 0 && stepCount == occurrence) {
-      expectedRestarts = completedBatches + (current == Step.LEASE_CHECKED ? 1 : 0);
+      boolean passedLastCheck =
+          current == Step.LEASE_CHECKED && occurrence % LEASE_CHECKS_PER_EVICTION == 0;
+      expectedRestarts = completedBatches + (passedLastCheck ? 1 : 0);
       takeOverAndAwaitLoss();
     }
   }

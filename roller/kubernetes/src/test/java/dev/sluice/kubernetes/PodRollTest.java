@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests complete pod rolls with simulated Kafka nodes. {@code PodRollIT} uses real ones. */
 class PodRollTest {
@@ -70,6 +71,13 @@ class PodRollTest {
   void shouldStopOnLeaseLossAndLetNewHolderFinish() throws Exception {
     assertNewHolderFinishesRoll(
         new LeaseTakeoverInjector(client, PodRollHarness.Step.BATCH_EXECUTED, 1));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void shouldEvictOnlyIfBothLeaseChecksPass(int occurrence) throws Exception {
+    assertNewHolderFinishesRoll(
+        new LeaseTakeoverInjector(client, PodRollHarness.Step.LEASE_CHECKED, occurrence));
   }
 
   @Tag("acceptance")
