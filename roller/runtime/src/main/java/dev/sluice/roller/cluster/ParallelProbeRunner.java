@@ -11,9 +11,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Runs probes concurrently on virtual threads with a shared deadline.
@@ -57,14 +57,20 @@ final class ParallelProbeRunner implements AutoCloseable {
    * @param key identifies the probe and its target
    */
   <T> PendingProbe<T> submit(String key, long deadlineNanos, Callable<T> probe) {
-    Future<?> previous = inFlight.get(key);
-    if (previous != null && !previous.isDone()) {
+    FutureTask<T> future = new FutureTask<>(probe);
+    if (inFlight.putIfAbsent(key, future) != null) {
       return () -> Observed.missing("it has not yet answered what it was asked before");
     }
-    AtomicReference<Instant> startedAt = new AtomicReference<>(clock.instant());
-    Future<T> future = executor.submit(probe);
-    inFlight.put(key, future);
-    return () -> await(key, deadlineNanos, future, startedAt.get());
+    Instant startedAt = clock.instant();
+    // A cancelled future is done even if its probe ignores the interrupt, so the key stays in
+    // flight
+    // until the probe returns.
+    executor.execute(
+        () -> {
+          future.run();
+          inFlight.remove(key, future);
+        });
+    return () -> await(key, deadlineNanos, future, startedAt);
   }
 
   private <T> Observed<T> await(String key, long deadlineNanos, Future<T> future, Instant startedAt)
