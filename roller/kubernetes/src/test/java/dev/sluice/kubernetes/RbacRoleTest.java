@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 class RbacRoleTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
-  private static final Path ROLE = Path.of("manifests", "base", "role.yaml");
+  private static final Path ROLE = Path.of("../../deploy/kubernetes/base/role.yaml");
   private static final NodeConfig FIRST_NODE =
       new NodeConfig(0, Set.of(NodeRole.BROKER), Optional.empty());
   private static final String ROLLER = "roller";

@@ -43,7 +43,7 @@ final class RealKubernetesFixture implements AutoCloseable {
   /** Tests need exclusive access because they share one namespace. */
   static final String RESOURCE_LOCK = "the real kube-apiserver";
 
-  static final Path MANIFESTS = Path.of("manifests");
+  static final Path MANIFESTS = Path.of("../../deploy/kubernetes");
   static final Duration TIMEOUT = Duration.ofSeconds(90);
   static final NodeConfig FIRST_NODE = node(0);
 

@@ -113,7 +113,15 @@ class ParityDocsTest {
   void shouldReferenceOnlyExistingPodTests() throws IOException {
     for (PodRow row : POD_ROWS) {
       int dot = row.test().indexOf('.');
-      Path source = Path.of("../..", row.dir(), row.test().substring(0, dot) + ".java");
+      String fileName = row.test().substring(0, dot) + ".java";
+      Path source;
+      try (var files = Files.walk(Path.of("../..", row.dir()))) {
+        source =
+            files
+                .filter(file -> file.endsWith(fileName))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("Cannot find " + fileName));
+      }
       assertThat(Files.readString(source))
           .as(row.behavior())
           .contains("  void " + row.test().substring(dot + 1) + "(");
