@@ -158,7 +158,10 @@ class ClusterCommandsTest {
       while (!lines.readLine().isEmpty()) {
         // Skip the request headers.
       }
-      var body = cluster("serving", "It is set up.");
+      var body =
+          withFields(
+              cluster("serving", "It is set up."),
+              "\"name\":\"orders\",\"since\":\"2026-01-01T00:00:00Z\"");
       var head = "HTTP/1.1 200 OK\r\nContent-Length: " + body.length() + "\r\n\r\n";
       socket.getOutputStream().write((head + body).getBytes(US_ASCII));
       return socket;
