@@ -79,6 +79,8 @@ public final class MockCluster {
   private boolean partitionsUnavailable;
   Instant now = START;
 
+  private MockCluster() {}
+
   public static MockCluster create() {
     return new MockCluster();
   }

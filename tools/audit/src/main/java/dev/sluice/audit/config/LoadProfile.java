@@ -1,6 +1,5 @@
 package dev.sluice.audit.config;
 
-
 /**
  * The load of each producer. Keep it low enough that results are not caused by an overloaded
  * machine.
