@@ -449,7 +449,7 @@
                 </requireMavenVersion>
                 <banDuplicatePomDependencyVersions></banDuplicatePomDependencyVersions>
                 <bannedDependencies>
-                  <message>Use only the project's logging backend and test libraries. See docs/dependencies.md.</message>
+                  <message>Use only the project's logging backend and test libraries. See docs/reference/dependencies.md.</message>
                   <excludes>
                     <exclude>commons-logging:commons-logging</exclude>
                     <exclude>log4j:log4j</exclude>

@@ -269,7 +269,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Fails the build if a shipped dependency has an unlisted license. See docs/dependencies.md. -->
+      <!-- Fails the build if a shipped dependency has an unlisted license. See docs/reference/dependencies.md. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>license-maven-plugin</artifactId>

@@ -11,7 +11,7 @@
 
   <artifactId>architecture</artifactId>
 
-  <description>Architecture tests for all modules, and the generators of docs/generated.</description>
+  <description>Architecture tests for all modules, and the generators of docs/reference.</description>
 
   <dependencies>
     <dependency>

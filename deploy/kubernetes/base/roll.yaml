@@ -1,4 +1,4 @@
-# The cluster to roll; see docs/guide/roll-kubernetes.md. The namespace defaults to that of the roller's pod.
+# The cluster to roll; see docs/roller/kubernetes.md. The namespace defaults to that of the roller's pod.
 platform:
   kubernetes:
     pods:

@@ -1,4 +1,4 @@
-# Describe your cluster here; see docs/guide/roll-kubernetes.md. The namespace defaults to that of the roller's pod.
+# Describe your cluster here; see docs/roller/kubernetes.md. The namespace defaults to that of the roller's pod.
 platform:
   kubernetes:
     pods:

@@ -16,7 +16,7 @@ tests:
             exp_annotations:
               summary: "orders has failed and serves nobody"
               description: "`sluice status orders` says why. Nothing of it is held any more; the others are not concerned."
-              runbook: docs/guide/troubleshooting.md#a-virtual-cluster-has-failed
+              runbook: docs/troubleshooting.md#a-virtual-cluster-has-failed
 
   - name: a virtual cluster fails again and again
     interval: 5m
@@ -30,7 +30,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
               summary: "orders has failed 6 times in half an hour"
-              runbook: docs/guide/troubleshooting.md#a-virtual-cluster-has-failed
+              runbook: docs/troubleshooting.md#a-virtual-cluster-has-failed
 
   - name: a virtual cluster is initializing, and one is draining, for longer than they should
     interval: 1m
@@ -45,7 +45,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders, state: initializing }
             exp_annotations:
               summary: "orders has been initializing for two minutes"
-              runbook: docs/guide/troubleshooting.md#a-virtual-cluster-stays-initializing
+              runbook: docs/troubleshooting.md#a-virtual-cluster-stays-initializing
       - { alertname: SluiceVirtualClusterDraining, eval_time: 9m, exp_alerts: [] }
       - alertname: SluiceVirtualClusterDraining
         eval_time: 10m
@@ -53,7 +53,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: payments, state: draining }
             exp_annotations:
               summary: "payments has been draining for ten minutes"
-              runbook: docs/guide/troubleshooting.md#a-drain-takes-long
+              runbook: docs/troubleshooting.md#a-drain-takes-long
 
   - name: nobody serves
     interval: 1m
@@ -67,7 +67,7 @@ tests:
           - exp_labels: { severity: critical, instance: "a:9190", state: unavailable }
             exp_annotations:
               summary: "No virtual cluster of a:9190 serves"
-              runbook: docs/guide/troubleshooting.md#the-proxy-is-not-ready
+              runbook: docs/troubleshooting.md#the-proxy-is-not-ready
 
   # The metrics disappear with the proxy. A target that was never a proxy must not fire the alert.
   - name: a proxy ends, and so does something else
@@ -87,7 +87,7 @@ tests:
             exp_annotations:
               summary: "a:9190 does not answer: it has ended, or cannot be reached"
               description: "The last lines of its log say why it ended; with `serve: none` it does so when one virtual cluster has failed."
-              runbook: docs/guide/troubleshooting.md#the-proxy-ends-with-status-1
+              runbook: docs/troubleshooting.md#the-proxy-ends-with-status-1
 
   - name: connections are cut for want of memory; elsewhere it only is kept to be used again
     interval: 1m
@@ -105,7 +105,7 @@ tests:
             exp_annotations:
               summary: "a:9190 cuts connections: it has no memory left for bytes on their way"
               description: "Slow readers hold it. Raise -XX:MaxDirectMemorySize in JAVA_OPTS, or lower limits.maxConnections."
-              runbook: docs/guide/troubleshooting.md#clients-connect-and-are-closed-at-once
+              runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
       - { alertname: SluiceBufferMemoryExhausted, eval_time: 25m, exp_alerts: [] }
 
   # The series of an API is created by its first unanswered request, so its initial value counts.
@@ -124,14 +124,14 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
               summary: "A drain of orders cut connections with requests in flight"
-              runbook: docs/guide/troubleshooting.md#a-drain-closed-connections-by-force
+              runbook: docs/troubleshooting.md#a-drain-closed-connections-by-force
       - alertname: SluiceDrainUnansweredRequests
         eval_time: 6m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
               summary: "A drain of orders left requests without an answer"
-              runbook: docs/guide/troubleshooting.md#a-drain-closed-connections-by-force
+              runbook: docs/troubleshooting.md#a-drain-closed-connections-by-force
       - { alertname: SluiceDrainForceClosedConnections, eval_time: 30m, exp_alerts: [] }
       - { alertname: SluiceDrainUnansweredRequests, eval_time: 30m, exp_alerts: [] }
 
@@ -148,7 +148,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", outcome: invalid }
             exp_annotations:
               summary: "A reload of a:9190 came to invalid: what runs is not what is configured"
-              runbook: docs/guide/troubleshooting.md#a-reload-does-not-take-the-change
+              runbook: docs/troubleshooting.md#a-reload-does-not-take-the-change
 
   - name: brokers cannot be reached, and one has too many clients
     interval: 1m
@@ -164,14 +164,14 @@ tests:
           - exp_labels: { severity: critical, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
               summary: "Clients of orders lose their connections, as brokers cannot be reached"
-              runbook: docs/guide/troubleshooting.md#clients-connect-and-are-closed-at-once
+              runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
       - alertname: SluiceTooManyConnections
         eval_time: 10m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: payments }
             exp_annotations:
               summary: "payments has as many connections as it may have, and turns clients away"
-              runbook: docs/guide/troubleshooting.md#clients-connect-and-are-closed-at-once
+              runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
 
   - name: nearly as many connections as there may be, which is held against its own limit
     interval: 1m
@@ -187,7 +187,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
               summary: "orders is at 95% of its limits.maxConnections"
-              runbook: docs/guide/troubleshooting.md#clients-connect-and-are-closed-at-once
+              runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
 
   - name: out of file descriptors once, and a message lost
     interval: 1m
@@ -202,7 +202,7 @@ tests:
           - exp_labels: { severity: critical, instance: "a:9190" }
             exp_annotations:
               summary: "a:9190 could not accept connections: it is out of file descriptors, or memory"
-              runbook: docs/guide/troubleshooting.md#clients-connect-and-nothing-follows
+              runbook: docs/troubleshooting.md#clients-connect-and-nothing-follows
       - { alertname: SluiceCannotAccept, eval_time: 9m, exp_alerts: [] }
       - alertname: SluiceEscalationLost
         eval_time: 2m
@@ -210,7 +210,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", outcome: failed }
             exp_annotations:
               summary: "A message about a failed virtual cluster never arrived"
-              runbook: docs/guide/troubleshooting.md#an-escalation-does-not-arrive
+              runbook: docs/troubleshooting.md#an-escalation-does-not-arrive
 
   # The test clock starts at the epoch, and the certificate expires 8 days later.
   - name: certificates expire in less than a week
@@ -227,14 +227,14 @@ tests:
             exp_annotations:
               summary: "What orders shows its clients at gateway tls expires within a week"
               description: "`sluice status orders` says when. A file that is replaced is taken within seconds; no restart is needed."
-              runbook: docs/guide/troubleshooting.md#a-certificate-expires
+              runbook: docs/troubleshooting.md#a-certificate-expires
       - alertname: SluiceManagementCertificateExpiring
         eval_time: 25h
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190" }
             exp_annotations:
               summary: "What the management API of a:9190 shows its callers expires within a week"
-              runbook: docs/guide/troubleshooting.md#a-certificate-expires
+              runbook: docs/troubleshooting.md#a-certificate-expires
 
   - name: a roll has halted, which its file tells when it is over
     interval: 1m
@@ -249,7 +249,7 @@ tests:
           - exp_labels: { severity: critical, instance: "r:9191", state: halted }
             exp_annotations: &halted
               summary: "A roll of Kafka has halted: it is not safe to go on"
-              runbook: docs/guide/troubleshooting.md#a-roll-has-halted
+              runbook: docs/troubleshooting.md#a-roll-has-halted
       - alertname: SluiceRollHalted
         eval_time: 12m
         exp_alerts:
@@ -271,14 +271,14 @@ tests:
           - exp_labels: { severity: warning, instance: "r:9191", state: waiting }
             exp_annotations:
               summary: "A roll of Kafka has been waiting for half an hour"
-              runbook: docs/guide/troubleshooting.md#a-roll-waits
+              runbook: docs/troubleshooting.md#a-roll-waits
       - alertname: SluiceRollBlockedByPartitions
         eval_time: 30m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "r:9191" }
             exp_annotations:
               summary: "3 partitions have forbidden any action for half an hour"
-              runbook: docs/guide/troubleshooting.md#a-roll-waits
+              runbook: docs/troubleshooting.md#a-roll-waits
       - { alertname: SluiceRollNodeNotReady, eval_time: 9m, exp_alerts: [] }
       - alertname: SluiceRollNodeNotReady
         eval_time: 10m
@@ -286,4 +286,4 @@ tests:
           - exp_labels: { severity: critical, instance: "r:9191", node_id: "2", state: not_ready }
             exp_annotations:
               summary: "Server 2 has been not_ready for ten minutes"
-              runbook: docs/guide/troubleshooting.md#a-roll-has-halted
+              runbook: docs/troubleshooting.md#a-roll-has-halted

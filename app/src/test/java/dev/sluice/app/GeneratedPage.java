@@ -17,7 +17,7 @@ public record GeneratedPage(Path file) {
           + " -Dsurefire.failIfNoSpecifiedTests=false";
 
   public static GeneratedPage of(String name) {
-    return new GeneratedPage(Path.of("..", "docs", "generated", name));
+    return new GeneratedPage(Path.of("..", "docs/reference", name));
   }
 
   public void assertUpToDate(String text) throws IOException {

@@ -21,7 +21,7 @@ class FilterGuaranteesDocTest {
   @Test
   void shouldReferenceExistingTestsForEveryGuarantee() throws IOException {
     var rows =
-        Files.readAllLines(ROOT.resolve("docs/filter-promises.md")).stream()
+        Files.readAllLines(ROOT.resolve("docs/reference/filter-guarantees.md")).stream()
             .filter(line -> line.startsWith("| ") && !line.startsWith("| ---"))
             .skip(1)
             .toList();

@@ -238,7 +238,7 @@ class GuideTest {
 
   @Test
   void shouldListEveryPageInIndex() {
-    var index = MarkdownCodeBlock.read(Path.of("../docs/guide/README.md"));
+    var index = MarkdownCodeBlock.read(Path.of("../docs/README.md"));
 
     assertThat(MarkdownCodeBlock.pages())
         .filteredOn(page -> page.toString().contains("guide") && !page.endsWith("README.md"))

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class SecurityPageTest {
 
   private static final Path ROOT = Path.of("..");
-  private static final Path PAGE = ROOT.resolve(Path.of("docs", "security.md"));
+  private static final Path PAGE = ROOT.resolve(Path.of("docs/design/security.md"));
   private static final Pattern TEST_REFERENCE =
       Pattern.compile("`([A-Z]\\w+(?:Test|IT))(?:\\.(\\w+))?`");
   private static final String THREATS_HEADER = "| threat | answer | tested by |";

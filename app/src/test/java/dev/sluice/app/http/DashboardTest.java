@@ -155,7 +155,7 @@ class DashboardTest {
   }
 
   private static List<String> documentedTransitions() throws IOException {
-    var page = Files.readString(Path.of("..", "docs", "generated", "lifecycle.md"));
+    var page = Files.readString(Path.of("..", "docs/reference/lifecycle.md"));
     return Pattern.compile("^    (\\w+) --> (\\w+):", Pattern.MULTILINE)
         .matcher(page)
         .results()

@@ -31,7 +31,7 @@
  * reverse order. A short-circuit response passes only through the preceding filters. The proxy
  * rewrites broker addresses and API versions before any filter sees the response.
  *
- * <p>{@code docs/filter-promises.md} lists these guarantees with their tests.
+ * <p>{@code docs/reference/filter-guarantees.md} lists these guarantees with their tests.
  */
 @NullMarked
 package dev.sluice.filter;

@@ -13,11 +13,11 @@ import org.apache.kafka.common.message.ApiMessageType.ListenerType;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
-/** Checks that docs/generated/apis.md is current. Run with {@code -Dgenerate=true} to update it. */
+/** Checks that docs/reference/apis.md is current. Run with {@code -Dgenerate=true} to update it. */
 class ApiReferencePageTest {
 
   private static final Path PAGE =
-      Path.of(System.getProperty("basedir", "."), "../..", "docs", "generated", "apis.md");
+      Path.of(System.getProperty("basedir", "."), "../..", "docs/reference/apis.md");
 
   @Test
   void shouldMatchApiRegistry() throws IOException {

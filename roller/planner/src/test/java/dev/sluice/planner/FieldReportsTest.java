@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Tests the problems in docs/roller-field-reports.md that no other test covers. */
+/** Tests the problems in docs/design/roller-failure-scenarios.md that no other test covers. */
 class FieldReportsTest {
 
   private static final Path PROJECT_ROOT = Path.of("../..");
@@ -72,7 +72,7 @@ class FieldReportsTest {
 
   @Test
   void shouldReferenceOnlyExistingTests() throws IOException {
-    String page = Files.readString(PROJECT_ROOT.resolve("docs/roller-field-reports.md"));
+    String page = Files.readString(PROJECT_ROOT.resolve("docs/design/roller-failure-scenarios.md"));
     List<String> testNames =
         TEST_REFERENCE
             .matcher(page)

@@ -26,12 +26,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Generates and verifies docs/generated/roller-conditions.md by running the classifier on examples.
- */
+/** Generates and verifies docs/reference/node-states.md by running the classifier on examples. */
 class NodeStateDocsTest {
 
-  private static final Path PAGE = Path.of("../../docs/generated/roller-conditions.md");
+  private static final Path PAGE = Path.of("../../docs/reference/node-states.md");
 
   /** Each scenario applies to node 0. */
   private static final Map<String, UnaryOperator<MockCluster>> SCENARIOS = new LinkedHashMap<>();

@@ -15,10 +15,13 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Verifies that every Strimzi checklist item has a test, and generates docs/roller-parity.md. */
+/**
+ * Verifies that every Strimzi checklist item has a test, and generates
+ * docs/design/strimzi-parity.md.
+ */
 class ParityDocsTest {
 
-  private static final Path TABLE = Path.of("../../docs/roller-parity.md");
+  private static final Path TABLE = Path.of("../../docs/design/strimzi-parity.md");
 
   private static final List<Class<?>> TEST_CLASSES =
       List.of(

@@ -8,12 +8,12 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 /**
- * Verifies that {@code docs/generated} matches the code. Run {@link #COMMAND} to regenerate the
+ * Verifies that {@code docs/reference} matches the code. Run {@link #COMMAND} to regenerate the
  * pages, and review the diff before committing.
  */
 class GeneratedDocsTest {
 
-  private static final Path DOCS_DIR = Path.of("../..", "docs", "generated");
+  private static final Path DOCS_DIR = Path.of("../..", "docs/reference");
   private static final String COMMAND =
       "mvn -Pquick -pl tests/architecture -am test -Dtest='GeneratedDocs*' -Dgenerate=true"
           + " -Dsurefire.failIfNoSpecifiedTests=false";
@@ -30,7 +30,7 @@ class GeneratedDocsTest {
       Files.writeString(file, text);
     }
     assertThat(Files.exists(file) ? Files.readString(file) : "")
-        .as("docs/generated/%s differs from the code; to write it anew:%n  %s%n", page, COMMAND)
+        .as("docs/reference/%s differs from the code; to write it anew:%n  %s%n", page, COMMAND)
         .isEqualTo(text);
   }
 }

@@ -19,7 +19,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Renders {@code docs/generated/lifecycle.md} by applying every sample event to every sample state.
+ * Renders {@code docs/reference/lifecycle.md} by applying every sample event to every sample state.
  */
 final class LifecyclePageGenerator {
 

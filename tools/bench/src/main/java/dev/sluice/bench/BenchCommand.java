@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     description = {
       "What a proxy costs, beside its peers: the same load, the same broker, the same minutes.",
-      "Prints a table for each workload and writes it into its place in docs/performance.md; what"
+      "Prints a table for each workload and writes it into its place in docs/design/performance.md; what"
           + " the page says of other workloads stays. Needs Linux and a JDK of at least 25; the variant"
           + " of a peer is skipped where the peer is not there."
     },
@@ -95,7 +95,7 @@ final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--report",
       paramLabel = "FILE",
-      defaultValue = "docs/performance.md",
+      defaultValue = "docs/design/performance.md",
       description = "Where to write the table, or none (default: ${DEFAULT-VALUE}).")
   private String reportFile = NO_REPORT;
 

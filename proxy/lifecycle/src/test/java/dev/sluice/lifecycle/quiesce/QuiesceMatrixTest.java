@@ -18,12 +18,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks every state and event combination and verifies {@code docs/generated/quiescing.md}. Run
+ * Checks every state and event combination and verifies {@code docs/reference/quiescing.md}. Run
  * with {@code -Dgenerate=true} to regenerate the page.
  */
 class QuiesceMatrixTest {
 
-  private static final Path PAGE = Path.of("../..", "docs", "generated", "quiescing.md");
+  private static final Path PAGE = Path.of("../..", "docs/reference/quiescing.md");
   private static final String COMMAND =
       "mvn -Pquick -pl proxy/lifecycle test -Dtest='QuiesceMatrix*' -Dgenerate=true";
 
@@ -34,7 +34,7 @@ class QuiesceMatrixTest {
       Files.writeString(PAGE, text);
     }
     assertThat(Files.exists(PAGE) ? Files.readString(PAGE) : "")
-        .as("docs/generated/quiescing.md differs from the code; to write it anew:%n  %s%n", COMMAND)
+        .as("docs/reference/quiescing.md differs from the code; to write it anew:%n  %s%n", COMMAND)
         .isEqualTo(text);
   }
 

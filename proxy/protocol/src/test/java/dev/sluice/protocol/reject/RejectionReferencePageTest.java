@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that docs/generated/rejections.md is current. Run with {@code -Dgenerate=true} to update
+ * Checks that docs/reference/rejections.md is current. Run with {@code -Dgenerate=true} to update
  * it.
  */
 class RejectionReferencePageTest {
 
   private static final Path PAGE =
-      Path.of(System.getProperty("basedir", "."), "../..", "docs", "generated", "rejections.md");
+      Path.of(System.getProperty("basedir", "."), "../..", "docs/reference/rejections.md");
 
   @Test
   void shouldMatchRejectionPolicies() throws IOException {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Measures the latency of one virtual cluster while another is abused.
  *
  * <p>Each trial has three phases: no abuse, abuse through the proxy, and the same abuse sent
- * directly to the brokers. The results are recorded in {@code docs/testing.md}.
+ * directly to the brokers. The results are recorded in {@code docs/design/testing.md}.
  */
 class LatencyUnderAbuseIT {
 

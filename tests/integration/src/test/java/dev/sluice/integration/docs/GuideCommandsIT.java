@@ -81,9 +81,9 @@ class GuideCommandsIT {
       writeTutorialConfig();
       verifyPage(localShell, "README.md");
       try (var _ = new KcatConsumers()) {
-        verifyPage(localShell, "docs/guide/first-steps.md");
-        verifyPage(localShell, "docs/guide/operate.md");
-        verifyPage(localShell, "docs/guide/troubleshooting.md");
+        verifyPage(localShell, "docs/proxy/getting-started.md");
+        verifyPage(localShell, "docs/proxy/operations.md");
+        verifyPage(localShell, "docs/troubleshooting.md");
       }
     }
   }
@@ -101,11 +101,11 @@ class GuideCommandsIT {
     try (var proxy = SluiceProcess.start("proxy", "-c", file.toString())) {
       proxy.awaitAnyOutput("Management API listens");
       proxy.awaitAnyOutput("virtualCluster=orders from=initializing to=serving");
-      for (var example : GuidePage.read("docs/guide/reload.md").examples()) {
+      for (var example : GuidePage.read("docs/proxy/reload.md").examples()) {
         if (!example.command().contains("next.yaml")) {
           Files.copy(next, file, StandardCopyOption.REPLACE_EXISTING);
         }
-        shell.runAndVerify("docs/guide/reload.md", example);
+        shell.runAndVerify("docs/proxy/reload.md", example);
       }
     }
   }
@@ -131,7 +131,7 @@ class GuideCommandsIT {
 
   /** Writes the tutorial's configuration file with free ports. */
   private void writeTutorialConfig() throws IOException {
-    var page = Files.readString(Path.of("../..", "docs", "guide", "first-steps.md"));
+    var page = Files.readString(Path.of("../..", "docs/proxy/getting-started.md"));
     var yaml = Pattern.compile("```yaml\\n(.*?)```", Pattern.DOTALL).matcher(page);
     assertThat(yaml.find()).isTrue();
     var localYaml =

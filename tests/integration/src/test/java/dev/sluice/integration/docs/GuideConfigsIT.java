@@ -28,7 +28,7 @@ class GuideConfigsIT {
 
   private static final List<String> PAGES =
       List.of(
-          "README.md", "docs/guide/filters.md", "docs/guide/operate.md", "docs/guide/reload.md");
+          "README.md", "docs/proxy/filters.md", "docs/proxy/operations.md", "docs/proxy/reload.md");
   private static final int PORTS = 5;
   private static final int MANAGEMENT_PORT_OFFSET = 4;
 

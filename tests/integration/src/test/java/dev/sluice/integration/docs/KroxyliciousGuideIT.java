@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @ExtendWith(SharedClusterExtension.class)
 class KroxyliciousGuideIT {
 
-  private static final String PAGE = "docs/guide/coming-from-kroxylicious.md";
+  private static final String PAGE = "docs/proxy/migrating-from-kroxylicious.md";
   private static final Path PEERS_DIR = Path.of("../..", "tools", "bench", "peers");
   private static final Path KROXYLICIOUS_DIR = PEERS_DIR.resolve("kroxylicious");
   private static final Path CLASS_PATH = KROXYLICIOUS_DIR.resolve("target").resolve("class-path");

@@ -99,7 +99,7 @@ class KubernetesGuideIT {
       installStrimziResources(shell);
       harness.updateRevision("two");
       Set<String> verifiedPrefixes = new HashSet<>();
-      for (var example : GuidePage.read("docs/guide/roll-kubernetes.md").examples()) {
+      for (var example : GuidePage.read("docs/roller/kubernetes.md").examples()) {
         var prefix =
             EXPECTED_OUTPUT.keySet().stream()
                 .filter(example.command()::startsWith)

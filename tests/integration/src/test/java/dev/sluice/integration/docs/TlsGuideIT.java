@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("acceptance")
 class TlsGuideIT {
 
-  private static final String PAGE = "docs/guide/tls.md";
+  private static final String PAGE = "docs/proxy/tls.md";
   private static final String PASSWORD = "not-secret";
   private static final String KCAT_TLS = " -X security.protocol=ssl -X ssl.ca.location=ca.pem";
   private static final int PORTS = 12;
