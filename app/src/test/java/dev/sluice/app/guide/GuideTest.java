@@ -238,11 +238,11 @@ class GuideTest {
 
   @Test
   void shouldListEveryPageInIndex() {
-    var index = MarkdownCodeBlock.read(Path.of("../docs/README.md"));
+    var docs = Path.of("../docs");
+    var index = MarkdownCodeBlock.read(docs.resolve("README.md"));
 
-    assertThat(MarkdownCodeBlock.pages())
-        .filteredOn(page -> page.toString().contains("guide") && !page.endsWith("README.md"))
-        .allMatch(page -> index.contains("(" + page.getFileName() + ")"));
+    assertThat(MarkdownCodeBlock.guidePages())
+        .allMatch(page -> index.contains("(" + docs.relativize(page) + ")"));
   }
 
   @ParameterizedTest

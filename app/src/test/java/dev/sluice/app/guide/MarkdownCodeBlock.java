@@ -28,13 +28,23 @@ public record MarkdownCodeBlock(Path page, int line, String language, String tex
   static List<Path> pages() {
     var pages =
         new ArrayList<>(
-            Stream.of("README.md", "CONTRIBUTING.md", "deploy/monitoring/README.md")
+            Stream.of(
+                    "README.md", "CONTRIBUTING.md", "deploy/monitoring/README.md", "docs/README.md")
                 .map(ROOT::resolve)
                 .toList());
-    try (var guide = Files.list(ROOT.resolve("docs/guide"))) {
-      guide.filter(page -> page.toString().endsWith(".md")).sorted().forEach(pages::add);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    pages.addAll(guidePages());
+    return pages;
+  }
+
+  /** Returns the task-oriented pages, which the documentation index must list. */
+  static List<Path> guidePages() {
+    var pages = new ArrayList<>(List.of(ROOT.resolve("docs/troubleshooting.md")));
+    for (var directory : List.of("docs/proxy", "docs/roller")) {
+      try (var files = Files.list(ROOT.resolve(directory))) {
+        files.filter(page -> page.toString().endsWith(".md")).sorted().forEach(pages::add);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
     }
     return pages;
   }

@@ -44,7 +44,7 @@ class GuideCommandsIT {
   private static final Map<String, String> SKIPPED_COMMANDS =
       Map.of(
           PROXY_COMMAND,
-          "first-steps.md, in the background; elsewhere it would take the port 9190",
+          "getting-started.md, in the background; elsewhere it would take the port 9190",
           "./sluice up",
           "this test's stage",
           "./sluice demo",
@@ -52,7 +52,7 @@ class GuideCommandsIT {
           "mvn verify",
           "the build itself",
           "./sluice reload",
-          "first-steps.md, where it asks a proxy with a file");
+          "getting-started.md, against a proxy that has a configuration file");
 
   @TempDir private Path dir;
   private int port;
@@ -146,7 +146,7 @@ class GuideCommandsIT {
     var proxies = new ArrayList<SluiceProcess>();
     try {
       for (var example : GuidePage.read(name).examples()) {
-        if (example.command().equals(PROXY_COMMAND) && name.endsWith("first-steps.md")) {
+        if (example.command().equals(PROXY_COMMAND) && name.endsWith("getting-started.md")) {
           var file = dir.resolve("sluice.yaml").toString();
           proxies.add(SluiceProcess.start("proxy", "-c", file));
           proxies.getLast().awaitAnyOutput("to=serving");

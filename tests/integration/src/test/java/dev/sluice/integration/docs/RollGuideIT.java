@@ -42,8 +42,12 @@ class RollGuideIT {
     try (var harness = RollTestHarness.start(LocalClusterConfig.of(nodes), dir)) {
       var shell = GuideShell.create(dir).withTimeout(TIMEOUT);
       int commandCount = 0;
-      for (var page : List.of("roll.md", "coming-from-strimzi.md", "troubleshooting.md")) {
-        for (var example : GuidePage.read("docs/guide/" + page).examples()) {
+      for (var page :
+          List.of(
+              "roller/rolling-restart.md",
+              "roller/migrating-from-strimzi.md",
+              "troubleshooting.md")) {
+        for (var example : GuidePage.read("docs/" + page).examples()) {
           if (example.command().contains("sluice roll ")) {
             verifyExample(harness, shell, page, example);
             commandCount++;
