@@ -44,10 +44,9 @@ public final class RetryingConnector {
   public RollSession connect() throws IOException, InterruptedException {
     if (!(config.platform() instanceof PlatformConfig.Kubernetes)) {
       throw new IOException(
-          "Expected platform.kubernetes, whose lease says who acts, found servers that are no"
-              + " pods; use 'roll run'.");
+          "'roll serve' requires platform.kubernetes. Use 'roll run' on other platforms.");
     }
-    health.reportFailure("waits for the cluster: asks who it is");
+    health.reportFailure("waiting for the cluster: fetching the cluster ID");
     while (true) {
       try {
         return RollSession.open(config);
@@ -59,9 +58,9 @@ public final class RetryingConnector {
   }
 
   private void reportWaiting(String reason) {
-    health.reportFailure("waits for the cluster: " + reason);
+    health.reportFailure("waiting for the cluster: " + reason);
     if (!reason.equals(lastReason)) {
-      progress.accept("Waits for the cluster: " + reason);
+      progress.accept("Waiting for the cluster: " + reason);
       lastReason = reason;
     }
   }

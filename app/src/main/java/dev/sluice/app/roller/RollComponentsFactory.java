@@ -141,7 +141,7 @@ final class RollComponentsFactory {
           try {
             return URI.create("http://127.0.0.1:" + Files.readString(file).strip());
           } catch (NoSuchFileException e) {
-            throw new IOException("its agent does not listen yet", e);
+            throw new IOException("the recovery agent is not listening yet", e);
           }
         },
         config.recovery().timeout());

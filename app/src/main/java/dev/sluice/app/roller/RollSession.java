@@ -41,7 +41,7 @@ public final class RollSession implements AutoCloseable {
       var clusterId = adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
       if (!CLUSTER_ID.matcher(clusterId).matches()) {
         throw new IOException(
-            "Expected a cluster id of letters, digits, '-' and '_', which names a folder here, found '%s'."
+            "Unsupported cluster ID '%s': it is used as a directory name and must consist of 1 to 64 letters, digits, '-' or '_'."
                 .formatted(clusterId));
       }
       var runner =
@@ -51,10 +51,11 @@ public final class RollSession implements AutoCloseable {
       adminClients.close();
       kubernetes.ifPresent(KubernetesCluster::close);
       throw new IOException(
-          "Expected a Kafka cluster at "
+          "Cannot fetch the cluster ID from "
               + adminConfig.bootstrapServers()
-              + ", found nobody who tells its id: "
-              + e.getMessage(),
+              + ": "
+              + e.getMessage()
+              + ". Check kafka.bootstrapServers and kafka.properties.",
           e);
     } catch (IOException | InterruptedException | RuntimeException e) {
       adminClients.close();
@@ -74,10 +75,7 @@ public final class RollSession implements AutoCloseable {
           adminConfig.controllerProperties());
     } catch (RuntimeException e) {
       var cause = e.getCause() == null ? e : e.getCause();
-      throw new IOException(
-          "Expected addresses and properties that a client of Kafka takes, found: "
-              + cause.getMessage(),
-          e);
+      throw new IOException("Cannot create the Kafka Admin client: " + cause.getMessage(), e);
     }
   }
 

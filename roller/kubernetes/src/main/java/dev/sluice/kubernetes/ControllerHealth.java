@@ -26,7 +26,7 @@ public final class ControllerHealth implements RollListener {
 
   public ControllerHealth(InstantSource clock) {
     this.clock = clock;
-    this.status = new Status(clock.instant(), false, false, "starts");
+    this.status = new Status(clock.instant(), false, false, "starting");
     this.livenessDeadline = status.updatedAt().plus(LIVENESS_TIMEOUT);
   }
 

@@ -107,7 +107,7 @@ public final class KubernetesCluster implements AutoCloseable {
     List<NodeConfig> nodes = reader.read().nodes();
     if (nodes.isEmpty()) {
       throw new IOException(
-          "expected pods of servers in namespace %s with %s, found none; see platform.kubernetes"
+          "No Kafka pods in namespace %s match %s. Check platform.kubernetes."
               .formatted(
                   api.namespace(),
                   settings.selections().stream().map(PodSelection::labelSelector).toList()));

@@ -72,8 +72,8 @@ final class KubernetesPlatform implements Platform {
             String.join(
                 " or ", settings.selections().stream().map(PodSelection::labelSelector).toList()),
             settings.action() == RestartMethod.EVICT
-                ? "evicted as disruption budgets allow"
-                : "deleted, whatever disruption budgets say");
+                ? "restarted by eviction"
+                : "restarted by deletion (ignores PodDisruptionBudgets)");
   }
 
   @Override
@@ -99,8 +99,8 @@ final class KubernetesPlatform implements Platform {
   private static String absenceReason(NodeConfig node, PodSetSnapshot snapshot) {
     return snapshot
         .ownerOf(node.id())
-        .map(owner -> "%s %s has not made its pod".formatted(owner.kind(), owner.name()))
-        .orElse("it has no pod, and nothing says who would make one");
+        .map(owner -> "%s %s has not created the pod".formatted(owner.kind(), owner.name()))
+        .orElse("the node has no pod and no known owner to create one");
   }
 
   @Override
@@ -137,8 +137,7 @@ final class KubernetesPlatform implements Platform {
       throw new IOException(status.forbiddenReason().get());
     }
     if (!leaseGuard.isHeld()) {
-      throw new IOException(
-          "expected to hold the lease of this cluster, found that it is lost; nothing was done");
+      throw new IOException("Did not restart pod " + pod.name() + " because the lease was lost");
     }
     try {
       if (settings.action() == RestartMethod.EVICT) {
@@ -179,7 +178,7 @@ final class KubernetesPlatform implements Platform {
       Optional<PodInfo> pod = reader.read().podOf(node.id());
       return pod.isEmpty() ? List.of() : new ArrayList<>(logReader.logTail(pod.get(), maxLines));
     } catch (IOException e) {
-      return List.of("(its pod could not be read: " + e.getMessage() + ")");
+      return List.of("(failed to read the pod: " + e.getMessage() + ")");
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return List.of();

@@ -53,7 +53,7 @@ public final class KubernetesRollStore implements RollStore {
   private void checkRestartsAllowed() throws IOException, InterruptedException {
     var blockedReason = cluster.restartForbiddenReason();
     if (blockedReason.isPresent()) {
-      throw new IOException("Nothing may be restarted: " + blockedReason.get());
+      throw new IOException("Cannot restart any pod: " + blockedReason.get());
     }
   }
 
@@ -69,9 +69,9 @@ public final class KubernetesRollStore implements RollStore {
       Thread.sleep(LeaseAcquirer.RETRY_INTERVAL);
     }
     throw new IOException(
-        "Expected the lease of this cluster to become free, found it held by "
+        "Timed out waiting for the lease held by "
             + acquirer.holder()
-            + "; wait for it, or stop it.");
+            + ". Wait for that roller to finish, or stop it.");
   }
 
   static String newHolderIdentity() {

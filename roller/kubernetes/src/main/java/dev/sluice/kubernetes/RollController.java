@@ -85,7 +85,7 @@ public final class RollController {
     } catch (InterruptedException e) {
       throw e;
     } catch (Exception e) {
-      throw new IllegalStateException("expected the watch to end, found that it failed", e);
+      throw new IllegalStateException("Roll controller failed unexpectedly", e);
     }
   }
 
@@ -104,7 +104,7 @@ public final class RollController {
       } catch (LeaseAcquirer.LeaseHeldException _) {
         // The holder is still renewing the lease; keep waiting.
       }
-      health.reportStandby("waits for the lease that " + acquirer.holder() + " holds");
+      health.reportStandby("standby: the lease is held by " + acquirer.holder());
       backOff(LeaseAcquirer.RETRY_INTERVAL);
     }
     throw new IOException("stopped");
@@ -138,7 +138,7 @@ public final class RollController {
   private void reconcile() throws IOException, InterruptedException {
     var blockedReason = kubernetes.restartForbiddenReason();
     if (blockedReason.isPresent()) {
-      health.reportLeading("waits: " + blockedReason.get());
+      health.reportLeading("waiting: " + blockedReason.get());
       return;
     }
     var journal = kubernetes.openJournal(runner.clusterId());
@@ -147,13 +147,13 @@ public final class RollController {
       var haltSnapshot =
           journal.haltSnapshot().orElseGet(() -> recordHaltSnapshot(journal, decision));
       if (!haltSnapshot.isResolved(decision)) {
-        health.reportLeading("halted; waits until that is over, or something else is wanted");
+        health.reportLeading("halted until the cause is resolved or the desired state changes");
         return;
       }
     }
     var unfinished = journal.unfinishedRoll();
     if (decision instanceof RollDecision.Done && (unfinished.isEmpty() || journal.isHalted())) {
-      health.reportLeading("nothing is to be done");
+      health.reportLeading("idle: no action required");
       return;
     }
     var options =
@@ -161,9 +161,9 @@ public final class RollController {
             .filter(_ -> !journal.isHalted())
             .map(roll -> options(roll.request().reason(), roll.request().nodeIds()))
             .orElseGet(() -> options(Optional.empty(), Set.of()));
-    health.reportLeading("rolls");
+    health.reportLeading("rolling");
     var outcome = runner.runLocked(options, listener, (_, _, _) -> {}, journal, cancellation);
-    LOG.atInfo().addKeyValue("outcome", outcome.message()).log("A roll ended");
+    LOG.atInfo().addKeyValue("outcome", outcome.message()).log("Roll ended");
     health.reportLeading(outcome.message());
     if (outcome instanceof RollOutcome.Halted halted) {
       journal.appendHaltSnapshot(
@@ -190,7 +190,7 @@ public final class RollController {
 
   private void handleFailure(Exception e) {
     var reason = requireNonNull(String.valueOf(e.getMessage()));
-    LOG.atWarn().addKeyValue("reason", reason).log("A look or a roll failed; it is tried again");
+    LOG.atWarn().addKeyValue("reason", reason).log("Reconciliation failed and will be retried");
     health.reportFailure(reason);
   }
 

@@ -85,7 +85,7 @@ final class NodeClassifier {
   private NodeState classify(NodeStatus node, NodeHistory nodeHistory, int outOfSyncCount) {
     return switch (node.platform()) {
       case Missing<PlatformStatus>(String reason) ->
-          new NodeState.Unknown("its platform: " + reason);
+          new NodeState.Unknown("cannot read the process status: " + reason);
       case Known<PlatformStatus>(PlatformStatus platform, _) when hasClockSkew(platform) ->
           new NodeState.Unknown(clockSkewMessage(platform));
       case Known<PlatformStatus>(PlatformStatus platform, _) when platform.isRunning() ->
@@ -99,7 +99,7 @@ final class NodeClassifier {
   }
 
   private static String clockSkewMessage(PlatformStatus platform) {
-    return "by its clock it began at " + platform.since() + ", so the clocks differ";
+    return "clock skew detected: the process start time " + platform.since() + " is in the future";
   }
 
   private NodeState classifyNotRunning(PlatformStatus platform) {
@@ -109,18 +109,18 @@ final class NodeClassifier {
       case ABSENT, PENDING ->
           hasElapsed(platform.since(), timeouts.startupTimeout())
               ? new NodeState.NotRunning(
-                  "not started for "
+                  "did not start within "
                       + PlanFormat.duration(timeouts.startupTimeout())
                       + ": "
                       + reasonOrDefault(platform.reason()),
                   platform.since())
               : new NodeState.Starting(platform.since());
-      case RUNNING -> throw new IllegalStateException("expected a phase without a process");
+      case RUNNING -> throw new IllegalStateException("Unexpected process state RUNNING");
     };
   }
 
   private static String reasonOrDefault(String reason) {
-    return reason.isBlank() ? "the platform says no more" : reason;
+    return reason.isBlank() ? "no reason reported" : reason;
   }
 
   private NodeState classifyRunning(
@@ -130,13 +130,13 @@ final class NodeClassifier {
       return classifyRecovering(recovery, nodeHistory);
     }
     if (!platform.ready()) {
-      return classifyNotServing(node, platform, "the platform says that it is not ready");
+      return classifyNotServing(node, platform, "readiness check failed");
     }
     return switch (node.responsive()) {
       case Missing<Boolean>(String reason) ->
-          new NodeState.Unknown("whether it answers: " + reason);
+          new NodeState.Unknown("cannot confirm that it responds to requests: " + reason);
       case Known<Boolean>(Boolean responsive, _) when !responsive ->
-          classifyNotServing(node, platform, "it does not answer");
+          classifyNotServing(node, platform, "no response to Kafka requests");
       case Known<Boolean> _ -> classifyServing(node, platform, nodeHistory, outOfSyncCount);
     };
   }
@@ -167,7 +167,7 @@ final class NodeClassifier {
     return switch (node.recovery()) {
       case Known<RecoveryStatus> _ -> new NodeState.NotReady(reason, platform.since());
       case Missing<RecoveryStatus>(String probeFailure) ->
-          new NodeState.Unknown(reason + ", and whether it recovers is not known: " + probeFailure);
+          new NodeState.Unknown(reason + ", and log recovery cannot be ruled out: " + probeFailure);
     };
   }
 
@@ -176,7 +176,7 @@ final class NodeClassifier {
     if (node.isBroker()) {
       switch (node.fenced()) {
         case Missing<Boolean>(String reason) -> {
-          return new NodeState.Unknown("whether it is fenced: " + reason);
+          return new NodeState.Unknown("cannot determine whether it is fenced: " + reason);
         }
         case Known<Boolean>(Boolean fenced, _) when fenced -> {
           return new NodeState.CatchingUp(true, 0, Optional.empty());
@@ -230,7 +230,8 @@ final class NodeClassifier {
           unknownReasons.add(clockSkewMessage(platform));
         }
       }
-      case Missing<PlatformStatus>(String detail) -> unknownReasons.add("its platform: " + detail);
+      case Missing<PlatformStatus>(String detail) ->
+          unknownReasons.add("cannot read the process status: " + detail);
     }
     List<ConfigOperation> operations = List.of();
     switch (node.configDiff()) {
@@ -240,7 +241,8 @@ final class NodeClassifier {
           reasons.add(new RestartReason.StaticConfigChanged(diff.restartKeys()));
         }
       }
-      case Missing<ConfigDiff>(String detail) -> unknownReasons.add("its configuration: " + detail);
+      case Missing<ConfigDiff>(String detail) ->
+          unknownReasons.add("cannot compare the configuration: " + detail);
     }
     if (!operations.isEmpty()
         && nodeHistory.reconfiguredAt().isPresent()

@@ -52,7 +52,7 @@ final class ExternalRestartDetector {
     boolean expected = history.forNode(nodeId).pendingRestart().isPresent();
     if (previous != null && !previous.equals(startedAt) && !expected) {
       lastRestartMessage =
-          Optional.of("server " + nodeId + " was started at " + startedAt + ", not by this roll");
+          Optional.of("node " + nodeId + " was restarted outside this roll at " + startedAt);
       lastDetectedAt = now;
     }
   }

@@ -49,7 +49,7 @@ public final class FileJournal implements RollJournal {
       readEntries(file, codec::replay, true);
     } catch (DateTimeException | IllegalArgumentException e) {
       throw new IOException(
-          "expected lines of a roll in the journal at %s, found one that tells something else (%s); move the file away to begin anew"
+          "Invalid entry in journal %s (%s); move the file away to start a new roll"
               .formatted(file, e.getMessage()),
           e);
     }
@@ -84,7 +84,7 @@ public final class FileJournal implements RollJournal {
           consumer.accept(entry.get());
         } else if (strict || reader.readLine() != null) {
           throw new IOException(
-              "expected a line of JSON in the journal at %s, found '%s'; move the file away to begin anew"
+              "Invalid JSON in journal %s: '%s'; move the file away to start a new roll"
                   .formatted(file, line));
         }
       }
@@ -158,7 +158,7 @@ public final class FileJournal implements RollJournal {
       channel.force(true);
     } catch (IOException e) {
       throw new UncheckedIOException(
-          "Expected to write to the journal at " + file + "; nothing is done that is not in it", e);
+          "Failed to write journal " + file + "; the roll cannot continue without it", e);
     }
     codec.replay(entry);
   }
@@ -174,7 +174,7 @@ public final class FileJournal implements RollJournal {
         channel = openChannel();
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("Expected to set aside the journal at " + file, e);
+      throw new UncheckedIOException("Failed to rotate journal " + file, e);
     }
   }
 

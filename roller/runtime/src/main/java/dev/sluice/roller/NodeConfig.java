@@ -19,7 +19,7 @@ public record NodeConfig(int id, Set<NodeRole> roles, Optional<String> address) 
   public NodeConfig {
     if (id < 0 || roles.isEmpty()) {
       throw new IllegalArgumentException(
-          "expected a server id of at least 0 and a role, found id " + id + ", roles " + roles);
+          "A node needs a non-negative ID and at least one role: id=" + id + ", roles=" + roles);
     }
     roles = Collections.unmodifiableSet(EnumSet.copyOf(roles));
   }

@@ -164,9 +164,7 @@ final class RollHistoryCodec {
                     detail,
                     Instant.parse(json.path("at").asText()));
             case "doesNotServe" -> new RestartReason.NotServing(detail);
-            default ->
-                throw new IllegalArgumentException(
-                    "expected a reason that this version knows, found " + json);
+            default -> throw new IllegalArgumentException("Unknown restart reason: " + json);
           });
     }
     return reasons;

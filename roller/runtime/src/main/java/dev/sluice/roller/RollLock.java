@@ -62,7 +62,7 @@ public final class RollLock implements Closeable {
       return acquire(openOrCreate(file));
     } catch (AccessDeniedException e) {
       throw new IOException(
-          "expected to lock %s, which another user made; remove it when nobody rolls this cluster"
+          "Permission denied for lock file %s, which another user created. Remove it if no roll of this cluster is running."
               .formatted(file),
           e);
     }
@@ -90,9 +90,9 @@ public final class RollLock implements Closeable {
         String owner = readOwner(channel);
         channel.close();
         throw new LockHeldException(
-            "expected that nobody else rolls this cluster, found another roller ("
+            "Another roller ("
                 + owner
-                + "); wait for it, or stop it");
+                + ") holds the lock for this cluster. Wait for it to finish, or stop it.");
       }
       String identity = "process " + ProcessHandle.current().pid();
       channel.truncate(0);

@@ -186,7 +186,7 @@ public final class RollLoop {
       return true;
     }
     if (config.deadline().isPresent() && !now.isBefore(config.deadline().get())) {
-      stopReason = "it is " + config.deadline().get() + ", until when it was to act";
+      stopReason = "reached the deadline " + config.deadline().get();
       return true;
     }
     return false;

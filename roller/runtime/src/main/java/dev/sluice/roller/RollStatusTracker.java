@@ -106,7 +106,7 @@ public final class RollStatusTracker implements RollListener {
 
   @Override
   public void onBatchDropped(RollDecision.Execute batch, List<BlockedNode> blockedNodes) {
-    waitReason = "a second look spoke against it: " + blockedNodes.getFirst().message();
+    waitReason = "batch postponed by the final safety check: " + blockedNodes.getFirst().message();
   }
 
   @Override
@@ -194,11 +194,14 @@ public final class RollStatusTracker implements RollListener {
   private static String describe(WaitReason reason) {
     return switch (reason) {
       case WaitReason.RestartInProgress(List<NodeAssessment> nodes) ->
-          "the return of "
-              + String.join(", ", nodes.stream().map(node -> "server " + node.nodeId()).toList());
+          "restart of "
+              + String.join(", ", nodes.stream().map(node -> "node " + node.nodeId()).toList());
       case WaitReason.AllBlocked(List<BlockedNode> blocked) ->
-          blocked.stream().findFirst().map(BlockedNode::message).orElse("nothing is allowed");
-      case WaitReason.OutOfWindow _ -> "a maintenance window";
+          blocked.stream()
+              .findFirst()
+              .map(BlockedNode::message)
+              .orElse("all remaining actions are blocked");
+      case WaitReason.OutOfWindow _ -> "no maintenance window is open";
       case WaitReason.ConcurrentRoll(String description) -> description;
     };
   }

@@ -118,7 +118,7 @@ public final class ProcessPlatform implements Platform {
       address = SupervisorAddress.read(new ClusterDirectory(clusterDir).supervisorAddressFile());
     } catch (UncheckedIOException | IllegalStateException e) {
       throw new IOException(
-          "no supervisor of servers in " + clusterDir + ": has its cluster ended?", e);
+          "No supervisor found in " + clusterDir + ". Check that the local cluster is running.", e);
     }
     try {
       return call.apply(new SupervisorClient(address, CONNECT_TIMEOUT, RESPONSE_TIMEOUT));
@@ -133,7 +133,7 @@ public final class ProcessPlatform implements Platform {
     return callSupervisor(SupervisorClient::statuses).stream()
         .filter(status -> status.id() == nodeId)
         .findFirst()
-        .orElseThrow(() -> new IOException("the supervisor has no server " + nodeId));
+        .orElseThrow(() -> new IOException("The supervisor does not manage node " + nodeId));
   }
 
   /**
@@ -153,7 +153,10 @@ public final class ProcessPlatform implements Platform {
     if (status.alive() || status.exitStatus().isEmpty()) {
       return "";
     }
-    return "it ended with status " + status.exitStatus().getAsInt() + ": " + lastError(directory);
+    return "the process exited with status "
+        + status.exitStatus().getAsInt()
+        + ": "
+        + lastError(directory);
   }
 
   /** Returns the last line that mentions an error, or the last line if none does. */
@@ -162,7 +165,7 @@ public final class ProcessPlatform implements Platform {
     return lines.reversed().stream()
         .filter(ERROR_PATTERN.asPredicate())
         .findFirst()
-        .orElse(lines.isEmpty() ? "it said nothing" : lines.getLast())
+        .orElse(lines.isEmpty() ? "no log output" : lines.getLast())
         .strip();
   }
 

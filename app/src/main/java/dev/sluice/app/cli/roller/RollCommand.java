@@ -9,8 +9,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "roll",
     description = {
-      "Restart or reconfigure the servers of a Kafka cluster, safely and in as few batches as its"
-          + " partitions allow."
+      "Safely restart or reconfigure the nodes of a Kafka cluster, in as few batches as its partitions allow."
     },
     footer = {
       "",
@@ -27,6 +26,6 @@ public final class RollCommand implements Runnable {
   @Override
   public void run() {
     throw new ParameterException(
-        commandSpec.commandLine(), "Expected one of plan, run, serve and status, found none.");
+        commandSpec.commandLine(), "Missing subcommand: plan, run, serve or status.");
   }
 }

@@ -23,7 +23,7 @@ final class RollConfigOptions {
       names = {"-c", "--config"},
       required = true,
       paramLabel = "FILE",
-      description = "The configuration of the roll.")
+      description = "Roll configuration file.")
   private Path file = Path.of("");
 
   @Option(
@@ -57,7 +57,7 @@ final class RollConfigOptions {
           config.withConfigApprovals(new ConfigApprovals(overwriteKeys, destructiveKeys));
       case Rejected(_) ->
           throw new CommandFailedException(
-              "Expected a valid configuration, found the errors above; mend them in " + file + ".");
+              "Invalid configuration in " + file + ". Fix the errors above.");
     };
   }
 }

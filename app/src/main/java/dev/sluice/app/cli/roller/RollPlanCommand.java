@@ -21,7 +21,8 @@ import picocli.CommandLine.Mixin;
 /** Implements {@code sluice roll plan}. */
 @Command(
     name = "plan",
-    description = "Tell how every server is, what it needs, and in which batches. Touches nothing.",
+    description =
+        "Show each node's state, required action and restart batch without making changes.",
     footer = {
       "",
       "Examples:",

@@ -38,7 +38,7 @@ public final class RollProgressPrinter implements RollListener {
       var key = deduplicationKey(node.state());
       var previousKey = nodeStates.put(node.nodeId(), key);
       if (previousKey != null && !previousKey.equals(key)) {
-        print(decision, "server " + node.nodeId() + " is " + node.state().message());
+        print(decision, "node " + node.nodeId() + " is " + node.state().message());
       }
     }
     if (decision instanceof RollDecision.Wait hold) {
@@ -53,7 +53,7 @@ public final class RollProgressPrinter implements RollListener {
   @Override
   public void onBatchDropped(RollDecision.Execute act, List<BlockedNode> blockedNodes) {
     lastWaitKey = "";
-    print(act, "not now, a second look spoke against it: " + blockedNodes.getFirst().message());
+    print(act, "batch postponed by the final safety check: " + blockedNodes.getFirst().message());
   }
 
   @Override
@@ -62,7 +62,7 @@ public final class RollProgressPrinter implements RollListener {
     terminal.err().println();
     RollTable.format(act.nodes()).forEach(terminal.err()::println);
     print(act, act.message());
-    act.blocked().forEach(node -> terminal.err().println("  passed over: " + node.message()));
+    act.blocked().forEach(node -> terminal.err().println("  blocked: " + node.message()));
   }
 
   @Override
@@ -70,7 +70,8 @@ public final class RollProgressPrinter implements RollListener {
     for (var result : results) {
       result
           .failure()
-          .ifPresent(reason -> print(act, "server " + result.nodeId() + " could not: " + reason));
+          .ifPresent(
+              reason -> print(act, "action on node " + result.nodeId() + " failed: " + reason));
     }
   }
 

@@ -29,21 +29,20 @@ final class RollRequestOptions {
       names = "--node",
       split = ",",
       paramLabel = "ID",
-      description = "Only these servers are acted upon.")
+      description = "Restart or reconfigure only these nodes.")
   private List<Integer> nodeIds = List.of();
 
   @Option(
       names = "--reason",
       paramLabel = "TEXT",
       description =
-          "Restart servers for this reason, too. Without it only those are acted upon that are not"
-              + " as desired.")
+          "Restart nodes even if they are up to date, and record this reason. By default, only outdated or unhealthy nodes are changed.")
   private @Nullable String reason;
 
   @Option(
       names = "--max-parallel",
       paramLabel = "N",
-      description = "The most brokers restarted together, instead of the configured number.")
+      description = "Maximum number of brokers to restart together. Overrides policy.maxParallel.")
   private @Nullable Integer maxParallel;
 
   RollRequestOptions(Function<String, Optional<String>> environment) {
@@ -66,7 +65,7 @@ final class RollRequestOptions {
     if (maxParallel != null && maxParallel < 1) {
       throw new ParameterException(
           requireNonNull(commandSpec).commandLine(),
-          "Expected at least 1 with --max-parallel, found " + maxParallel + ".");
+          "Invalid value " + maxParallel + " for --max-parallel: must be at least 1.");
     }
     return Optional.ofNullable(maxParallel);
   }

@@ -48,10 +48,9 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "run",
     description = {
-      "Roll until every server is as desired, or it is not safe to go on.",
-      "Ended in the middle, however that happened, the same command goes on where it was and"
-          + " restarts nothing twice. The first SIGINT or SIGTERM stops after the batch under way.",
-      "Exit status 0: nothing is left to do; 1: failed, or stopped before; 3: halted for safety."
+      "Restart or reconfigure nodes until all are up to date. Halt if it is unsafe to continue.",
+      "To resume an interrupted roll, run the same command again; no node is restarted twice. The first SIGINT or SIGTERM stops the roll after the current batch.",
+      "Exit status: 0 if the roll completed, 1 if it failed or was stopped early, 3 if it halted for safety."
     },
     footer = {
       "",
@@ -69,32 +68,34 @@ public final class RollRunCommand implements Callable<Integer> {
   @Mixin private final OutputOption output = new OutputOption();
   @Spec private CommandSpec commandSpec = CommandSpec.create();
 
-  @Option(names = "--dry-run", description = "Only tell what would be done, as 'roll plan' does.")
+  @Option(
+      names = "--dry-run",
+      description = "Show the plan without making changes, like 'roll plan'.")
   private boolean dryRun;
 
   @Option(
       names = "--until",
       paramLabel = "HH:MM",
-      description = "No batch begins after this time of day, in the zone of this machine.")
+      description = "Do not start a batch after this local time.")
   private @Nullable String until;
 
-  @Option(names = "--no-resume", description = "Forget a roll that did not come to its end.")
+  @Option(
+      names = "--no-resume",
+      description = "Start a new roll instead of resuming an unfinished one.")
   private boolean noResume;
 
   @Option(
       names = "--management-port",
       paramLabel = "PORT",
       description =
-          "Show it at / and answer GET /api/v1/rolls/current and /metrics on this port of 127.0.0.1 meanwhile; 0"
-              + " takes a free one.")
+          "Serve the dashboard, /api/v1/rolls/current and /metrics on this port of 127.0.0.1 during the roll. Use 0 for any free port.")
   private @Nullable Integer managementPort;
 
   @Option(
       names = "--metrics-file",
       paramLabel = "FILE",
       description =
-          "Keep the metrics in this file, too, for a collector that reads files: it still tells how"
-              + " the roll ended when there is nobody to ask.")
+          "Write metrics to this file for a textfile collector, so that the outcome remains available after the process exits.")
   private @Nullable Path metricsFile;
 
   public RollRunCommand(Terminal terminal, Function<String, Optional<String>> environment) {
@@ -151,20 +152,20 @@ public final class RollRunCommand implements Callable<Integer> {
     terminal
         .err()
         .println(
-            "http://127.0.0.1:%1$d shows what it does, http://127.0.0.1:%1$d/api/v1/rolls/current tells it"
+            "Dashboard: http://127.0.0.1:%1$d (status API: http://127.0.0.1:%1$d/api/v1/rolls/current)"
                 .formatted(server.port()));
     return Optional.of(server);
   }
 
   private void onRollStarted(RollRequest request, boolean resumed, RollLoop loop) {
-    Signals.onTermination(name -> loop.stopAfterBatch("the process received " + name));
+    Signals.onTermination(name -> loop.stopAfterBatch("received " + name));
     if (resumed) {
       terminal
           .err()
           .println(
-              "Going on with the roll asked for at "
+              "Resuming the roll requested at "
                   + request.requestedAt()
-                  + "; --no-resume begins another.");
+                  + ". Use --no-resume to start a new one.");
     }
   }
 
@@ -182,7 +183,7 @@ public final class RollRunCommand implements Callable<Integer> {
       if (outcome instanceof RollOutcome.Halted(_, var logTail)) {
         logTail.forEach(
             (id, lines) -> {
-              terminal.out().println("the last that server " + id + " said:");
+              terminal.out().println("Last log lines of node " + id + ":");
               lines.forEach(line -> terminal.out().println("  " + line));
             });
       }
@@ -211,7 +212,7 @@ public final class RollRunCommand implements Callable<Integer> {
     } catch (DateTimeParseException e) {
       throw new ParameterException(
           commandSpec.commandLine(),
-          "Expected a time of day such as 06:00 with --until, found '" + text + "'.",
+          "Invalid value '" + text + "' for --until: use HH:MM, such as 06:00.",
           e);
     }
   }

@@ -29,13 +29,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "serve",
     description = {
-      "Roll pods whenever there is need, until SIGINT or SIGTERM, which stop after the batch under"
-          + " way.",
-      "Run several of them: the one that holds the lease of the Kafka cluster acts, the others wait"
-          + " for it. After a halt nothing is restarted until what stopped the roll is over, or"
-          + " something else is wanted.",
-      "A Kafka cluster or an API server that does not answer yet is waited for: /livez is well,"
-          + " /readyz is not and says why."
+      "Run as a Kubernetes controller that rolls Kafka pods whenever they need it. SIGINT or SIGTERM stops it after the current batch.",
+      "With several replicas, the holder of the cluster's Lease is active and the others stand by. After a halt, no node is restarted until the cause is resolved or the desired state changes.",
+      "If Kafka or the API server is unreachable at startup, the controller keeps retrying. Meanwhile, /livez succeeds and /readyz fails with the reason."
     },
     footer = {
       "",
@@ -64,13 +60,14 @@ public final class RollServeCommand implements Callable<Integer> {
       names = "--port",
       paramLabel = "PORT",
       defaultValue = "9191",
-      description = "0 takes a free one. Default: ${DEFAULT-VALUE}.")
+      description =
+          "Port for the dashboard, probes, metrics and API. Use 0 for any free port. Default: ${DEFAULT-VALUE}.")
   private int port;
 
   @Option(
       names = "--poll-interval",
       paramLabel = "SECONDS",
-      description = "Between looks when nothing is to be done. Default: 30.")
+      description = "Interval between cluster checks while idle. Default: 30.")
   private int pollIntervalSeconds = DEFAULT_POLL_INTERVAL_SECONDS;
 
   public RollServeCommand(Terminal terminal, Function<String, Optional<String>> environment) {
@@ -97,7 +94,7 @@ public final class RollServeCommand implements Callable<Integer> {
                 server));
     terminal
         .err()
-        .println("http://%s:%d/readyz tells how it is".formatted(bindAddress, server.port()));
+        .println("Readiness probe: http://%s:%d/readyz".formatted(bindAddress, server.port()));
     var connector = new RetryingConnector(config, health, terminal.err()::println);
     try (server;
         var session = connector.connect()) {
@@ -107,7 +104,7 @@ public final class RollServeCommand implements Callable<Integer> {
       var controller =
           new RollController(
               runner, session.kubernetes().orElseThrow(), listeners, health, pollInterval);
-      Signals.onTermination(name -> controller.stop("the process received " + name));
+      Signals.onTermination(name -> controller.stop("received " + name));
       controller.run();
       return ExitStatus.SUCCESS;
     } catch (IOException e) {

@@ -36,10 +36,7 @@ import picocli.CommandLine.Option;
 /** Implements {@code sluice roll status}. */
 @Command(
     name = "status",
-    description = {
-      "Tell what a roll does, by asking it where it serves, or what the journal of the last one"
-          + " says."
-    },
+    description = {"Show the status of a running roll, or the journal of the latest roll."},
     footer = {
       "",
       "Examples:",
@@ -58,7 +55,7 @@ public final class RollStatusCommand implements Callable<Integer> {
   @ArgGroup(multiplicity = "1")
   private Source source = new Source();
 
-  @Option(names = "--watch", description = "Go on until Ctrl-C, and tell every change.")
+  @Option(names = "--watch", description = "Print every change until interrupted with Ctrl-C.")
   private boolean watch;
 
   /** Selects either a running roll or the journal as the source of the status. */
@@ -66,13 +63,13 @@ public final class RollStatusCommand implements Callable<Integer> {
     @Option(
         names = "--management-url",
         paramLabel = "URL",
-        description = "Where a roll serves what it does: see 'roll run --management-port'.")
+        description = "Management URL of a running roll. See 'roll run --management-port'.")
     private java.net.@Nullable URI url;
 
     @Option(
         names = {"-c", "--config"},
         paramLabel = "FILE",
-        description = "The configuration of the roll, whose journal is read.")
+        description = "Read the journal of the cluster in this roll configuration file.")
     private @Nullable Path file;
   }
 
@@ -119,9 +116,7 @@ public final class RollStatusCommand implements Callable<Integer> {
           case Accepted(var accepted, _) -> accepted;
           case Rejected(_) ->
               throw new CommandFailedException(
-                  "Expected a valid configuration, found the errors above; mend them in "
-                      + file
-                      + ".");
+                  "Invalid configuration in " + file + ". Fix the errors above.");
         };
     var entries = new ArrayList<JsonNode>();
     try (var session = RollSession.open(config)) {
@@ -153,16 +148,16 @@ public final class RollStatusCommand implements Callable<Integer> {
     var lines = new ArrayList<String>();
     if (!status.has("journal")) {
       var roll = Json.fromTree(status, RollJson.class);
-      lines.add(roll.state() + ": " + roll.message());
+      lines.add(withState(roll.state(), roll.message()));
       for (var node : roll.nodes()) {
         lines.add(
             RollTable.truncateTimestamps(
-                "server " + node.nodeId() + " is " + node.reason() + "; " + node.requiredAction()));
+                "node " + node.nodeId() + " is " + node.reason() + "; " + node.requiredAction()));
       }
       return lines;
     }
     if (status.path("journal").isEmpty()) {
-      lines.add("no roll of this cluster is in the journal");
+      lines.add("The journal contains no roll of this cluster.");
     }
     for (var entry : status.path("journal")) {
       lines.add(RollTable.truncateTimestamps(entry.path("at").asText() + " " + formatEntry(entry)));
@@ -172,19 +167,23 @@ public final class RollStatusCommand implements Callable<Integer> {
 
   private static String formatEntry(JsonNode entry) {
     return switch (entry.path("kind").asText()) {
-      case "asked" -> "asked for: " + entry.path("reason").asText("to be as desired");
+      case "asked" -> "roll requested: " + entry.path("reason").asText("apply the desired state");
       case "acts" -> {
         var targets = new ArrayList<String>();
         entry
             .path("targets")
             .properties()
             .forEach(
-                field ->
-                    targets.add("server " + field.getKey() + ": " + field.getValue().asText()));
+                field -> targets.add("node " + field.getKey() + ": " + field.getValue().asText()));
         yield String.join("; ", targets);
       }
-      case "ended" -> entry.path("how").asText() + ": " + entry.path("sentence").asText();
+      case "ended" -> withState(entry.path("how").asText(), entry.path("sentence").asText());
       default -> entry.path("kind").asText();
     };
+  }
+
+  private static String withState(String state, String message) {
+    var prefix = state + ": ";
+    return message.startsWith(prefix) ? message : prefix + message;
   }
 }

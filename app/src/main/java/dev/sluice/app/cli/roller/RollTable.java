@@ -27,7 +27,7 @@ public final class RollTable {
 
   static List<String> format(List<NodeAssessment> nodes) {
     var rows = new ArrayList<List<String>>();
-    rows.add(List.of("SERVER", "ROLES", "CONDITION", "NEED"));
+    rows.add(List.of("NODE", "ROLES", "STATE", "ACTION"));
     for (var node : nodes) {
       rows.add(
           List.of(
@@ -74,7 +74,7 @@ public final class RollTable {
     var lines = new ArrayList<>(format(plan.nextDecision().nodes()));
     lines.addAll(formatConfigChanges(plan.nextDecision().nodes()));
     lines.add("");
-    lines.add(truncateTimestamps("now: " + plan.nextDecision().message()));
+    lines.add(truncateTimestamps("Next: " + plan.nextDecision().message()));
     if (!plan.steps().isEmpty()) {
       lines.add("");
     }
@@ -86,7 +86,7 @@ public final class RollTable {
                   number++,
                   step.stage().description(),
                   step.targets().keySet().stream()
-                      .map(id -> "server " + id)
+                      .map(id -> "node " + id)
                       .collect(Collectors.joining(", ")),
                   PlanFormat.duration(step.estimatedDuration())));
       step.conflicts().forEach(constraint -> lines.add("     " + constraint.message()));
@@ -94,8 +94,10 @@ public final class RollTable {
     plan.blocked().forEach(blocked -> lines.add("  blocked: " + blocked.message()));
     if (!plan.steps().isEmpty()) {
       lines.add(
-          "%d steps, about %s"
-              .formatted(plan.steps().size(), PlanFormat.duration(plan.estimatedDuration())));
+          "%s, about %s"
+              .formatted(
+                  PlanFormat.count(plan.steps().size(), "step"),
+                  PlanFormat.duration(plan.estimatedDuration())));
     }
     return lines;
   }
@@ -103,7 +105,7 @@ public final class RollTable {
   public static List<String> format(RollReport report) {
     var lines = new ArrayList<String>();
     var rows = new ArrayList<List<String>>();
-    rows.add(List.of("BATCH", "AT", "SERVER", "TOOK", "WHAT"));
+    rows.add(List.of("BATCH", "STARTED", "NODE", "DURATION", "ACTION"));
     int number = 1;
     for (var batch : report.batches()) {
       for (var action : batch.actions()) {
@@ -126,15 +128,17 @@ public final class RollTable {
         .waitTimes()
         .forEach(
             (reason, duration) ->
-                lines.add("waited " + PlanFormat.duration(duration) + " for " + reason));
+                lines.add("Waited " + PlanFormat.duration(duration) + ": " + reason));
     lines.add(
         report.underMinIsr().isEmpty()
-            ? "no partition that could help it was seen below its minimum"
-            : "seen below their minimum: " + String.join(", ", report.underMinIsr()));
+            ? "No partition with spare replicas was seen below min.insync.replicas."
+            : "Partitions seen below min.insync.replicas: "
+                + String.join(", ", report.underMinIsr()));
     lines.add(
-        "%d batches in %s; the longest look took %s"
+        "%d %s in %s; the slowest cluster check took %s"
             .formatted(
                 report.batches().size(),
+                report.batches().size() == 1 ? "batch" : "batches",
                 PlanFormat.duration(report.duration()),
                 PlanFormat.duration(report.maxObservationTime())));
     return lines;

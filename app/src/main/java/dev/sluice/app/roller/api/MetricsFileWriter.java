@@ -62,7 +62,7 @@ public final class MetricsFileWriter implements RollListener {
       LOG.atWarn()
           .addKeyValue("file", file)
           .addKeyValue("error", e.toString())
-          .log("The metrics of the roll could not be written");
+          .log("Failed to write the roll metrics file");
     }
   }
 }

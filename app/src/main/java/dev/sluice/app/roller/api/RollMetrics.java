@@ -34,39 +34,40 @@ public final class RollMetrics implements RollListener {
   private static final MetricDefinition STATE =
       MetricDefinition.gauge(
           "sluice.roll.state",
-          "1 for the state that the roll as a whole is in, 0 for the others.",
-          "First of all. `waiting` for long and `halted` want somebody.",
-          Label.of("state", "of the roll", ROLL_STATES.stream()));
+          "Current state of the roll: 1 for the active state, 0 for the others.",
+          "Check this first. Alert on `halted` and on prolonged `waiting`.",
+          Label.of("state", "roll state", ROLL_STATES.stream()));
   private static final MetricDefinition OUTCOME =
       MetricDefinition.gauge(
           "sluice.roll.outcome",
-          "1 for how the roll has ended; 0 for all as long as it lasts.",
-          "In the file that `--metrics-file` leaves: `halted` wants somebody.",
-          Label.of("outcome", "of the roll", OUTCOMES.stream()));
+          "Outcome of the roll: 1 for the final outcome, 0 for the others. All are 0 while the roll is running.",
+          "Alert on `halted` in the file written by `--metrics-file`.",
+          Label.of("outcome", "roll outcome", OUTCOMES.stream()));
   private static final MetricDefinition NODE_STATE =
       MetricDefinition.gauge(
           "sluice.roll.node.state",
-          "1 for the condition that a server is in, 0 for the others.",
-          "A server does not come back; `sluice roll plan` says why.",
-          Label.dynamic("node_id", "the id of one"),
-          Label.of("state", "its condition", NODE_STATES.stream()));
+          "Current state of each node: 1 for the active state, 0 for the others.",
+          "Find a node that is not ready after its restart. `sluice roll plan` shows the reason.",
+          Label.dynamic("node_id", "Kafka node ID"),
+          Label.of("state", "node state", NODE_STATES.stream()));
   private static final MetricDefinition ACTIONS =
       MetricDefinition.counter(
           "sluice.roll.actions",
-          "Restarts and reconfigurations of servers.",
-          "How far a roll is; `failed` ones could not even begin.",
-          Label.of("action", "what was done", Stream.of("restart", "reconfigure")),
-          Label.of("outcome", "whether it could be begun", Stream.of("started", "failed")));
+          "Number of node restarts and reconfigurations.",
+          "Track the progress of a roll. `failed` counts actions that could not be started.",
+          Label.of("action", "action type", Stream.of("restart", "reconfigure")),
+          Label.of(
+              "outcome", "whether the action could be started", Stream.of("started", "failed")));
   private static final MetricDefinition BLOCKED_PARTITIONS =
       MetricDefinition.gauge(
           "sluice.roll.blocked.partitions",
-          "Partitions that forbid an action now.",
-          "A roll waits: some of their replicas are out of sync.");
+          "Number of partitions that currently block a restart.",
+          "Check whether a roll is waiting for out-of-sync replicas.");
   private static final MetricDefinition BATCH_SIZE =
       MetricDefinition.gauge(
           "sluice.roll.batch.size",
-          "Servers of the last batch.",
-          "How much the partitions allow at once, against `policy.maxParallel`.");
+          "Number of nodes in the latest batch.",
+          "Compare with `policy.maxParallel` to see whether replica placement limits the batch size.");
 
   /** The metrics that this class registers. */
   public static final List<MetricDefinition> METRICS =

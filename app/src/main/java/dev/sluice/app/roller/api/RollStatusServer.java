@@ -151,7 +151,7 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
     var current = tracker.status();
     if (current.isEmpty()) {
       throw new ProblemException(
-          404, "Not Found", "Expected a roll under way, found none that has looked yet.");
+          404, "Not Found", "No roll status is available until the first cluster check completes.");
     }
     ctx.contentType(JSON).result(Json.serialize(RollJson.of(current.get())));
   }

@@ -84,7 +84,7 @@ public final class NamespacedApi {
 
   /** Returns the resource types of the core API group. */
   public Optional<APIResourceList> coreResources() throws KubernetesApiException {
-    return find("the kinds of /api/v1", () -> client.getApiResources("v1"));
+    return find("API resources of /api/v1", () -> client.getApiResources("v1"));
   }
 
   public <T extends HasMetadata> List<T> list(Class<T> type, String selector)
@@ -294,16 +294,16 @@ public final class NamespacedApi {
     String message =
         switch (e.getCode()) {
           case KubernetesApiException.FORBIDDEN ->
-              "expected the permission to %s %s in namespace %s, found that it is missing; grant it in a Role (%s)"
+              "Missing permission to %s %s in namespace %s; grant it in a Role (%s)"
                   .formatted(verb, resource, namespace, MessageFormats.excerpt(detail));
           case KubernetesApiException.UNAUTHORIZED ->
-              "expected to be known to the API server, found that it does not accept our credentials (%s)"
+              "The Kubernetes API server rejected the credentials (%s)"
                   .formatted(MessageFormats.excerpt(detail));
           case KubernetesApiException.NOT_FOUND ->
-              "expected to %s %s in namespace %s, found none (%s)"
+              "Failed to %s %s in namespace %s: not found (%s)"
                   .formatted(verb, resource, namespace, MessageFormats.excerpt(detail));
           default ->
-              "the API server did not %s %s in namespace %s: %s"
+              "Failed to %s %s in namespace %s: %s"
                   .formatted(
                       verb, resource, namespace, MessageFormats.excerpt(appendCause(e, detail)));
         };

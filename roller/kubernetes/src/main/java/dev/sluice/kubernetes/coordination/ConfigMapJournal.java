@@ -80,8 +80,8 @@ public final class ConfigMapJournal implements RollJournal {
       }
     } catch (JsonProcessingException | ClassCastException | DateTimeException e) {
       throw new IOException(
-          "expected lines of a roll in ConfigMap %s of namespace %s, found something else (%s); delete it to begin anew"
-              .formatted(name, api.namespace(), e.getMessage()),
+          "Corrupt roll journal in ConfigMap %s/%s (%s). Delete the ConfigMap to start a new roll."
+              .formatted(api.namespace(), name, e.getMessage()),
           e);
     }
   }
@@ -188,8 +188,8 @@ public final class ConfigMapJournal implements RollJournal {
       configMap = write(JOURNAL_KEY, serialize());
     } catch (IOException e) {
       throw new UncheckedIOException(
-          "Expected to write the journal to ConfigMap %s of namespace %s (%s); nothing is done that is not in it"
-              .formatted(name, api.namespace(), e.getMessage()),
+          "Failed to write the journal to ConfigMap %s/%s (%s); the roll cannot continue without it"
+              .formatted(api.namespace(), name, e.getMessage()),
           e);
     }
     codec.replay(entry);
@@ -202,9 +202,7 @@ public final class ConfigMapJournal implements RollJournal {
     }
     if (text.toString().getBytes(StandardCharsets.UTF_8).length > MAX_BYTES) {
       throw new IOException(
-          "expected at most "
-              + MAX_BYTES
-              + " bytes, found more; delete the ConfigMap to begin anew");
+          "the journal exceeds " + MAX_BYTES + " bytes; delete the ConfigMap to start a new roll");
     }
     return text.toString();
   }

@@ -74,7 +74,7 @@ public final class LeaseAcquirer {
       case HELD -> {
         firstVersion = "";
         throw new LeaseHeldException(
-            "expected that nobody else rolls this cluster, found that %s holds the lease %s; wait for it, or stop it"
+            "Another roller (%s) holds the lease %s. Wait for it to finish, or stop it."
                 .formatted(rule.holder(), name));
       }
       case FREE -> tryWrite(() -> api.update(claim(existing.get())), onLost);

@@ -103,18 +103,16 @@ public final class RollLease implements LeaseGuard, Closeable {
       lease = api.update(withHolder(lease, identity));
       renewDeadlineNanos = renewDeadline(requestTimeNanos);
     } catch (KubernetesApiException e) {
-      LOG.atWarn().addKeyValue("reason", e.getMessage()).log("Lease not renewed");
+      LOG.atWarn().addKeyValue("reason", e.getMessage()).log("Failed to renew the lease");
       if (e.statusCode() == KubernetesApiException.CONFLICT
           || e.statusCode() == KubernetesApiException.NOT_FOUND) {
         refresh();
       } else {
-        maybeExpire("it could not be renewed: " + e.getMessage());
+        maybeExpire("renewal failed: " + e.getMessage());
       }
     } catch (RuntimeException e) {
-      LOG.atWarn()
-          .setCause(e)
-          .log("Lease not renewed after a defect of the roller, or of its client");
-      maybeExpire("it could not be renewed: " + e.getMessage());
+      LOG.atWarn().setCause(e).log("Unexpected error while renewing the lease");
+      maybeExpire("renewal failed: " + e.getMessage());
     }
   }
 
@@ -138,17 +136,18 @@ public final class RollLease implements LeaseGuard, Closeable {
       if (current.isPresent() && holder.equals(identity)) {
         lease = current.get();
       } else {
-        markLost(holder.isEmpty() ? "somebody took it away" : holder + " took it");
+        markLost(
+            holder.isEmpty() ? "deleted or released by another client" : "taken over by " + holder);
       }
     } catch (KubernetesApiException e) {
-      LOG.atWarn().addKeyValue("reason", e.getMessage()).log("Lease not read");
-      maybeExpire("it was written by somebody, and could not be read: " + e.getMessage());
+      LOG.atWarn().addKeyValue("reason", e.getMessage()).log("Failed to read the lease");
+      maybeExpire("cannot read it after a conflicting update: " + e.getMessage());
     }
   }
 
   private void markLost(String reason) {
     stopped = true;
-    onLost.accept("the lease of this cluster was lost: " + reason);
+    onLost.accept("lost the lease: " + reason);
   }
 
   private static Lease withHolder(Lease lease, String holder) {
@@ -176,7 +175,7 @@ public final class RollLease implements LeaseGuard, Closeable {
     } catch (KubernetesApiException e) {
       LOG.atInfo()
           .addKeyValue("reason", e.getMessage())
-          .log("Lease not given back; it ends by itself");
+          .log("Failed to release the lease; other rollers must wait for it to expire");
     }
   }
 }

@@ -34,7 +34,7 @@ public record ContainerInfo(
    */
   public record Termination(int exitCode, String reason, String message, Instant finishedAt) {
     public String describe() {
-      return "it ended at %s with status %d%s%s"
+      return "terminated at %s with exit code %d%s%s"
           .formatted(
               finishedAt,
               exitCode,

@@ -18,7 +18,7 @@ public record DisruptionBudgetInfo(
     int desiredHealthy) {
 
   public String message() {
-    return "the disruption budget %s allows no eviction now: %d of its pods are well and %d have to be"
+    return "PodDisruptionBudget %s allows no evictions (healthy pods: %d, required: %d)"
         .formatted(name, currentHealthy, desiredHealthy);
   }
 

@@ -7,7 +7,7 @@ public record KubernetesNodeInfo(
     String name, Instant notReadySince, String reason, String message) {
 
   public String describe() {
-    return "its node %s is not ready since %s%s%s"
+    return "Kubernetes node %s has not been ready since %s%s%s"
         .formatted(
             name,
             notReadySince,

@@ -27,7 +27,7 @@ public record KubernetesSettings(
   public KubernetesSettings {
     selections = List.copyOf(selections);
     if (selections.isEmpty()) {
-      throw new IllegalArgumentException("expected a selection of pods, found none");
+      throw new IllegalArgumentException("At least one pod selector is required");
     }
   }
 

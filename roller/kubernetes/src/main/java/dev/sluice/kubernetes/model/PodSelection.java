@@ -29,7 +29,7 @@ public record PodSelection(
     labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
     if (labels.isEmpty()) {
       throw new IllegalArgumentException(
-          "expected at least one label that a server's pod has, found none; never take every pod for a server");
+          "A pod selector needs at least one label; an empty selector would match every pod");
     }
     roles = roles.isEmpty() ? Set.of() : Collections.unmodifiableSet(EnumSet.copyOf(roles));
   }

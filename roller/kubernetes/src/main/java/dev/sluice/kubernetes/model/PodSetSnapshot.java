@@ -54,7 +54,7 @@ public record PodSetSnapshot(
         matching.stream().filter(pod -> pod.deletionRequestedAt().isEmpty()).toList();
     if (active.size() > 1) {
       throw new IOException(
-          "expected one pod of server %d, found %s; narrow the selection"
+          "Multiple pods have node ID %d: %s. Use a narrower label selector."
               .formatted(nodeId, active.stream().map(PodInfo::name).toList()));
     }
     return active.stream()

@@ -94,8 +94,8 @@ public final class KubernetesConfigSource implements DesiredConfigSource {
     boolean validKind = secret || parts[0].equalsIgnoreCase("configmap");
     if (parts.length < 3 || !validKind) {
       throw new IOException(
-          "expected configmap/NAME/KEY or secret/NAME/KEY in annotation %s, found '%s'"
-              .formatted(Annotations.CONFIGURATION, MessageFormats.excerpt(text)));
+          "Invalid value '%s' in annotation %s: use configmap/NAME/KEY or secret/NAME/KEY"
+              .formatted(MessageFormats.excerpt(text), Annotations.CONFIGURATION));
     }
     return new ConfigLocation(secret, parts[1], parts[2]);
   }
@@ -120,17 +120,19 @@ public final class KubernetesConfigSource implements DesiredConfigSource {
     Map<String, String> data = fetchData(new CacheKey(source.secret(), source.name()));
     String text = data.get(source.key());
     String location =
-        "%s %s of namespace %s"
-            .formatted(source.secret() ? "Secret" : "ConfigMap", source.name(), api.namespace());
+        "%s %s/%s"
+            .formatted(source.secret() ? "Secret" : "ConfigMap", api.namespace(), source.name());
     if (text == null) {
       throw new IOException(
-          "expected key %s in %s, found %s".formatted(source.key(), location, data.keySet()));
+          "Key %s not found in %s; available keys: %s"
+              .formatted(source.key(), location, data.keySet()));
     }
     Properties properties = new Properties();
     try {
       properties.load(new StringReader(text));
     } catch (IllegalArgumentException e) {
-      throw new IOException("expected properties at " + source.key() + " in " + location, e);
+      throw new IOException(
+          "Key " + source.key() + " in " + location + " is not a valid properties file", e);
     }
     TreeMap<String, String> values = new TreeMap<>();
     properties.forEach((key, value) -> values.put(key.toString(), value.toString()));
@@ -172,7 +174,7 @@ public final class KubernetesConfigSource implements DesiredConfigSource {
 
   private IOException notFound(String kind, String name) {
     return new IOException(
-        "expected %s %s in namespace %s with the desired configuration, found none"
-            .formatted(kind, name, api.namespace()));
+        "%s %s/%s with the desired configuration does not exist"
+            .formatted(kind, api.namespace(), name));
   }
 }

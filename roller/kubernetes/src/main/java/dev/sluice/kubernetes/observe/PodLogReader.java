@@ -49,7 +49,7 @@ public final class PodLogReader {
       Optional<String> log = api.readLog(pod.name(), name, maxLines, MAX_LOG_BYTES, previous);
       return log.map(text -> text.lines().toList()).orElse(List.of());
     } catch (KubernetesApiException e) {
-      return List.of("(its log could not be read: " + e.getMessage() + ")");
+      return List.of("(failed to read the log: " + e.getMessage() + ")");
     }
   }
 }

@@ -191,7 +191,7 @@ public final class PodSnapshotReader {
         LOG.atInfo()
             .addKeyValue("node", name)
             .addKeyValue("reason", e.getMessage())
-            .log("Node not looked at");
+            .log("Failed to read the Kubernetes node status");
       }
     }
     return notReady;

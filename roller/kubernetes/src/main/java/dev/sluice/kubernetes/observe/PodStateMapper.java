@@ -153,14 +153,14 @@ public final class PodStateMapper {
     }
     if (pod.unschedulableCause().isPresent()) {
       var cause = pod.unschedulableCause().get();
-      return "pod %s has no node%s%s"
+      return "pod %s cannot be scheduled%s%s"
           .formatted(
               pod.name(),
               MessageFormats.inParentheses(cause.reason()),
               MessageFormats.afterColon(cause.message()));
     }
     if (hasTerminated()) {
-      return "pod %s is over: %s%s%s"
+      return "pod %s terminated in phase %s%s%s"
           .formatted(
               pod.name(),
               pod.phase(),
@@ -186,15 +186,15 @@ public final class PodStateMapper {
     String description =
         switch (container.state()) {
           case State.Waiting(String reason, String message) ->
-              "container %s waits%s%s"
+              "container %s is waiting%s%s"
                   .formatted(
                       container.name(),
                       MessageFormats.inParentheses(reason),
                       MessageFormats.afterColon(message));
           case State.Running(Instant since) ->
-              "container %s runs since %s".formatted(container.name(), since);
+              "container %s has been running since %s".formatted(container.name(), since);
           case State.Terminated(var termination) ->
-              "container %s: %s".formatted(container.name(), termination.describe());
+              "container %s %s".formatted(container.name(), termination.describe());
           case State.Unknown _ -> "";
         };
     return join(
@@ -214,8 +214,7 @@ public final class PodStateMapper {
 
   private static String describeRestarts(
       ContainerInfo container, ContainerInfo.Termination termination) {
-    return "restarted %d times, before that %s"
-        .formatted(container.restartCount(), termination.describe());
+    return "restart count %d, last %s".formatted(container.restartCount(), termination.describe());
   }
 
   private String join(String first, String second) {
@@ -261,9 +260,7 @@ public final class PodStateMapper {
   private Optional<String> forbiddenReason(ProcessState processState) {
     if (pod.owner().isEmpty()) {
       return Optional.of(
-          "pod "
-              + pod.name()
-              + " has no controller that would make it again; run it as a StatefulSet");
+          "pod " + pod.name() + " has no owner to recreate it; run it in a StatefulSet");
     }
     Optional<String> ownerReason =
         owner.isEmpty() ? missingOwnerReason() : owner.get().forbiddenReason();
@@ -280,12 +277,12 @@ public final class PodStateMapper {
   private Optional<String> missingOwnerReason() {
     if (pod.isOwnedByStrimzi()) {
       return Optional.of(
-          "expected the StrimziPodSet of pod %s by the pod's label strimzi.io/cluster, found none; Strimzi's operator may restart it itself"
+          "cannot find the StrimziPodSet of pod %s by its strimzi.io/cluster label, so the Strimzi operator may also restart the pod"
               .formatted(pod.name()));
     }
     return pod.isOwnedByStatefulSet()
         ? Optional.of(
-            "expected the StatefulSet of pod %s, found that it is gone or was made anew; wait until one has the pod"
+            "the StatefulSet of pod %s was deleted or recreated; wait until a StatefulSet adopts the pod"
                 .formatted(pod.name()))
         : Optional.empty();
   }
@@ -295,7 +292,7 @@ public final class PodStateMapper {
         budgets.stream().filter(budget -> budget.selector().matches(pod.labels())).toList();
     if (matching.size() > 1) {
       return Optional.of(
-          "%d disruption budgets are about pod %s (%s), and an eviction respects one at most; leave one"
+          "%d PodDisruptionBudgets match pod %s (%s), but eviction supports only one; remove the overlap"
               .formatted(
                   matching.size(),
                   pod.name(),

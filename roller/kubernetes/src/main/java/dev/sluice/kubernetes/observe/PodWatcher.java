@@ -78,7 +78,7 @@ public final class PodWatcher implements AutoCloseable {
     try {
       watch.restartIfStale();
     } catch (RuntimeException e) {
-      LOG.atWarn().setCause(e).log("A watch of pods could not be checked; it is tried again soon");
+      LOG.atWarn().setCause(e).log("Failed to check the pod watch; will retry");
     }
   }
 
@@ -139,7 +139,7 @@ public final class PodWatcher implements AutoCloseable {
       if (cachedVersions().equals(cached)) {
         LOG.atWarn()
             .addKeyValue("pods", selection.labelSelector())
-            .log("A watch of pods missed what a list shows; it is begun again");
+            .log("Restarting the pod watch because it missed an update");
         restart();
       }
     }
@@ -164,7 +164,7 @@ public final class PodWatcher implements AutoCloseable {
   private boolean onWatchFailure(Throwable failure) {
     LOG.atWarn()
         .addKeyValue("reason", NamespacedApi.describeWatchFailure(failure, api.namespace()))
-        .log("Pods are not watched; they are looked at all the same, and watched again soon");
+        .log("Pod watch failed; polling continues while it reconnects");
     return true;
   }
 

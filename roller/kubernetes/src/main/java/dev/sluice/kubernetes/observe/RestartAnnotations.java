@@ -20,7 +20,7 @@ public final class RestartAnnotations {
     String describe(String resource) {
       String detail =
           annotation.equals(Annotations.RESTART) ? MessageFormats.afterColon(value) : "";
-      return "annotation " + annotation + " of " + resource + detail;
+      return "annotation " + annotation + " on " + resource + detail;
     }
   }
 

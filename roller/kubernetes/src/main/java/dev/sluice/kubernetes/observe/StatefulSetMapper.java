@@ -103,7 +103,7 @@ final class StatefulSetMapper {
   private Optional<String> forbiddenReason() {
     if (!statusUpToDate) {
       return Optional.of(
-          "the controller of StatefulSet " + name + " has not seen its latest definition yet");
+          "Kubernetes has not yet observed the latest generation of StatefulSet " + name);
     }
     Optional<String> updateRevision = revision(StatefulSetStatus::getUpdateRevision);
     boolean updatePending =
@@ -112,7 +112,7 @@ final class StatefulSetMapper {
     return onDelete || !updatePending || partition >= replicas
         ? Optional.empty()
         : Optional.of(
-            "StatefulSet %s rolls its pods itself; let it not: kubectl patch statefulset %s -n %s -p '{\"spec\":{\"updateStrategy\":{\"type\":\"OnDelete\",\"rollingUpdate\":null}}}'"
+            "StatefulSet %s is running its own rolling update; switch it to OnDelete: kubectl patch statefulset %s -n %s -p '{\"spec\":{\"updateStrategy\":{\"type\":\"OnDelete\",\"rollingUpdate\":null}}}'"
                 .formatted(name, name, statefulSet.getMetadata().getNamespace()));
   }
 }

@@ -37,13 +37,13 @@ final class StrimziGuard {
       String cluster, String namespace, Optional<GenericKubernetesResource> kafka) {
     if (kafka.isEmpty()) {
       return Optional.of(
-          "expected a Kafka resource %s in namespace %s that says whether Strimzi acts on its pods, found none"
+          "cannot verify that Strimzi is paused because Kafka resource %s was not found in namespace %s"
               .formatted(cluster, namespace));
     }
     Map<String, String> annotations = kafka.get().getMetadata().getAnnotations();
     if (annotations == null || !"true".equals(annotations.get(Annotations.PAUSE_RECONCILIATION))) {
       return Optional.of(
-          "Strimzi's operator restarts the pods of Kafka %s itself, and two must not; pause it: kubectl annotate kafka %s -n %s %s=true"
+          "the Strimzi operator may restart the pods of Kafka %s concurrently; pause it: kubectl annotate kafka %s -n %s %s=true"
               .formatted(cluster, cluster, namespace, Annotations.PAUSE_RECONCILIATION));
     }
     return hasPausedCondition(kafka.get())

@@ -57,7 +57,7 @@ public final class PodEvictor {
         }
         if (System.nanoTime() - deadlineNanos > 0) {
           throw new IOException(
-              "no eviction of pod %s was allowed for %ds: %s"
+              "Eviction of pod %s was still rejected after %ds: %s"
                   .formatted(pod.name(), retryPolicy.timeout().toSeconds(), e.getMessage()),
               e);
         }

@@ -54,7 +54,7 @@ public final class RestartAnnotationCleaner {
     } catch (IOException e) {
       LOG.atWarn()
           .addKeyValue("reason", e.getMessage())
-          .log("Requests that are met not taken away");
+          .log("Failed to remove completed restart annotations");
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }

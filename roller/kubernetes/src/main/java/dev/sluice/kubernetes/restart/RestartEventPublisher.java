@@ -98,7 +98,7 @@ public final class RestartEventPublisher implements RollListener, AutoCloseable 
 
   private List<Event> restartEvents(
       int nodeId, RequiredAction.Restart restart, PodInfo pod, PodSetSnapshot snapshot) {
-    String message = "server %d: %s".formatted(nodeId, restart.message());
+    String message = "Kafka node %d: %s".formatted(nodeId, restart.message());
     List<Event> events = new ArrayList<>();
     events.add(
         newEvent(
@@ -160,7 +160,7 @@ public final class RestartEventPublisher implements RollListener, AutoCloseable 
     LOG.atWarn()
         .addKeyValue("resource", resource)
         .addKeyValue("reason", e.getMessage())
-        .log("Not written");
+        .log("Failed to publish a Kubernetes event");
   }
 
   /** Waits a bounded time for pending events to be published. */

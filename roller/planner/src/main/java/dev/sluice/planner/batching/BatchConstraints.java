@@ -24,7 +24,7 @@ public final class BatchConstraints {
 
   private BatchConstraints(Builder builder, int maxBatchSize) {
     if (maxBatchSize < 1) {
-      throw new IllegalArgumentException("expected batches of at least 1, found " + maxBatchSize);
+      throw new IllegalArgumentException("maxBatchSize must be at least 1: " + maxBatchSize);
     }
     this.maxBatchSize = maxBatchSize;
     nodeCount = builder.nodeCount;

@@ -39,7 +39,7 @@ public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> keys) {
       String[] columns = line.split("\t", -1);
       if (columns.length != 5) {
         throw new IllegalArgumentException(
-            "expected key, scope, type, default and roles, separated by tabs, found '"
+            "Catalog line must have five tab-separated columns (key, scope, type, default, roles): '"
                 + line
                 + "'");
       }

@@ -19,8 +19,8 @@ public record ConfigKeyInfo(
     boolean forBrokers) {
 
   public ConfigKeyInfo {
-    Objects.requireNonNull(updateMode, "scope");
-    Objects.requireNonNull(valueType, "form");
+    Objects.requireNonNull(updateMode, "updateMode");
+    Objects.requireNonNull(valueType, "valueType");
   }
 
   /** Determines how values are parsed for comparison. */

@@ -31,7 +31,7 @@ public sealed interface ConfigOperation {
           + key
           + describeScope(scope)
           + " to "
-          + (secret ? "a secret" : "'" + value + "'");
+          + (secret ? "[hidden]" : "'" + value + "'");
     }
 
     @Override
@@ -60,11 +60,11 @@ public sealed interface ConfigOperation {
   private static void requireDynamic(String key, ConfigUpdateMode scope) {
     if (scope == ConfigUpdateMode.READ_ONLY) {
       throw new IllegalArgumentException(
-          "expected a scope in which " + key + " can change while running, found READ_ONLY");
+          "Read-only config " + key + " cannot be updated dynamically");
     }
   }
 
   private static String describeScope(ConfigUpdateMode scope) {
-    return scope == ConfigUpdateMode.PER_BROKER ? " at the broker" : " for the cluster";
+    return scope == ConfigUpdateMode.PER_BROKER ? " for the node" : " for the cluster";
   }
 }

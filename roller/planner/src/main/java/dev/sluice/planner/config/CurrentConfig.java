@@ -18,7 +18,7 @@ public record CurrentConfig(
   public CurrentConfig {
     entries = Collections.unmodifiableSortedMap(new TreeMap<>(entries));
     if (!broker && !controller) {
-      throw new IllegalArgumentException("expected a broker or a controller, found neither");
+      throw new IllegalArgumentException("A node must have the broker or controller role");
     }
   }
 

@@ -40,6 +40,6 @@ public record CurrentConfigEntry(
   /** Omits the value, which may be a secret. */
   @Override
   public String toString() {
-    return "a value from " + source();
+    return "CurrentConfigEntry[source=" + source() + "]";
   }
 }

@@ -12,7 +12,8 @@ public sealed interface AvailabilityWarning {
   record QuorumUnavailable(Duration estimatedDuration) implements AvailabilityWarning {
     @Override
     public String message() {
-      return "no quorum for about " + PlanFormat.duration(estimatedDuration);
+      return "the metadata quorum will be unavailable for about "
+          + PlanFormat.duration(estimatedDuration);
     }
   }
 
@@ -31,7 +32,7 @@ public sealed interface AvailabilityWarning {
 
     @Override
     public String message() {
-      return "%s with no replica to spare will be unavailable for about %s: %s%s"
+      return "%s with replication factor <= min ISR will be unavailable for about %s: %s%s"
           .formatted(
               PlanFormat.count(partitionCount, "partition"),
               PlanFormat.duration(estimatedDuration),
@@ -46,7 +47,7 @@ public sealed interface AvailabilityWarning {
   record MarginReduced(int partitionCount, int requestedMargin) implements AvailabilityWarning {
     @Override
     public String message() {
-      return "a margin of %d does not fit the replication factor of %s, which get less"
+      return "minIsrMargin %d is reduced for %s with too few replicas"
           .formatted(requestedMargin, PlanFormat.count(partitionCount, "partition"));
     }
   }

@@ -30,7 +30,7 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "is needed by " + formatPartitions(examples, count);
+      return "is needed to maintain min ISR for " + formatPartitions(examples, count);
     }
   }
 
@@ -48,7 +48,8 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "is an eligible leader of " + formatPartitions(examples, count);
+      return "is an eligible leader replica and may hold the only complete log of "
+          + formatPartitions(examples, count);
     }
   }
 
@@ -65,7 +66,7 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "is needed by the quorum: of %d voters only %s are caught up and well"
+      return "is needed by the quorum: of %d voters only %s are caught up and healthy"
           .formatted(voterCount, PlanFormat.set(caughtUpVoters));
     }
   }
@@ -79,7 +80,7 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "waits until the metadata quorum can be seen: " + reason;
+      return "is blocked until the metadata quorum can be described: " + reason;
     }
   }
 
@@ -92,7 +93,7 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "waits for an active controller: every controller says that there is none";
+      return "is blocked because the metadata quorum has no leader";
     }
   }
 
@@ -109,7 +110,8 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "is the active controller and goes after " + PlanFormat.set(controllerIds);
+      return "is the active controller and must restart after controllers "
+          + PlanFormat.set(controllerIds);
     }
   }
 
@@ -122,7 +124,7 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "waits until its partitions can be seen: " + reason;
+      return "is blocked until its partitions can be described: " + reason;
     }
   }
 
@@ -148,7 +150,7 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "waits for reassignments: " + detail;
+      return "is blocked by the partition reassignment check: " + detail;
     }
   }
 
@@ -161,7 +163,7 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "may not be restarted: " + reason;
+      return "cannot be restarted: " + reason;
     }
   }
 
@@ -174,8 +176,7 @@ public sealed interface BlockReason {
         case NodeState.Recovering _ -> SafetyRule.RECOVERING;
         case NodeState.Starting _, NodeState.CatchingUp _ -> SafetyRule.STARTING;
         case NodeState.NotRunning _, NodeState.NotReady _, NodeState.Ready _ ->
-            throw new IllegalArgumentException(
-                "expected a condition that forbids to act, found " + state);
+            throw new IllegalArgumentException("State does not block actions: " + state);
       };
     }
 
@@ -194,7 +195,7 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "may need something: " + reason;
+      return "could not be checked for pending changes: " + reason;
     }
   }
 
@@ -234,7 +235,7 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "has changed since it was planned to " + plannedStage.description();
+      return "changed state after the decision to " + plannedStage.description();
     }
   }
 
@@ -247,7 +248,7 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "may no longer go together with the others of its batch";
+      return "can no longer restart safely with the rest of its batch";
     }
   }
 
@@ -260,7 +261,7 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "is frozen by policy";
+      return "is excluded from the roll";
     }
   }
 

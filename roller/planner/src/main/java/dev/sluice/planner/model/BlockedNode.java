@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 public record BlockedNode(int nodeId, BlockReason reason) {
 
   public String message() {
-    return "server " + nodeId + " " + reason.message();
+    return "node " + nodeId + " " + reason.message();
   }
 
   static String formatSuffix(List<BlockedNode> blockedNodes) {

@@ -12,7 +12,7 @@ public sealed interface HaltReason {
   record RestartTimedOut(int nodeId, NodeState state, Duration stalledFor) implements HaltReason {
     @Override
     public String message() {
-      return "server %d did not come back after its restart: no progress for %s; it is %s"
+      return "node %d did not become ready after its restart (no progress for %s); it is %s"
           .formatted(nodeId, PlanFormat.duration(stalledFor), state.message());
     }
   }
@@ -21,7 +21,7 @@ public sealed interface HaltReason {
   record RestartLoop(int nodeId, RestartReason reason) implements HaltReason {
     @Override
     public String message() {
-      return "restarting server %d did not change it: it still %s"
+      return "node %d was restarted but still needs a restart for the same reason: %s"
           .formatted(nodeId, reason.message());
     }
   }
@@ -30,7 +30,7 @@ public sealed interface HaltReason {
   record TooManyRestarts(int nodeId, RestartReason reason, int restarts) implements HaltReason {
     @Override
     public String message() {
-      return "server %d was restarted %d times for one reason, and no more: it %s"
+      return "node %d reached the restart limit (%d) for this reason: %s"
           .formatted(nodeId, restarts, reason.message());
     }
   }
@@ -55,7 +55,7 @@ public sealed interface HaltReason {
   record UpToDateNodeDown(int nodeId, NodeState state) implements HaltReason {
     @Override
     public String message() {
-      return "server %d is %s, and starts from what is desired already; restarting others might lead them the same way"
+      return "node %d is down although it is up to date, so other nodes may also fail if restarted; it is %s"
           .formatted(nodeId, state.message());
     }
   }
@@ -85,7 +85,7 @@ public sealed interface HaltReason {
 
     @Override
     public String message() {
-      return "nothing moved for "
+      return "blocked without progress for "
           + PlanFormat.duration(blockedFor)
           + BlockedNode.formatSuffix(blocked);
     }

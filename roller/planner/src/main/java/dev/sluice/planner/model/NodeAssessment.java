@@ -73,7 +73,7 @@ public record NodeAssessment(
 
   /** Returns a one-line summary of the state and the required action. */
   public String message() {
-    return "server %d is %s; %s".formatted(nodeId, state.message(), requiredAction.message());
+    return "node %d is %s; %s".formatted(nodeId, state.message(), requiredAction.message());
   }
 
   /** Returns the sorted, distinct keys of the config changes that have the given action. */

@@ -35,7 +35,7 @@ public sealed interface NodeState {
   record Unknown(String reason) implements NodeState {
     @Override
     public String message() {
-      return "unknown: " + reason;
+      return "in an unknown state: " + reason;
     }
   }
 
@@ -43,7 +43,7 @@ public sealed interface NodeState {
   record NotRunning(String reason, Instant since) implements NodeState {
     @Override
     public String message() {
-      return "not running since " + since + ": " + reason;
+      return "not running (since " + since + "): " + reason;
     }
   }
 
@@ -51,7 +51,7 @@ public sealed interface NodeState {
   record Starting(Instant since) implements NodeState {
     @Override
     public String message() {
-      return "starting since " + since;
+      return "starting (since " + since + ")";
     }
   }
 
@@ -81,7 +81,7 @@ public sealed interface NodeState {
   record NotReady(String reason, Instant since) implements NodeState {
     @Override
     public String message() {
-      return "not ready, and not recovering: " + reason + " (started " + since + ")";
+      return "not ready and not in log recovery: " + reason + " (started " + since + ")";
     }
   }
 
@@ -105,12 +105,12 @@ public sealed interface NodeState {
         return "catching up: still fenced";
       }
       if (outOfSyncCount == UNKNOWN_COUNT) {
-        return "catching up: its partitions are not known";
+        return "catching up: ISR membership unknown";
       }
       return healthySince
-          .map(since -> "catching up: all well since " + since + ", being watched")
+          .map(since -> "catching up: healthy since " + since + ", waiting for minReadyTime")
           .orElse(
-              "catching up: not yet back in the in-sync sets of "
+              "catching up: not yet in the ISR of "
                   + PlanFormat.count(outOfSyncCount, "partition"));
     }
   }
@@ -119,7 +119,7 @@ public sealed interface NodeState {
   record Ready() implements NodeState {
     @Override
     public String message() {
-      return "steady";
+      return "ready";
     }
   }
 }

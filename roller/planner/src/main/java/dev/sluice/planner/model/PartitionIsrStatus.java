@@ -32,22 +32,20 @@ public record PartitionIsrStatus(
 
   /** Describes the partition, its ISR and its unavailable replicas. */
   public String message() {
-    return "%s-%d (in sync %s of %s, minimum %d%s%s)"
+    return "%s-%d (ISR %s, replicas %s, min ISR %d%s%s)"
         .formatted(
             topic,
             partition,
             PlanFormat.set(isr),
             PlanFormat.set(replicas),
             minIsr,
-            minIsrMargin == 0 ? "" : " and a margin of " + minIsrMargin,
-            unavailableReplicas.isEmpty()
-                ? ""
-                : "; missing: " + formatUnavailable(unavailableReplicas));
+            minIsrMargin == 0 ? "" : " plus a margin of " + minIsrMargin,
+            unavailableReplicas.isEmpty() ? "" : "; " + formatUnavailable(unavailableReplicas));
   }
 
   private static String formatUnavailable(Map<Integer, String> unavailableReplicas) {
     return unavailableReplicas.entrySet().stream()
-        .map(entry -> entry.getKey() + ", " + entry.getValue())
+        .map(entry -> "node " + entry.getKey() + " is " + entry.getValue())
         .collect(Collectors.joining("; "));
   }
 }

@@ -21,7 +21,7 @@ public final class PlanFormat {
         : minutes / 60 + "h" + minutes % 60 + "m" + secondsPart;
   }
 
-  static String count(long count, String noun) {
+  public static String count(long count, String noun) {
     return count + " " + noun + (count == 1 ? "" : "s");
   }
 

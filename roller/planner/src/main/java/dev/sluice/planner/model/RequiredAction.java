@@ -14,7 +14,7 @@ public sealed interface RequiredAction {
   record None() implements RequiredAction {
     @Override
     public String message() {
-      return "needs nothing";
+      return "no action required";
     }
   }
 
@@ -22,7 +22,7 @@ public sealed interface RequiredAction {
   record Undetermined(String reason) implements RequiredAction {
     @Override
     public String message() {
-      return "what it needs is not known: " + reason;
+      return "action unknown: " + reason;
     }
   }
 
@@ -31,8 +31,7 @@ public sealed interface RequiredAction {
     public Reconfigure {
       operations = List.copyOf(operations);
       if (operations.isEmpty()) {
-        throw new IllegalArgumentException(
-            "expected at least one operation, found none; a server without operations needs nothing");
+        throw new IllegalArgumentException("A reconfiguration requires at least one operation");
       }
     }
 
@@ -48,8 +47,7 @@ public sealed interface RequiredAction {
     public Restart {
       reasons = List.copyOf(reasons);
       if (reasons.isEmpty()) {
-        throw new IllegalArgumentException(
-            "expected at least one reason to restart, found none; never restart without a reason");
+        throw new IllegalArgumentException("A restart requires at least one reason");
       }
     }
 

@@ -46,7 +46,7 @@ public sealed interface RestartReason {
   record RevisionChanged(String running, String desired) implements RestartReason {
     @Override
     public String message() {
-      return "runs revision '%s', desired is '%s'".formatted(running, desired);
+      return "revision changed from '%s' to '%s'".formatted(running, desired);
     }
   }
 
@@ -58,7 +58,7 @@ public sealed interface RestartReason {
 
     @Override
     public String message() {
-      return "differs in keys that only a start changes: " + String.join(", ", keys);
+      return "static config changed: " + String.join(", ", keys);
     }
   }
 
@@ -70,8 +70,7 @@ public sealed interface RestartReason {
 
     @Override
     public String message() {
-      return "needs configs whose dynamic update failed or had no effect: "
-          + String.join(", ", keys);
+      return "dynamic config update failed or had no effect: " + String.join(", ", keys);
     }
   }
 
@@ -86,9 +85,9 @@ public sealed interface RestartReason {
     @Override
     public String message() {
       return switch (trigger) {
-        case BY_HAND -> "asked for by hand at " + requestedAt + ": " + detail;
-        case CERTIFICATE -> "a certificate changed: " + detail;
-        case VOLUME -> "a volume is resized: " + detail;
+        case BY_HAND -> "requested manually at " + requestedAt + ": " + detail;
+        case CERTIFICATE -> "certificate changed: " + detail;
+        case VOLUME -> "volume resize pending: " + detail;
       };
     }
   }
@@ -97,7 +96,7 @@ public sealed interface RestartReason {
   record NotServing(String reason) implements RestartReason {
     @Override
     public String message() {
-      return "does not serve: " + reason;
+      return "not ready: " + reason;
     }
   }
 }

@@ -50,7 +50,7 @@ public sealed interface RollDecision {
 
     @Override
     public String message() {
-      return "hold: " + reason.message();
+      return "waiting: " + reason.message();
     }
   }
 
@@ -79,7 +79,7 @@ public sealed interface RollDecision {
       exempted = List.copyOf(exempted);
       blocked = List.copyOf(blocked);
       if (targets.isEmpty()) {
-        throw new IllegalArgumentException("expected a server to act on, found none; hold instead");
+        throw new IllegalArgumentException("A batch requires at least one node");
       }
     }
 
@@ -87,7 +87,7 @@ public sealed interface RollDecision {
       RequiredAction requiredAction = targets.get(nodeId);
       if (requiredAction == null) {
         throw new IllegalArgumentException(
-            "expected one of " + targets.keySet() + ", found server " + nodeId);
+            "Node " + nodeId + " is not in batch " + targets.keySet());
       }
       return requiredAction;
     }
@@ -97,11 +97,13 @@ public sealed interface RollDecision {
       StringBuilder message = new StringBuilder(stage.description());
       targets.forEach(
           (id, requiredAction) ->
-              message.append("; server ").append(id).append(": ").append(requiredAction.message()));
+              message.append("; node ").append(id).append(": ").append(requiredAction.message()));
       warnings.forEach(warning -> message.append("; ").append(warning.message()));
       exempted.forEach(
           exemption ->
-              message.append("; against the rule, because told so: ").append(exemption.message()));
+              message
+                  .append("; safety check bypassed by an exemption: ")
+                  .append(exemption.message()));
       return message.toString();
     }
   }
@@ -114,7 +116,7 @@ public sealed interface RollDecision {
 
     @Override
     public String message() {
-      return "halt: " + reason.message();
+      return "halted: " + reason.message();
     }
   }
 }

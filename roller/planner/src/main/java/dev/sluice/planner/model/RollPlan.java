@@ -57,7 +57,7 @@ public record RollPlan(
     }
 
     public String message() {
-      return "server %d cannot join because of %s: %s"
+      return "node %d cannot join this batch because of %s: %s"
           .formatted(
               nodeId,
               PlanFormat.count(partitionCount, "partition"),

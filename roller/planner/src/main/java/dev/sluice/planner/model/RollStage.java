@@ -5,11 +5,11 @@ package dev.sluice.planner.model;
  * configuration is detected before it affects a healthy node.
  */
 public enum RollStage {
-  NOT_RUNNING("start what does not run"),
-  NOT_READY("restart what does not serve"),
-  RECONFIGURE("reconfigure while running"),
+  NOT_RUNNING("start stopped nodes"),
+  NOT_READY("restart an unready node"),
+  RECONFIGURE("update dynamic configs"),
   CONTROLLER("restart a controller"),
-  COMBINED("restart a combined server"),
+  COMBINED("restart a combined node"),
   ACTIVE_CONTROLLER("restart the active controller"),
   BROKER("restart brokers");
 

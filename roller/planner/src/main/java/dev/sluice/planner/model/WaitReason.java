@@ -22,9 +22,9 @@ public sealed interface WaitReason {
 
     @Override
     public String message() {
-      return "waiting for "
+      return "restart in progress: "
           + nodes.stream()
-              .map(node -> "server " + node.nodeId() + ", " + node.state().message())
+              .map(node -> "node " + node.nodeId() + " is " + node.state().message())
               .collect(Collectors.joining("; "));
     }
   }
@@ -37,7 +37,7 @@ public sealed interface WaitReason {
 
     @Override
     public String message() {
-      return "nothing may be done now" + BlockedNode.formatSuffix(blocked);
+      return "all remaining actions are blocked" + BlockedNode.formatSuffix(blocked);
     }
   }
 
@@ -53,7 +53,7 @@ public sealed interface WaitReason {
   record ConcurrentRoll(String owner) implements WaitReason {
     @Override
     public String message() {
-      return "another roll is under way: " + owner;
+      return "another roll may be in progress: " + owner;
     }
   }
 }

@@ -25,7 +25,11 @@ public record MaintenanceWindow(
   public MaintenanceWindow {
     if (days.isEmpty() || !duration.isPositive() || duration.compareTo(Duration.ofDays(1)) > 0) {
       throw new IllegalArgumentException(
-          "expected a day and a length of up to 24h, found " + days + ", " + duration);
+          "A maintenance window needs at least one day and a positive duration of at most 24h: days="
+              + days
+              + ", duration="
+              + duration.toSeconds()
+              + "s");
     }
     days = Collections.unmodifiableSet(EnumSet.copyOf(days));
   }

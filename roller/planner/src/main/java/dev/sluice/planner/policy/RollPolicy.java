@@ -54,9 +54,8 @@ public record RollPolicy(
   public RollPolicy {
     if (maxParallel < 1 || minIsrMargin < 0 || maxRestarts < 1 || maxReconfigurations < 1) {
       throw new IllegalArgumentException(
-          "expected maxParallel, maxRestarts and maxReconfigurations of at least 1 and a minIsrMargin of at"
-              + " least 0, found %d, %d, %d and %d"
-                  .formatted(maxParallel, maxRestarts, maxReconfigurations, minIsrMargin));
+          "maxParallel (%d), maxRestarts (%d) and maxReconfigurations (%d) must be at least 1, and minIsrMargin (%d) must not be negative"
+              .formatted(maxParallel, maxRestarts, maxReconfigurations, minIsrMargin));
     }
     skippedNodes = Collections.unmodifiableSet(new TreeSet<>(skippedNodes));
     exemptions = Set.copyOf(exemptions);

@@ -44,12 +44,11 @@ public record RollTimeouts(
         || !maxObservationAge.isPositive()
         || !restartProgressTimeout.isPositive()) {
       throw new IllegalArgumentException(
-          "expected a positive maxObservationAge and restartProgressTimeout and a minReadyTime of at least 0, found "
-              + maxObservationAge
-              + ", "
-              + restartProgressTimeout
-              + ", "
-              + minReadyTime);
+          "maxObservationAge (%dms) and restartProgressTimeout (%dms) must be positive, and minReadyTime (%dms) must not be negative"
+              .formatted(
+                  maxObservationAge.toMillis(),
+                  restartProgressTimeout.toMillis(),
+                  minReadyTime.toMillis()));
     }
   }
 }

@@ -222,9 +222,9 @@ public final class PartitionSafety {
         unavailable.put(
             nodeIds[index],
             node == null
-                ? "which nobody looks at"
+                ? "not managed by this roller"
                 : serving[index]
-                    ? "out of sync, " + node.state().message()
+                    ? "out of sync but " + node.state().message()
                     : node.state().message());
       }
     }

@@ -106,8 +106,7 @@ public final class SafetyChecks {
     return switch (snapshot.reassignments()) {
       case Missing<Reassignments>(String reason) ->
           Optional.of(
-              new BlockReason.ReassignmentInProgress(
-                  "whether there are any is not known: " + reason));
+              new BlockReason.ReassignmentInProgress("cannot list reassignments: " + reason));
       case Known<Reassignments>(Reassignments reassignments, _) ->
           Optional.ofNullable(reassignments.byNode().get(node.nodeId()))
               .map(BlockReason.ReassignmentInProgress::new);

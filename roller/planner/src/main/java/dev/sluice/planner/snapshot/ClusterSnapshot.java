@@ -48,7 +48,7 @@ public record ClusterSnapshot(
     Objects.requireNonNull(quorum, "quorum");
     Objects.requireNonNull(partitions, "partitions");
     Objects.requireNonNull(reassignments, "reassignments");
-    Objects.requireNonNull(concurrentRoll, "anotherRoll");
+    Objects.requireNonNull(concurrentRoll, "concurrentRoll");
     missingAcls = List.copyOf(missingAcls);
     estimatedChanges = Map.copyOf(estimatedChanges);
     nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
@@ -56,7 +56,7 @@ public record ClusterSnapshot(
         (id, node) -> {
           if (id != node.id()) {
             throw new IllegalArgumentException(
-                "expected the reading of server " + id + ", found that of " + node.id());
+                "Status of node " + node.id() + " is stored under node ID " + id);
           }
         });
   }

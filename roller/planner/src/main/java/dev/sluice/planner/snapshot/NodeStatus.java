@@ -31,14 +31,14 @@ public record NodeStatus(
   public NodeStatus {
     if (id < 0 || roles.isEmpty()) {
       throw new IllegalArgumentException(
-          "expected a server id of at least 0 and a role, found id " + id + ", roles " + roles);
+          "A node needs a non-negative ID and at least one role: id=" + id + ", roles=" + roles);
     }
     roles = Collections.unmodifiableSet(EnumSet.copyOf(roles));
     Objects.requireNonNull(platform, "platform");
     Objects.requireNonNull(recovery, "recovery");
-    Objects.requireNonNull(responsive, "answering");
+    Objects.requireNonNull(responsive, "responsive");
     Objects.requireNonNull(fenced, "fenced");
-    Objects.requireNonNull(configDiff, "configuration");
+    Objects.requireNonNull(configDiff, "configDiff");
   }
 
   public boolean isBroker() {

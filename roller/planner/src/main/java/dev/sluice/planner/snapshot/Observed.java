@@ -20,7 +20,7 @@ public sealed interface Observed<T> {
   record Known<T>(T value, Instant observedAt) implements Observed<T> {
     public Known {
       Objects.requireNonNull(value, "value");
-      Objects.requireNonNull(observedAt, "takenAt");
+      Objects.requireNonNull(observedAt, "observedAt");
     }
   }
 
@@ -32,8 +32,7 @@ public sealed interface Observed<T> {
   record Missing<T>(String reason) implements Observed<T> {
     public Missing {
       if (reason.isBlank()) {
-        throw new IllegalArgumentException(
-            "expected a reason why the fact is missing, found none; say who did not answer");
+        throw new IllegalArgumentException("A missing observation requires a reason");
       }
     }
   }
@@ -50,7 +49,7 @@ public sealed interface Observed<T> {
   default Observed<T> expireBefore(Instant cutoff) {
     return switch (this) {
       case Known<T>(_, Instant observedAt) when observedAt.isBefore(cutoff) ->
-          new Missing<>("the reading of " + observedAt + " is too old to decide on");
+          new Missing<>("the observation from " + observedAt + " is older than maxObservationAge");
       case Known<T> known -> known;
       case Missing<T> missing -> missing;
     };

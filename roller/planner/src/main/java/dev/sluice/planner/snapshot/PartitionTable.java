@@ -174,7 +174,7 @@ public final class PartitionTable {
           || replicaCount > PartitionCursor.MAX_REPLICAS
           || count == MAX_PARTITIONS) {
         throw new IllegalArgumentException(
-            "expected 1 to %d replicas and at most %d partitions, found %d replicas in %s-%d, partition %d"
+            "Only 1 to %d replicas per partition and %d partitions are supported: %d replicas in %s-%d, %d partitions in total"
                 .formatted(
                     PartitionCursor.MAX_REPLICAS,
                     MAX_PARTITIONS,
@@ -247,7 +247,7 @@ public final class PartitionTable {
       }
       if (nodeCount == MAX_NODES) {
         throw new IllegalArgumentException(
-            "expected at most " + MAX_NODES + " servers, found one more: " + nodeId);
+            "Cannot add node " + nodeId + ": at most " + MAX_NODES + " nodes are supported");
       }
       if (nodeCount == nodeIds.length) {
         nodeIds = Arrays.copyOf(nodeIds, 2 * nodeCount);

@@ -29,12 +29,12 @@ public record PlatformStatus(
     Optional<String> forbiddenReason) {
 
   public PlatformStatus {
-    Objects.requireNonNull(processState, "phase");
+    Objects.requireNonNull(processState, "processState");
     Objects.requireNonNull(since, "since");
-    Objects.requireNonNull(reason, "why");
-    Objects.requireNonNull(runningRevision, "revisionRunning");
-    Objects.requireNonNull(desiredRevision, "revisionDesired");
-    Objects.requireNonNull(forbiddenReason, "forbidden");
+    Objects.requireNonNull(reason, "reason");
+    Objects.requireNonNull(runningRevision, "runningRevision");
+    Objects.requireNonNull(desiredRevision, "desiredRevision");
+    Objects.requireNonNull(forbiddenReason, "forbiddenReason");
     restartRequests = List.copyOf(restartRequests);
   }
 
@@ -83,9 +83,9 @@ public record PlatformStatus(
    */
   public record RestartRequest(RestartTrigger trigger, String detail, Instant requestedAt) {
     public RestartRequest {
-      Objects.requireNonNull(trigger, "kind");
+      Objects.requireNonNull(trigger, "trigger");
       Objects.requireNonNull(detail, "detail");
-      Objects.requireNonNull(requestedAt, "at");
+      Objects.requireNonNull(requestedAt, "requestedAt");
     }
   }
 

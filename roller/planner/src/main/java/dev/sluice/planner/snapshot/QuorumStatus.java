@@ -31,7 +31,7 @@ public record QuorumStatus(
     observers = List.copyOf(observers);
     if (!fetchTimeout.isPositive()) {
       throw new IllegalArgumentException(
-          "expected a positive fetch time-out, found " + fetchTimeout);
+          "fetchTimeout must be positive: " + fetchTimeout.toMillis() + "ms");
     }
   }
 
@@ -64,7 +64,7 @@ public record QuorumStatus(
    */
   public record Replica(int id, UUID directoryId, long lastCaughtUpTimeMs) {
     public Replica {
-      Objects.requireNonNull(directoryId, "directory");
+      Objects.requireNonNull(directoryId, "directoryId");
     }
   }
 }

@@ -15,11 +15,11 @@ public record RecoveryStatus(boolean recovering, int remainingLogs, int remainin
   public RecoveryStatus {
     if (remainingLogs < 0 || remainingSegments < 0) {
       throw new IllegalArgumentException(
-          "expected counts of at least 0, found "
+          "Log recovery counts must not be negative: "
               + remainingLogs
               + " logs, "
               + remainingSegments
-              + " segments; report a probe that does not know as missing");
+              + " segments");
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.roller.cluster;
 
+import dev.sluice.planner.model.PlanFormat;
 import dev.sluice.roller.NodeConfig;
 import java.time.Duration;
 import java.util.HashMap;
@@ -142,8 +143,9 @@ public final class AdminClients implements AutoCloseable {
     try {
       return result.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException | ExecutionException e) {
-      String subject = controllers().isPresent() ? "no broker and no controller" : "no broker";
-      throw new ExecutionException(subject + " answered within " + timeout, e);
+      String subject = controllers().isPresent() ? "no broker or controller" : "no broker";
+      throw new ExecutionException(
+          subject + " responded within " + PlanFormat.duration(timeout), e);
     }
   }
 

@@ -28,7 +28,7 @@ final class ClusterMembershipProbe {
     String actualClusterId = AdminClients.get(result.clusterId(), timeout);
     if (!clusterId.equals(actualClusterId)) {
       throw new IOException(
-          "cluster " + actualClusterId + " answers, and this roll is about " + clusterId);
+          "cluster ID mismatch: connected to " + actualClusterId + " instead of " + clusterId);
     }
     Map<Integer, Node> members = new TreeMap<>();
     AdminClients.get(result.nodes(), timeout).forEach(node -> members.put(node.id(), node));

@@ -68,7 +68,7 @@ public final class ClusterObserver implements RollObserver, AutoCloseable {
   private static final int PARTITION_TIMEOUT_FACTOR = 3;
 
   private static final String PARTITIONS_NOT_NEEDED =
-      "nobody looked: nothing to do depends on them";
+      "not fetched because no pending action needs them";
 
   private final Context context;
   private final ConfigKeyCatalog keyCatalog = ConfigKeyCatalogLoader.load();
@@ -474,7 +474,7 @@ public final class ClusterObserver implements RollObserver, AutoCloseable {
                   policy.configApprovals()));
     } catch (IOException e) {
       return Observed.missing(
-          "what is desired could not be read: " + ParallelProbeRunner.errorMessage(e));
+          "cannot read the desired configuration: " + ParallelProbeRunner.errorMessage(e));
     }
   }
 

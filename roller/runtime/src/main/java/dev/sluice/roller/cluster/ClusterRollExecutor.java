@@ -102,12 +102,12 @@ public final class ClusterRollExecutor implements RollExecutor, AutoCloseable {
         Admin admin =
             adminClients
                 .forNode(node)
-                .orElseThrow(() -> new IOException("no way to controllers is configured"));
+                .orElseThrow(() -> new IOException("kafka.bootstrapControllers is not set"));
         yield new DynamicConfigUpdater(admin, nodeId, reconfigurationTimeout, keyCatalog)
             .apply(operations);
       }
       case RequiredAction.None _, RequiredAction.Undetermined _ ->
-          throw new IllegalStateException("expected something to do, found " + action);
+          throw new IllegalStateException("Action is not executable: " + action);
     };
   }
 
@@ -166,7 +166,7 @@ public final class ClusterRollExecutor implements RollExecutor, AutoCloseable {
     NodeConfig node = nodes.get(nodeId);
     if (node == null) {
       throw new IllegalArgumentException(
-          "expected one of " + nodes.keySet() + ", found server " + nodeId);
+          "Unknown node ID " + nodeId + ". Known nodes: " + nodes.keySet());
     }
     return node;
   }

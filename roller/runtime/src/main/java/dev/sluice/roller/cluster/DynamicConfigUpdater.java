@@ -72,7 +72,8 @@ final class DynamicConfigUpdater {
       }
       if (System.nanoTime() > deadlineNanos) {
         return Optional.of(
-            "accepted, and read back without effect: " + String.join(", ", pendingKeys));
+            "Kafka accepted the config update, but it did not take effect: "
+                + String.join(", ", pendingKeys));
       }
       Thread.sleep(POLL_INTERVAL);
     }

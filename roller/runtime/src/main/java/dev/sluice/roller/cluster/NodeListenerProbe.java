@@ -75,7 +75,8 @@ final class NodeListenerProbe {
     String address = addresses.get(node.id());
     if (address == null) {
       throw new IOException(
-          "its address is not known" + (node.isBroker() ? "" : "; set kafka.bootstrapControllers"));
+          "the node's address is unknown"
+              + (node.isBroker() ? "" : "; set kafka.bootstrapControllers"));
     }
     Duration timeout = context.timeout().dividedBy(TIMEOUT_DIVISOR);
     ApiVersionsProbe.Result handshake =
@@ -85,11 +86,11 @@ final class NodeListenerProbe {
             context.adminClients().configFor(node),
             (int) timeout.toMillis());
     if (!(handshake instanceof Responded(Optional<ApiVersionsProbe.ClusterInfo> clusterInfo))) {
-      return new Result(handshake, Observed.missing("it does not answer"));
+      return new Result(handshake, Observed.missing("no response to Kafka requests"));
     }
     if (clusterInfo.isPresent() && !clusterInfo.get().clusterId().equals(context.clusterId())) {
       throw new IOException(
-          "what answers at %s is of cluster %s, and this roll is about %s"
+          "cluster ID mismatch: the node at %s belongs to %s instead of %s"
               .formatted(address, clusterInfo.get().clusterId(), context.clusterId()));
     }
     return new Result(handshake, fetchConfig(node, timeout));
@@ -98,11 +99,11 @@ final class NodeListenerProbe {
   private Observed<Map<String, CurrentConfigEntry>> fetchConfig(NodeConfig node, Duration timeout)
       throws IOException, InterruptedException {
     if (context.configSource().load(node).isEmpty()) {
-      return Observed.missing("nobody compares it");
+      return Observed.missing("no desired configuration is set");
     }
     Optional<Admin> admin = context.adminClients().forNode(node);
     if (admin.isEmpty()) {
-      return Observed.missing("no way to controllers is configured");
+      return Observed.missing("kafka.bootstrapControllers is not set");
     }
     Instant observedAt = Instant.now();
     try {
@@ -145,8 +146,8 @@ final class NodeListenerProbe {
         ? Observed.known(false, observedAt)
         : Observed.missing(
             (result.handshake() instanceof ApiVersionsProbe.Result.Refused
-                    ? "it has refused connections for "
-                    : "it has been silent for ")
+                    ? "connection refused for "
+                    : "no response for ")
                 + unresponsiveFor.toSeconds()
                 + "s");
   }

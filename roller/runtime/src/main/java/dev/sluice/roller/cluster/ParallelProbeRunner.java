@@ -1,5 +1,6 @@
 package dev.sluice.roller.cluster;
 
+import dev.sluice.planner.model.PlanFormat;
 import dev.sluice.planner.snapshot.Observed;
 import java.time.Clock;
 import java.time.Duration;
@@ -59,7 +60,7 @@ final class ParallelProbeRunner implements AutoCloseable {
   <T> PendingProbe<T> submit(String key, long deadlineNanos, Callable<T> probe) {
     FutureTask<T> future = new FutureTask<>(probe);
     if (inFlight.putIfAbsent(key, future) != null) {
-      return () -> Observed.missing("it has not yet answered what it was asked before");
+      return () -> Observed.missing("the previous probe is still running");
     }
     Instant startedAt = clock.instant();
     // A cancelled future is done even if its probe ignores the interrupt, so the key stays in
@@ -81,7 +82,7 @@ final class ParallelProbeRunner implements AutoCloseable {
       return Observed.known(value, startedAt);
     } catch (TimeoutException _) {
       future.cancel(true);
-      return Observed.missing("no answer within " + timeout.toSeconds() + "s");
+      return Observed.missing("timed out after " + PlanFormat.duration(timeout));
     } catch (ExecutionException e) {
       inFlight.remove(key, future);
       return Observed.missing(errorMessage(e.getCause() == null ? e : e.getCause()));

@@ -61,7 +61,7 @@ final class QuorumLossDetector {
     Instant since = leaderlessSince.orElse(earliestReport.get());
     leaderlessSince = Optional.of(since);
     return Duration.between(since, now).compareTo(ELECTION_GRACE_PERIOD) < 0
-        ? Observed.missing("no controller knows of an active one, which may be an election")
+        ? Observed.missing("no controller reports a leader; an election may be in progress")
         : Observed.known(
             new QuorumStatus(OptionalInt.empty(), voters(controllers), List.of(), FETCH_TIMEOUT),
             earliestReport.get());

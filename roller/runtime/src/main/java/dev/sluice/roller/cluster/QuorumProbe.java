@@ -34,8 +34,7 @@ final class QuorumProbe {
     if (quorum.leaderId() < 0) {
       // One node's view does not prove that the quorum has no leader.
       throw new ExecutionException(
-          new IllegalStateException(
-              "there is no active controller, as far as the one asked knows"));
+          new IllegalStateException("the queried node reports no active controller"));
     }
     return new QuorumStatus(
         OptionalInt.of(quorum.leaderId()),

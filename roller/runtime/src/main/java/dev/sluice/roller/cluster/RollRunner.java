@@ -190,8 +190,8 @@ public final class RollRunner {
     for (var id : options.nodeIds()) {
       if (!knownIds.contains(id)) {
         throw new IOException(
-            "Expected one of the servers %s, found %d; mend --node, or name it in the configuration."
-                .formatted(new TreeSet<>(knownIds), id));
+            "Unknown node ID %d in --node. Known nodes: %s."
+                .formatted(id, new TreeSet<>(knownIds)));
       }
     }
   }

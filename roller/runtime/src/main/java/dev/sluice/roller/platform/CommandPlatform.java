@@ -74,7 +74,7 @@ public final class CommandPlatform implements Platform {
           Integer otherNodeId = nodeByCommand.putIfAbsent(command, node.id());
           if (otherNodeId != null) {
             return Optional.of(
-                "servers %d and %d share the command '%s'"
+                "nodes %d and %d share the command '%s'"
                     .formatted(otherNodeId, node.id(), String.join(" ", command)));
           }
         } catch (IllegalArgumentException _) {
@@ -87,7 +87,7 @@ public final class CommandPlatform implements Platform {
 
   @Override
   public String name() {
-    return "commands ("
+    return "managed by commands ("
         + commands.status().arguments().getFirst()
         + (commands.revision().isPresent() ? ")" : "; revisions are not compared)");
   }
@@ -98,14 +98,14 @@ public final class CommandPlatform implements Platform {
     PendingRestart restart = pendingRestarts.get(node.id());
     if (restart != null && restart.expectedSince().equals(status.since())) {
       // The status still shows the old process, which is about to stop.
-      throw new IOException("the command that restarts it runs since " + restart.requestedAt());
+      throw new IOException("the restart command has been running since " + restart.requestedAt());
     }
     Map<String, String> revision = Map.of();
     if (commands.revision().isPresent()) {
       revision = CommandStatus.parsePairs(run(commands.revision().get(), node));
       if (!revision.containsKey("desired") || !revision.containsKey("running")) {
         throw new IOException(
-            "expected running=... and desired=... of the revision command, found " + revision);
+            "the revision command must print running=... and desired=..., but printed " + revision);
       }
     }
     return new PlatformStatus(
@@ -124,7 +124,7 @@ public final class CommandPlatform implements Platform {
     var pending = new PendingRestart(Instant.now(), expectedSince.orElse(Instant.EPOCH));
     PendingRestart existing = pendingRestarts.putIfAbsent(node.id(), pending);
     if (existing != null) {
-      throw new IOException("the command that restarts it runs since " + existing.requestedAt());
+      throw new IOException("the restart command has been running since " + existing.requestedAt());
     }
     try {
       if (expectedSince.isPresent()
@@ -147,7 +147,7 @@ public final class CommandPlatform implements Platform {
       List<String> lines = run(commands.log().get(), node).lines().toList();
       return lines.subList(Math.max(0, lines.size() - maxLines), lines.size());
     } catch (IOException e) {
-      return List.of("(its log could not be read: " + e.getMessage() + ")");
+      return List.of("(failed to read the log: " + e.getMessage() + ")");
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return List.of();

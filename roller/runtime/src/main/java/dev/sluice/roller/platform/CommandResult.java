@@ -1,5 +1,6 @@
 package dev.sluice.roller.platform;
 
+import dev.sluice.planner.model.PlanFormat;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -35,7 +36,7 @@ record CommandResult(int exitCode, String output) {
       Thread readerThread =
           Thread.ofVirtual().start(() -> readOutput(process.getInputStream(), output));
       if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-        throw new IOException(quote(command) + " did not end within " + timeout);
+        throw new IOException(quote(command) + " timed out after " + PlanFormat.duration(timeout));
       }
       // A background process, such as the restarted node, may keep the pipe open indefinitely.
       boolean _ = readerThread.join(OUTPUT_DRAIN_TIMEOUT);
@@ -51,7 +52,7 @@ record CommandResult(int exitCode, String output) {
     if (exitCode != 0) {
       throw new IOException(
           quote(command)
-              + " ended with status "
+              + " exited with status "
               + exitCode
               + ": "
               + output.strip().substring(0, Math.min(MAX_MESSAGE_CHARS, output.strip().length())));

@@ -35,7 +35,7 @@ record CommandStatus(ProcessState processState, Instant since, boolean ready, St
           case "failed" -> ProcessState.CANNOT_START;
           default ->
               throw new IOException(
-                  "expected a line state=running, starting, stopped or failed, or systemd's ActiveState, found '"
+                  "the status command must print state=running|starting|stopped|failed or systemd's ActiveState, but printed '"
                       + output.strip().lines().findFirst().orElse("")
                       + "'");
         };
@@ -45,7 +45,7 @@ record CommandStatus(ProcessState processState, Instant since, boolean ready, St
         parseInstant(fields.getOrDefault("since", fields.getOrDefault(timestampKey, "")));
     if (since.isEmpty() && running) {
       throw new IOException(
-          "expected when the process started, as since=... or systemd's ExecMainStartTimestamp: it tells one process from the next");
+          "the status command must print the process start time as since=... or systemd's ExecMainStartTimestamp, so that restarts can be detected");
     }
     return new CommandStatus(
         processState,
@@ -76,9 +76,9 @@ record CommandStatus(ProcessState processState, Instant since, boolean ready, St
               : Instant.parse(value));
     } catch (DateTimeParseException | NumberFormatException e) {
       throw new IOException(
-          "expected seconds since the epoch or ISO 8601 in UTC, found '"
+          "invalid timestamp '"
               + text
-              + "'; systemctl show wants --timestamp=unix",
+              + "' from the status command; use epoch seconds or ISO 8601 in UTC (for systemctl show, pass --timestamp=unix)",
           e);
     }
   }

@@ -24,7 +24,7 @@ public record CommandTemplate(List<String> arguments) {
     arguments = List.copyOf(arguments);
     if (arguments.isEmpty() || arguments.getFirst().isBlank()) {
       throw new IllegalArgumentException(
-          "expected a program and its arguments, found " + arguments + "; write them as a list");
+          "A command must be a list that starts with the program name: " + arguments);
     }
   }
 
@@ -50,7 +50,7 @@ public record CommandTemplate(List<String> arguments) {
     String value = variables.get(name);
     if (value == null) {
       throw new IllegalArgumentException(
-          "expected a value of {%s} for server %d, found only those of %s"
+          "Undefined placeholder {%s} for node %d; available placeholders: %s"
               .formatted(name, node.id(), variables.keySet()));
     }
     return Matcher.quoteReplacement(value);

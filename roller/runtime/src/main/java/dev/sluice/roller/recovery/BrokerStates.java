@@ -28,7 +28,7 @@ final class BrokerStates {
   static RecoveryStatus toRecoveryStatus(int state, int remainingLogs, int remainingSegments)
       throws IOException {
     if (state < NOT_RUNNING || state > SHUTTING_DOWN) {
-      throw new IOException("expected a broker state of 0 to 7, found " + state);
+      throw new IOException("unknown BrokerState value " + state);
     }
     boolean recovering =
         state == RECOVERY || (state == STARTING && (remainingLogs > 0 || remainingSegments > 0));

@@ -61,7 +61,7 @@ public final class HttpAgentProbe implements RecoveryProbe {
       return RecoveryStatus.NOT_RECOVERING; // A dedicated controller has only the metadata log.
     }
     if (response.statusCode() != OK) {
-      throw new IOException("the agent at " + uri + " answered " + response.statusCode());
+      throw new IOException("the agent at " + uri + " returned HTTP " + response.statusCode());
     }
     return parse(uri, response.body());
   }
@@ -73,14 +73,14 @@ public final class HttpAgentProbe implements RecoveryProbe {
       int brokerState = json.path("brokerState").asInt(UNKNOWN_STATE);
       if (BrokerStates.mayBeRecovering(brokerState) && recoveryState.isMissingNode()) {
         throw new IOException(
-            "the agent at " + uri + " says that it starts, and not whether it replays its logs");
+            "the agent at " + uri + " reports a starting broker without a recoveryState");
       }
       return BrokerStates.toRecoveryStatus(
           brokerState,
           recoveryState.path("remainingLogsToRecover").asInt(),
           recoveryState.path("remainingSegmentsToRecover").asInt());
     } catch (JsonProcessingException e) {
-      throw new IOException("the agent at " + uri + " answered no JSON", e);
+      throw new IOException("the agent at " + uri + " returned invalid JSON", e);
     }
   }
 }

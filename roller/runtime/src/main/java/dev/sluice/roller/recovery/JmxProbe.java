@@ -1,5 +1,6 @@
 package dev.sluice.roller.recovery;
 
+import dev.sluice.planner.model.PlanFormat;
 import dev.sluice.planner.snapshot.RecoveryStatus;
 import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.RecoveryProbe;
@@ -53,15 +54,15 @@ public final class JmxProbe implements RecoveryProbe {
   public RecoveryStatus probe(NodeConfig node) throws IOException, InterruptedException {
     FutureTask<RecoveryStatus> task = new FutureTask<>(() -> queryAndRelease(node));
     if (inFlight.putIfAbsent(node.id(), task) != null) {
-      throw new IOException("JMX has not yet answered what it was asked before");
+      throw new IOException("the previous JMX query is still running");
     }
     Thread.ofPlatform().daemon().name("jmx-probe-" + node.id()).start(task);
     try {
       return task.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
-      throw new IOException("JMX did not answer within " + timeout, e);
+      throw new IOException("JMX query timed out after " + PlanFormat.duration(timeout), e);
     } catch (ExecutionException e) {
-      throw new IOException("JMX: " + e.getCause(), e);
+      throw new IOException("JMX query failed: " + e.getCause(), e);
     }
   }
 
