@@ -25,7 +25,7 @@ public record GeneratedPage(Path file) {
       Files.writeString(file, text);
     }
     assertThat(Files.exists(file) ? Files.readString(file) : "")
-        .as("%s differs from the code; to write it anew:%n  %s%n", file, REGENERATE_COMMAND)
+        .as("%s is out of date. Regenerate it with:%n  %s%n", file, REGENERATE_COMMAND)
         .isEqualTo(text);
   }
 }

@@ -91,7 +91,8 @@ public final class CommandLineFactory {
   private static String[] version() {
     var version = CommandLineFactory.class.getPackage().getImplementationVersion();
     return new String[] {
-      "sluice " + Objects.requireNonNullElse(version, "(not packaged)"), "Java " + Runtime.version()
+      "sluice " + Objects.requireNonNullElse(version, "(development build)"),
+      "Java " + Runtime.version()
     };
   }
 
@@ -110,13 +111,12 @@ public final class CommandLineFactory {
   }
 
   private static int handleFailure(Exception e, boolean debug, Terminal terminal) {
-    var message =
-        e instanceof CommandFailedException ? e.getMessage() : "Failed unexpectedly: " + e;
+    var message = e instanceof CommandFailedException ? e.getMessage() : "Unexpected error: " + e;
     terminal.err().println(message);
     if (debug) {
       e.printStackTrace(terminal.err());
     } else if (!(e instanceof CommandFailedException)) {
-      terminal.err().println("Run it again with --debug to see where.");
+      terminal.err().println("Run the command again with --debug to print the stack trace.");
     }
     return ExitStatus.FAILURE;
   }

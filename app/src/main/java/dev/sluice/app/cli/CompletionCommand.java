@@ -8,7 +8,7 @@ import picocli.CommandLine.Parameters;
 /** Implements {@code sluice completion}. */
 @Command(
     name = "completion",
-    description = "Print a script that completes commands and options.",
+    description = "Print a shell completion script.",
     footer = {
       "",
       "Examples:",

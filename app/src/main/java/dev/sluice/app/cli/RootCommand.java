@@ -10,17 +10,18 @@ import picocli.CommandLine.Spec;
 /** The top-level {@code sluice} command. */
 @Command(
     name = "sluice",
-    description = "Change what stands between Kafka and its clients without the clients noticing.",
+    description =
+        "A Kafka proxy with live reconfiguration, and a rolling restart tool for KRaft clusters.",
     footer = {
       "",
       "Examples:",
-      "  sluice up                       a Kafka cluster and a proxy to try things with",
-      "  sluice validate -c proxy.yaml   everything that is wrong with a configuration",
-      "  sluice proxy -c proxy.yaml      the proxy, until Ctrl-C",
-      "  sluice status --watch           what a running proxy does",
-      "  sluice roll plan -c roll.yaml   how a Kafka cluster would be restarted, and why",
+      "  sluice up                       Start a local Kafka cluster and a proxy",
+      "  sluice validate -c proxy.yaml   Check a proxy configuration",
+      "  sluice proxy -c proxy.yaml      Run the proxy in the foreground",
+      "  sluice status --watch           Watch the status of a running proxy",
+      "  sluice roll plan -c roll.yaml   Preview a rolling restart",
       "",
-      "Exit status: 0 done, 1 failed, 2 bad usage, 3 halted for safety."
+      "Exit status: 0 success, 1 failure, 2 usage error, 3 roll halted for safety."
     })
 final class RootCommand implements Runnable {
 
@@ -29,7 +30,7 @@ final class RootCommand implements Runnable {
   @Option(
       names = "--debug",
       scope = ScopeType.INHERIT,
-      description = "Tell the stack trace of a failure, too.")
+      description = "Print the stack trace if the command fails.")
   private boolean debug;
 
   /** Reports a missing subcommand and suggests where to start. */
@@ -37,7 +38,7 @@ final class RootCommand implements Runnable {
   public void run() {
     throw new ParameterException(
         commandSpec.commandLine(),
-        "Expected a command, found none. To see it work: 'sluice demo', or 'sluice up' to try it.");
+        "Missing command. Run 'sluice demo' for a demonstration, or 'sluice up' to start a local cluster and proxy.");
   }
 
   boolean debug() {

@@ -8,7 +8,7 @@ import picocli.CommandLine.Parameters;
 /** Implements {@code sluice schema}. */
 @Command(
     name = "schema",
-    description = "Print the JSON Schema of configurations, for editors.",
+    description = "Print the JSON Schema of a configuration file, for use in editors.",
     footer = {
       "",
       "Examples:",
@@ -29,7 +29,7 @@ final class SchemaCommand implements Runnable {
       arity = "0..1",
       paramLabel = "KIND",
       defaultValue = "proxy",
-      description = "proxy or roll (default: ${DEFAULT-VALUE}).")
+      description = "The schema to print: proxy or roll (default: ${DEFAULT-VALUE}).")
   private Kind kind = Kind.proxy;
 
   SchemaCommand(Terminal terminal) {

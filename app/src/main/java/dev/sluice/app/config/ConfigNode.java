@@ -116,12 +116,12 @@ public final class ConfigNode {
   }
 
   public Optional<Endpoint> getEndpoint(String key) {
-    return convert(key, ConfigValues::parseEndpoint, "HOST:PORT with a port of 1 to 65535");
+    return convert(key, ConfigValues::parseEndpoint, "HOST:PORT with a port from 1 to 65535");
   }
 
   /** Returns the path under the key, resolved against the directory. */
   public Optional<Path> getPath(String key, Path directory) {
-    return convert(key, text -> resolve(directory, text), "a path that may be on this system");
+    return convert(key, text -> resolve(directory, text), "a valid path");
   }
 
   private static Optional<Path> resolve(Path directory, String text) {
@@ -163,7 +163,7 @@ public final class ConfigNode {
     var text = getString(key);
     var converted = text.flatMap(converter);
     if (text.isPresent() && converted.isEmpty()) {
-      error(key, "expected " + expected + ", found " + displayValue(key));
+      error(key, "must be " + expected + ", but is " + displayValue(key));
     }
     return converted;
   }

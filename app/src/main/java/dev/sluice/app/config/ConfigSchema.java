@@ -102,7 +102,7 @@ public final class ConfigSchema {
       issues.error(
           path,
           subschema.path("$comment").asText()
-              + ", found "
+              + "; "
               + presentAlternatives(subschema, error, document));
       return;
     }
@@ -110,14 +110,13 @@ public final class ConfigSchema {
     switch (error.getKeyword()) {
       case "additionalProperties" ->
           reportUnknownKey(path, error.getProperty(), subschema, document);
-      case "required" ->
-          issues.error(path, "expected the key '" + error.getProperty() + "', which is missing");
+      case "required" -> issues.error(path, "missing required key '" + error.getProperty() + "'");
       default ->
           issues.error(
               path,
-              "expected "
+              "must be "
                   + subschema.path("title").asText(error.getMessage())
-                  + ", found "
+                  + ", but is "
                   + document.displayValue(path, error.getInstanceNode()));
     }
   }
@@ -132,7 +131,7 @@ public final class ConfigSchema {
         presentKeys.add(key);
       }
     }
-    return presentKeys.isEmpty() ? "neither" : String.join(" and ", presentKeys);
+    return presentKeys.isEmpty() ? "none is set" : String.join(" and ", presentKeys) + " are set";
   }
 
   private static void reportUnknownKey(
@@ -143,7 +142,7 @@ public final class ConfigSchema {
     var hint =
         SpellingSuggester.suggest(key, knownKeys)
             .map(suggestion -> "; did you mean '" + suggestion + "'?")
-            .orElse(knownKeys.isEmpty() ? "" : "; known are " + String.join(", ", knownKeys));
+            .orElse(knownKeys.isEmpty() ? "" : "; valid keys: " + String.join(", ", knownKeys));
     document.issues().error(child, document.keyPosition(child), "unknown key '" + key + "'" + hint);
   }
 

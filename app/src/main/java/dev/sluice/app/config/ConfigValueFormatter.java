@@ -13,7 +13,7 @@ final class ConfigValueFormatter {
     return switch (value.getNodeType()) {
       case OBJECT -> "a mapping";
       case ARRAY -> value.isEmpty() ? "an empty list" : "a list";
-      case NULL, MISSING -> "nothing";
+      case NULL, MISSING -> "empty";
       case STRING -> "'" + abbreviate(value.asText()) + "'";
       default -> abbreviate(value.asText());
     };

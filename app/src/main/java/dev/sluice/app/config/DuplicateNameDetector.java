@@ -22,15 +22,12 @@ public final class DuplicateNameDetector {
     if (existing != null) {
       section.error(
           "name",
-          "expected a name that no other "
+          "duplicate "
               + kind
-              + " has"
-              + (ignoreCase ? ", ignoring case" : "")
-              + ", found '"
+              + " name '"
               + name
-              + "' beside '"
-              + existing
-              + "'");
+              + "'"
+              + (name.equals(existing) ? "" : "; it differs from '" + existing + "' only in case"));
     }
   }
 }

@@ -27,19 +27,20 @@ public sealed interface FileReadResult {
   static FileReadResult read(Path file) {
     try {
       if (Files.size(file) > MAX_BYTES) {
-        return unreadable("expected at most " + MAX_BYTES + " bytes, found " + Files.size(file));
+        return unreadable(
+            "file size of " + Files.size(file) + " bytes exceeds the limit of " + MAX_BYTES);
       }
       var bytes = ByteBuffer.wrap(Files.readAllBytes(file));
       var text = StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();
       return new Text(text, Optional.ofNullable(file.toAbsolutePath().getParent()).orElse(file));
     } catch (CharacterCodingException _) {
-      return unreadable("expected UTF-8, found other bytes");
+      return unreadable("file is not valid UTF-8");
     } catch (IOException _) {
-      var actual =
+      var message =
           Files.isDirectory(file)
-              ? "a directory"
-              : Files.exists(file) ? "one that cannot be read" : "none";
-      return unreadable("expected a file, found " + actual);
+              ? "path is a directory, not a file"
+              : Files.exists(file) ? "file is not readable" : "file does not exist";
+      return unreadable(message);
     }
   }
 

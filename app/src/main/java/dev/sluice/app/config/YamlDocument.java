@@ -91,7 +91,7 @@ public final class YamlDocument {
   /** Formats a value for a message, hiding passwords and leaving placeholders unexpanded. */
   String displayValue(String path, JsonNode value) {
     if (ConfigPaths.isSecret(path)) {
-      return "what is not shown";
+      return "[hidden]";
     }
     return Optional.ofNullable(unexpandedValues.get(path))
         .orElseGet(() -> ConfigValueFormatter.format(value));
@@ -105,9 +105,9 @@ public final class YamlDocument {
       return node == null ? NODES.nullNode() : convert("", node, 0);
     } catch (MarkedYAMLException e) {
       var mark = e.getProblemMark() == null ? e.getContextMark() : e.getProblemMark();
-      issues.error("", position(mark), "expected YAML, found: " + describe(e));
+      issues.error("", position(mark), "invalid YAML: " + describe(e));
     } catch (YAMLException e) {
-      issues.error("", "expected YAML, found: " + e.getMessage());
+      issues.error("", "invalid YAML: " + e.getMessage());
     }
     return NODES.missingNode();
   }
@@ -124,13 +124,13 @@ public final class YamlDocument {
               + MAX_VALUES
               + " values or "
               + MAX_DEPTH
-              + " levels (an alias that contains itself?)");
+              + " nesting levels; check for a recursive alias");
     }
     return switch (node) {
       case MappingNode mapping -> convertMapping(path, mapping, depth);
       case SequenceNode sequence -> convertSequence(path, sequence, depth);
       case ScalarNode scalar -> convertScalar(path, scalar);
-      default -> throw new YAMLException("a node of kind " + node.getNodeId());
+      default -> throw new YAMLException("unsupported node type " + node.getNodeId());
     };
   }
 
@@ -140,17 +140,14 @@ public final class YamlDocument {
     for (var tuple : mapping.getValue()) {
       var keyPosition = position(tuple.getKeyNode().getStartMark());
       if (!(tuple.getKeyNode() instanceof ScalarNode keyNode)) {
-        issues.error(path, keyPosition, "expected a key that is a text, found a list or mapping");
+        issues.error(path, keyPosition, "a key must be a string, not a list or mapping");
         continue;
       }
       var key = keyNode.getValue();
       var child = ConfigPaths.child(path, key);
       if (!seenKeys.add(key)) {
         var first = keyPositions.getOrDefault(child, Position.START);
-        issues.error(
-            child,
-            keyPosition,
-            "expected each key once, found it again; it first stands in line " + first.line());
+        issues.error(child, keyPosition, "duplicate key; first defined on line " + first.line());
         continue;
       }
       keyPositions.put(child, keyPosition);
@@ -169,7 +166,7 @@ public final class YamlDocument {
 
   private JsonNode convertScalar(String path, ScalarNode scalar) {
     if (!SCALAR_TAGS.contains(scalar.getTag())) {
-      issues.error(path, "expected a value without a tag, found " + scalar.getTag().getValue());
+      issues.error(path, "unsupported YAML tag " + scalar.getTag().getValue());
     }
     var substitution = EnvSubstitution.expand(scalar.getValue(), environment);
     if (substitution.replaced() && !variablesAllowed) {
@@ -180,11 +177,7 @@ public final class YamlDocument {
     }
     substitution.placeholders().forEach(issues::redact);
     for (var name : substitution.missingVariables()) {
-      issues.error(
-          path,
-          "expected the environment variable "
-              + name
-              + " to be set, found that it is not; set it before starting");
+      issues.error(path, "environment variable " + name + " is not set");
     }
     if (substitution.replaced()) {
       unexpandedValues.put(path, "'" + scalar.getValue() + "'");

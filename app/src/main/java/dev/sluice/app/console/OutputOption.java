@@ -23,7 +23,7 @@ public final class OutputOption {
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
       defaultValue = "table",
-      description = "table, json or yaml (default: ${DEFAULT-VALUE}).")
+      description = "The output format: table, json or yaml (default: ${DEFAULT-VALUE}).")
   private Format format = Format.table;
 
   public Format format() {

@@ -46,7 +46,11 @@ public final class Signals {
     try {
       register(name, callback);
     } catch (ReflectiveOperationException | IllegalArgumentException e) {
-      LOG.atWarn().addKeyValue("signal", name).setCause(e).log("It ends the process at once");
+      LOG.atWarn()
+          .addKeyValue("signal", name)
+          .setCause(e)
+          .log(
+              "Failed to install signal handler; this signal will terminate the process immediately");
     }
   }
 

@@ -32,9 +32,9 @@ public final class TokenFileOption {
       terminal
           .err()
           .println(
-              "warning: expected https:// with --token-file, found "
+              "warning: the token is sent unencrypted to "
                   + url
-                  + "; whoever listens on the way reads the token, and can use it");
+                  + " and can be intercepted; use https://");
     }
     return Optional.ofNullable(tokenFile).map(TokenFileOption::readToken);
   }

@@ -38,7 +38,7 @@ public final class EventBroadcaster implements AutoCloseable {
 
     @Override
     public void sendHeartbeat() {
-      client.sendComment("still here");
+      client.sendComment("keep-alive");
     }
   }
 
@@ -51,9 +51,7 @@ public final class EventBroadcaster implements AutoCloseable {
       throw new ProblemException(
           503,
           "Service Unavailable",
-          "Expected at most "
-              + MAX_CLIENTS
-              + " clients of events, found as many already; try later.");
+          "Too many event stream clients (limit: " + MAX_CLIENTS + "). Try again later.");
     }
     ctx.contentType("text/event-stream; charset=utf-8");
     ctx.header("Cache-Control", "no-cache").header("X-Accel-Buffering", "no");

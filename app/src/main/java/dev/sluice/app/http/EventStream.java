@@ -54,7 +54,7 @@ final class EventStream {
     if (!closed && !queue.offer(event)) {
       LOG.atWarn()
           .addKeyValue("queued", QUEUE_CAPACITY)
-          .log("A client of events is too slow: dropped");
+          .log("Disconnecting slow event stream client");
       close();
     }
   }

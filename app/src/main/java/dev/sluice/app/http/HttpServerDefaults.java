@@ -55,9 +55,15 @@ public final class HttpServerDefaults {
     routes.exception(
         Exception.class,
         (e, ctx) -> {
-          LOG.atError().setCause(e).addKeyValue("path", ctx.path()).log("A call failed");
+          LOG.atError()
+              .setCause(e)
+              .addKeyValue("path", ctx.path())
+              .log("Unexpected error while handling a management request");
           respondWithProblem(
-              ctx, 500, "Internal Server Error", "Found an unexpected failure; see the log.");
+              ctx,
+              500,
+              "Internal Server Error",
+              "An unexpected error occurred. Check the server's log.");
         });
   }
 

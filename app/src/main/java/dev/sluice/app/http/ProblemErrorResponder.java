@@ -35,7 +35,7 @@ public final class ProblemErrorResponder extends ErrorHandler {
   private static ByteBuffer body(int status, @Nullable String reason) {
     var description =
         reason == null || reason.isBlank() ? String.valueOf(HttpStatus.getMessage(status)) : reason;
-    return encode(status, "Expected a request as HTTP describes it, found: " + description + ".");
+    return encode(status, "Invalid HTTP request: " + description + ".");
   }
 
   private static ByteBuffer encode(int status, String detail) {

@@ -14,7 +14,8 @@ public record QueryFlag(String name) {
   public boolean isSet(Context ctx) {
     for (var parameter : ctx.queryParamMap().keySet()) {
       if (!parameter.equals(name)) {
-        throw badRequest("Expected no parameter but " + name + ", found '" + parameter + "'");
+        throw badRequest(
+            "Unknown query parameter '" + parameter + "'; only " + name + " is supported");
       }
     }
     var parameter = ctx.queryParam(name);
@@ -24,11 +25,11 @@ public record QueryFlag(String name) {
       case "false" -> false;
       default ->
           throw badRequest(
-              "Expected " + name + "=true or " + name + "=false, found '" + parameter + "'");
+              "Query parameter " + name + " must be true or false, but is '" + parameter + "'");
     };
   }
 
   private static ProblemException badRequest(String message) {
-    return new ProblemException(400, "Bad Request", message + "; nothing was done.");
+    return new ProblemException(400, "Bad Request", message + ". No changes were made.");
   }
 }

@@ -9,8 +9,7 @@ public final class TlsRequiredException extends HttpException.RuntimeException {
   private static final long serialVersionUID = 1L;
 
   static final String DETAIL =
-      "Expected TLS, found plain HTTP; call https:// instead. A token that was sent like this could"
-          + " be read on the way: put another into management.tokenFile.";
+      "This port requires TLS; use https://. If the request included a token, it was sent unencrypted, so rotate the token in management.tokenFile.";
 
   public TlsRequiredException() {
     super(HttpStatus.BAD_REQUEST_400, DETAIL);

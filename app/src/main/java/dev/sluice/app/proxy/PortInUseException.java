@@ -52,7 +52,7 @@ public final class PortInUseException extends RuntimeException {
     }
 
     private String describeWithCause() {
-      var location = requiredPort.address().isEmpty() ? "" : " at " + requiredPort.address();
+      var location = requiredPort.address().isEmpty() ? "" : " on " + requiredPort.address();
       return describe() + location + ": " + cause.getMessage();
     }
   }
@@ -71,13 +71,12 @@ public final class PortInUseException extends RuntimeException {
 
   private static String message(List<BindFailure> failures) {
     return failures.stream().allMatch(BindFailure::isAddressInUse)
-        ? "Expected free ports, found in use: "
+        ? "Ports already in use: "
             + join(failures, BindFailure::describe)
-            + "; stop what listens there, or choose others."
-        : "Expected ports that this process may listen on, at an address of this machine, found"
-            + " refused: "
+            + ". Stop the process that uses them or choose other ports."
+        : "Cannot bind ports: "
             + join(failures, BindFailure::describeWithCause)
-            + "; correct the address, or choose other ports.";
+            + ". Check that the bind address is local, or choose other ports.";
   }
 
   private static String join(List<BindFailure> failures, Function<BindFailure, String> formatter) {

@@ -45,16 +45,15 @@ public final class ProxyServer implements AutoCloseable {
   private static final MetricDefinition BUILD_INFO =
       MetricDefinition.gauge(
           "sluice.build.info",
-          "1.",
-          "Which version runs where.",
-          Label.dynamic("version", "of Sluice"));
+          "Build information. The value is always 1.",
+          "Find out which version each instance runs.",
+          Label.dynamic("version", "The Sluice version"));
 
   private static final MetricDefinition CERTIFICATE_EXPIRATION =
       MetricDefinition.gauge(
               "sluice.management.certificate.expiration.timestamp",
-              "Until when the certificate is good that callers of the management API are shown, in"
-                  + " seconds since 1970; only where it speaks TLS.",
-              "Before it passes: `SluiceManagementCertificateExpiring` fires a week earlier.")
+              "Expiration time of the management API's certificate, in seconds since the Unix epoch. Present only with TLS.",
+              "Renew the certificate in time. `SluiceManagementCertificateExpiring` fires a week before it expires.")
           .withUnit("seconds");
 
   /** The metrics that this class registers. */
@@ -119,7 +118,7 @@ public final class ProxyServer implements AutoCloseable {
         Collections.emptySortedMap(),
         () -> {
           if (reloader.isWatchEnabled() && reloader.isOutdated()) {
-            reloader.reloadWatchedConfig("a change of a file that the configuration names");
+            reloader.reloadWatchedConfig("referenced file change");
           }
         });
   }
@@ -131,7 +130,7 @@ public final class ProxyServer implements AutoCloseable {
         configFile.initialDigests(),
         () -> {
           if (reloader.isWatchEnabled()) {
-            reloader.reloadFile("a change of the file");
+            reloader.reloadFile("configuration file change");
           }
         });
   }

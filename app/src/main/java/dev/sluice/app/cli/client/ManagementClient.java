@@ -75,7 +75,7 @@ public final class ManagementClient implements AutoCloseable {
       context.init(null, new TrustManager[0], null);
       return context;
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("Expected a JDK that can speak TLS", e);
+      throw new IllegalStateException("Failed to initialize the TLS context", e);
     }
   }
 
@@ -138,9 +138,7 @@ public final class ManagementClient implements AutoCloseable {
       return builder;
     } catch (IllegalArgumentException e) {
       throw new CommandFailedException(
-          "Expected a URL such as http://127.0.0.1:9190 with --management-url, found '"
-              + baseUrl
-              + "'.",
+          "Invalid --management-url '" + baseUrl + "'. Use a URL such as http://127.0.0.1:9190.",
           e);
     }
   }
@@ -157,10 +155,9 @@ public final class ManagementClient implements AutoCloseable {
     } catch (IOException e) {
       if (receivedResponse) {
         throw new CommandFailedException(
-            "Expected the proxy at "
+            "Lost the connection to the management API at "
                 + baseUrl
-                + " to answer until this is done, found that it has gone meanwhile; see its log for"
-                + " how far it came.",
+                + " before the command completed. Check the server's log for the result.",
             e);
       }
       var tlsError = ManagementClientTls.describeFailure(e, baseUrl, customTrust);
@@ -168,10 +165,9 @@ public final class ManagementClient implements AutoCloseable {
         throw new CommandFailedException(tlsError.get(), e);
       }
       throw new CommandFailedException(
-          "Expected a running proxy at "
+          "Cannot connect to the management API at "
               + baseUrl
-              + ", found nobody who answers; start one with 'sluice up' or 'sluice proxy', or name"
-              + " another with --management-url.",
+              + ". Start a proxy with 'sluice up' or 'sluice proxy', or check --management-url.",
           e);
     }
   }
@@ -184,7 +180,9 @@ public final class ManagementClient implements AutoCloseable {
       return response.body().isEmpty() ? NullNode.getInstance() : mapper.readTree(response.body());
     } catch (JsonProcessingException e) {
       throw new CommandFailedException(
-          "Expected JSON from " + response.uri() + ", found something else; is it a Sluice proxy?",
+          "The response from "
+              + response.uri()
+              + " is not valid JSON. Check that the URL points to a Sluice management API.",
           e);
     }
   }
@@ -203,9 +201,9 @@ public final class ManagementClient implements AutoCloseable {
     } catch (JsonProcessingException _) {
       // Not a problem document; fall back to the HTTP status.
     }
-    return "Expected an answer from "
+    return "Request to "
         + response.uri()
-        + ", found HTTP status "
+        + " failed with HTTP status "
         + response.statusCode()
         + ".";
   }

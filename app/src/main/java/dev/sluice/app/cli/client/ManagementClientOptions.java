@@ -17,7 +17,7 @@ public final class ManagementClientOptions {
       paramLabel = "URL",
       defaultValue = "${env:SLUICE_MANAGEMENT_URL:-http://127.0.0.1:9190}",
       description = {
-        "The management API of the proxy (default: $$SLUICE_MANAGEMENT_URL, or",
+        "The URL of the management API (default: $$SLUICE_MANAGEMENT_URL, or",
         "http://127.0.0.1:9190)."
       })
   private URI url = URI.create("http://127.0.0.1:9190");
@@ -29,8 +29,7 @@ public final class ManagementClientOptions {
       paramLabel = "FILE",
       defaultValue = "${env:SLUICE_CA}",
       description = {
-        "PEM: whose certificates are believed with https:// (default: $$SLUICE_CA, or those that"
-            + " this machine's Java believes)."
+        "A PEM file with the CA certificates to trust for HTTPS (default: $$SLUICE_CA, or the JVM truststore)."
       })
   private @Nullable Path caFile;
 
@@ -38,8 +37,7 @@ public final class ManagementClientOptions {
       names = "--client-key",
       paramLabel = "FILE",
       description = {
-        "PEM, not encrypted: the private key and certificates that are shown where management.tls"
-            + " asks for them."
+        "A PEM file with an unencrypted private key and its certificate chain, for mutual TLS."
       })
   private @Nullable Path clientKeyFile;
 

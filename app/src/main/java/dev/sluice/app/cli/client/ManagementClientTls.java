@@ -79,37 +79,36 @@ public final class ManagementClientTls {
     }
     var diagnosis = diagnose(failure, url, customTrust);
     return Optional.of(
-        "Expected to speak TLS with the management API at " + url + ", found " + diagnosis + ".");
+        "TLS handshake with the management API at " + url + " failed: " + diagnosis + ".");
   }
 
   private static String diagnose(Throwable failure, URI url, boolean customTrust) {
     var message = String.valueOf(failure.getMessage());
     if (findCause(failure, CertificateExpiredException.class) != null) {
-      return "that its certificate has expired; have management.tls show a newer one";
+      return "the server certificate has expired. Renew the certificate in management.tls";
     }
     if (findCause(failure, CertificateNotYetValidException.class) != null) {
-      return "that its certificate is not good yet; compare the clocks of both machines";
+      return "the server certificate is not yet valid. Check the clocks on both hosts";
     }
     if (findCause(failure, CertPathBuilderException.class) != null) {
       return customTrust
-          ? "a certificate that none in --ca has signed; name the authority that has"
-          : "a certificate of an authority that this machine does not know; name that with --ca"
-              + " FILE";
+          ? "the server certificate is not signed by any CA in --ca. Specify the CA that issued it"
+          : "the server certificate is signed by an unknown CA. Specify the CA with --ca FILE";
     }
     if (message.contains("certificate_required") || message.contains("bad_certificate")) {
-      return "that it asks for a certificate that it believes; show one with --client-key FILE";
+      return "the server requires a trusted client certificate. Specify one with --client-key FILE";
     }
     var certificateError = findCause(failure, CertificateException.class);
     if (certificateError != null) {
-      return "a certificate that is not for '"
+      return "the server certificate is not valid for '"
           + url.getHost()
           + "' ("
           + certificateError.getMessage()
-          + "); call it by a name that its certificate is for, with --management-url";
+          + "). Use a hostname from the certificate in --management-url";
     }
     return message.contains("SSL message")
-        ? "one that speaks no TLS; call http:// if you mean to"
-        : "'" + message + "'; see the log of the proxy, and its management.tls";
+        ? "the server does not use TLS. Use http:// to connect in plaintext"
+        : message + ". Check the proxy's log and management.tls";
   }
 
   private static <T extends Throwable> @Nullable T findCause(Throwable failure, Class<T> type) {

@@ -40,7 +40,7 @@ final class ClusterOperationMixin {
   @Mixin private final ManagementClientOptions management = new ManagementClientOptions();
   @Mixin private final OutputOption output = new OutputOption();
 
-  @Parameters(paramLabel = "NAME", description = "The virtual cluster.")
+  @Parameters(paramLabel = "NAME", description = "The name of the virtual cluster.")
   private String name = "";
 
   /**

@@ -10,10 +10,8 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "drain",
     description = {
-      "Quiesce every connection of a virtual cluster, so that clients notice as little as can be,"
-          + " then stop it, and wait until it is.",
-      "Clients find nobody until 'sluice start', a change of its configuration, or the next start of the"
-          + " proxy. What is still there after drainTimeout is cut."
+      "Gracefully close all connections of a virtual cluster and wait for it to stop.",
+      "Connections still open after drainTimeout are force-closed. The virtual cluster stays stopped until you run 'sluice start', change its configuration or restart the proxy."
     },
     footer = {"", "Examples:", "  sluice drain orders", "  sluice drain orders -o json"})
 public final class DrainCommand implements Callable<Integer> {

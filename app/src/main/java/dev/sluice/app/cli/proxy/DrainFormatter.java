@@ -24,7 +24,7 @@ final class DrainFormatter {
   }
 
   static String formatRemaining(DrainJson drain) {
-    return "%d of %d connections left"
+    return "%d of %d connections remaining"
         .formatted(drain.remainingConnections(), drain.initialConnections());
   }
 
@@ -35,13 +35,13 @@ final class DrainFormatter {
       return lines;
     }
     lines.add(
-        "  %s connections in %s s%s"
+        "  %s connections in %ss%s"
             .formatted(
                 report.connections(),
                 String.format(Locale.ROOT, "%.1f", report.durationMs() / MILLIS_PER_SECOND),
                 formatCounts(": ", report.totals().outcomes())));
     lines.add(
-        "  requests answered early %s, refused %s, unanswered %s"
+        "  requests: completed early %s, rejected %s, unanswered %s"
             .formatted(
                 report.totals().earlyResponses(),
                 formatTotal(report.totals().rejected()),

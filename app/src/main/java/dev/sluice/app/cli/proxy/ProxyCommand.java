@@ -22,10 +22,9 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "proxy",
     description = {
-      "Run a proxy in the foreground, until Ctrl-C or 'sluice stop'.",
-      "The first SIGINT or SIGTERM shuts it down gracefully (exit status 0), the second ends it at"
-          + " once. Exit status 1: the policy for failed virtual clusters ended it.",
-      "SIGHUP reads the configuration again, as 'sluice reload' does."
+      "Run the proxy in the foreground until Ctrl-C or 'sluice stop'.",
+      "The first SIGINT or SIGTERM starts a graceful shutdown (exit status 0); a second one exits immediately. The exit status is 1 if a failed virtual cluster causes the shutdown (see proxy.onVirtualClusterFailure).",
+      "SIGHUP reloads the configuration, like 'sluice reload'."
     },
     footer = {"", "Example:", "  sluice proxy -c proxy.yaml"})
 public final class ProxyCommand implements Callable<Integer> {
@@ -56,9 +55,7 @@ public final class ProxyCommand implements Callable<Integer> {
       case Accepted(var config, _) -> config;
       case Rejected(_) ->
           throw new CommandFailedException(
-              "Expected a valid configuration, found the errors above; mend them in "
-                  + configOption.file()
-                  + ".");
+              "Invalid configuration. Fix the errors above in " + configOption.file() + ".");
     };
   }
 

@@ -34,7 +34,7 @@ public final class ProxyConfigOption {
       names = {"-c", "--config"},
       required = true,
       paramLabel = "FILE",
-      description = "The configuration.")
+      description = "The proxy configuration file.")
   private Path file = Path.of("");
 
   Path file() {

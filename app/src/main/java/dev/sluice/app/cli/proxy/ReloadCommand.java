@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.cli.client.ManagementClientOptions;
+import dev.sluice.app.config.ConfigValues;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
@@ -22,13 +23,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "reload",
     description = {
-      "Let a running proxy read its configuration file again, and wait for what comes of it.",
-      "With -c the proxy takes that file instead, until it reads its own again: with --dry-run, to"
-          + " see what a file would do before it is put in place. The content is sent; paths in it"
-          + " are relative to the directory of the proxy's own file. This requires --token-file,"
-          + " and the file cannot refer to environment variables.",
-      "Exit status 1: errors were found and nothing was touched, or not every virtual cluster came"
-          + " to what was asked for."
+      "Reload the configuration of a running proxy and wait for the result.",
+      "With -c, the given file is sent to the proxy and stays in effect until the proxy next reloads its own file. Add --dry-run to preview a file before you install it. Relative paths are resolved against the directory of the proxy's own file. Sending a file requires --token-file, and the file cannot refer to environment variables.",
+      "The exit status is 1 if the configuration was rejected or could not be applied to every virtual cluster."
     },
     footer = {
       "",
@@ -48,13 +45,13 @@ public final class ReloadCommand implements Callable<Integer> {
   @Mixin private final ManagementClientOptions management = new ManagementClientOptions();
   @Mixin private final OutputOption output = new OutputOption();
 
-  @Option(names = "--dry-run", description = "Only tell what would be done, and why.")
+  @Option(names = "--dry-run", description = "Show the planned changes without applying them.")
   private boolean dryRun;
 
   @Option(
       names = {"-c", "--config"},
       paramLabel = "FILE",
-      description = "Send this configuration, instead of letting the proxy read its own file.")
+      description = "Send this configuration file instead of reloading the proxy's own file.")
   private @Nullable Path file;
 
   public ReloadCommand(Terminal terminal) {
@@ -102,7 +99,8 @@ public final class ReloadCommand implements Callable<Integer> {
       return text;
     } catch (IOException e) {
       throw new CommandFailedException(
-          "Expected a configuration in UTF-8 at " + file + ", found none that can be read.", e);
+          "Cannot read configuration file " + file + ". Check that it exists and is valid UTF-8.",
+          e);
     }
   }
 
@@ -117,11 +115,11 @@ public final class ReloadCommand implements Callable<Integer> {
       Thread.sleep(POLL_INTERVAL);
     }
     throw new CommandFailedException(
-        "Expected reload "
+        "Reload "
             + number
-            + " to end within "
-            + TIMEOUT
-            + ", found that it runs; see GET /api/v1/reloads/"
+            + " is still running after "
+            + ConfigValues.formatDuration(TIMEOUT)
+            + ". Check its result with GET /api/v1/reloads/"
             + number
             + ".");
   }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReloadTable {
 
   private static final List<String> HEADERS =
-      List.of("VIRTUAL CLUSTER", "CHANGE", "OUTCOME", "MODE", "TOOK", "REASON");
+      List.of("VIRTUAL CLUSTER", "CHANGE", "OUTCOME", "MODE", "DURATION", "REASON");
   private static final String EMPTY_CELL = "-";
 
   private ReloadTable() {}

@@ -11,18 +11,14 @@ import picocli.CommandLine.Option;
 @Command(
     name = "restart",
     description = {
-      "Make everything behind the clients of a virtual cluster anew, with the same configuration,"
-          + " and wait until it is.",
-      "Clients keep their connections and notice nothing: each gets a connection of its own to its"
-          + " broker at a moment when nothing is in flight. One that consumes from a share group"
-          + " keeps the one that holds its records. What could not be switched in time is closed"
-          + " quietly; what is still there after drainTimeout is cut."
+      "Restart a virtual cluster with its current configuration and wait for the result.",
+      "Clients stay connected: each client connection is switched to a new broker connection when it has no requests in flight. A share consumer keeps the broker connection that holds its acquired records. Connections that cannot be switched in time are closed gracefully, or force-closed after drainTimeout."
     },
     footer = {
       "",
       "Examples:",
       "  sluice restart orders",
-      "  sluice restart orders --close-connections   so that clients spread anew"
+      "  sluice restart orders --close-connections   # make clients reconnect"
     })
 public final class RestartCommand implements Callable<Integer> {
 
@@ -32,8 +28,7 @@ public final class RestartCommand implements Callable<Integer> {
   @Option(
       names = "--close-connections",
       description =
-          "Close the connections of clients, too: quietly, client by client and node by node. They"
-              + " connect anew at once.")
+          "Also close client connections gracefully, one node at a time for each client. Clients can reconnect immediately.")
   private boolean closeConnections;
 
   public RestartCommand(Terminal terminal) {

@@ -10,9 +10,8 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "retry",
     description = {
-      "Set up a failed virtual cluster again, with the configuration that it has, and wait for what"
-          + " comes of it.",
-      "Exit status 0 if it serves, 1 if not."
+      "Retry a failed virtual cluster with its current configuration and wait for the result.",
+      "The exit status is 0 if the virtual cluster is serving, otherwise 1."
     },
     footer = {"", "Examples:", "  sluice retry orders", "  sluice retry orders -o json"})
 public final class RetryCommand implements Callable<Integer> {

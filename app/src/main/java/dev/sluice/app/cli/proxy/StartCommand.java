@@ -10,9 +10,8 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "start",
     description = {
-      "Begin a new life of a virtual cluster that was drained, with the configuration that it had,"
-          + " and wait for what comes of it.",
-      "Exit status 0 if it serves, 1 if not."
+      "Start a stopped virtual cluster with its last configuration and wait for the result.",
+      "The exit status is 0 if the virtual cluster is serving, otherwise 1."
     },
     footer = {"", "Examples:", "  sluice start orders", "  sluice start orders -o json"})
 public final class StartCommand implements Callable<Integer> {

@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
 /** Implements {@code sluice status}. */
 @Command(
     name = "status",
-    description = "Tell what the virtual clusters of a running proxy do, since when and why.",
+    description = "Show the state of each virtual cluster in a running proxy.",
     footer = {
       "",
       "Examples:",
@@ -43,10 +43,10 @@ public final class StatusCommand implements Callable<Integer> {
   @Mixin private final ManagementClientOptions management = new ManagementClientOptions();
   @Mixin private final OutputOption output = new OutputOption();
 
-  @Parameters(arity = "0..1", paramLabel = "NAME", description = "One virtual cluster only.")
+  @Parameters(arity = "0..1", paramLabel = "NAME", description = "Show only this virtual cluster.")
   private @Nullable String name;
 
-  @Option(names = "--watch", description = "Go on until Ctrl-C, and tell every change.")
+  @Option(names = "--watch", description = "Keep printing changes until Ctrl-C.")
   private boolean watch;
 
   public StatusCommand(Terminal terminal) {
@@ -108,6 +108,6 @@ public final class StatusCommand implements Callable<Integer> {
         + config.source()
         + " since "
         + config.since()
-        + (config.complete() ? "" : "; not all of it is in force, see GET /api/v1/reloads/last");
+        + (config.complete() ? "" : " (partially applied; see GET /api/v1/reloads/last)");
   }
 }

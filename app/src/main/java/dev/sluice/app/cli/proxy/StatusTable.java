@@ -15,7 +15,7 @@ final class StatusTable {
 
   private static final List<String> HEADERS =
       List.of(
-          "NAME", "STATE", "FOR", "GENERATION", "CONNECTIONS", "IN FLIGHT", "BOOTSTRAP", "REASON");
+          "NAME", "STATE", "AGE", "GENERATION", "CONNECTIONS", "IN FLIGHT", "BOOTSTRAP", "REASON");
   private static final int STATE_COLUMN = 1;
 
   private static final int MAX_LISTED_PORTS = 6;
@@ -31,7 +31,7 @@ final class StatusTable {
   static List<String> format(List<VirtualClusterJson> clusters, Instant now, boolean interactive) {
     var rows = new ArrayList<List<String>>();
     rows.add(
-        interactive ? HEADERS : HEADERS.stream().map(h -> h.equals("FOR") ? "SINCE" : h).toList());
+        interactive ? HEADERS : HEADERS.stream().map(h -> h.equals("AGE") ? "SINCE" : h).toList());
     clusters.forEach(cluster -> rows.add(row(cluster, now, interactive)));
     var lines =
         new ArrayList<>(
@@ -67,7 +67,7 @@ final class StatusTable {
     var reason = cluster.reason().message();
     var drain = cluster.drain();
     return drain != null && drain.initialConnections() != null
-        ? reason + " " + DrainFormatter.formatRemaining(drain) + "."
+        ? reason + " (" + DrainFormatter.formatRemaining(drain) + ")"
         : reason;
   }
 
@@ -80,11 +80,11 @@ final class StatusTable {
     }
     var lines = new ArrayList<String>();
     for (var connection : drain.blockedBy()) {
-      lines.add(name + ": waits for " + connection.message());
+      lines.add(name + ": drain blocked by " + connection.message());
     }
     int omitted = drain.remainingConnections() - lines.size();
     if (!lines.isEmpty() && omitted > 0) {
-      lines.add(name + ": waits for " + omitted + " more");
+      lines.add(name + ": drain blocked by " + omitted + " more");
     }
     return lines;
   }
@@ -108,7 +108,7 @@ final class StatusTable {
       listed.add(ports.size() - listed.size() + " more");
     }
     return List.of(
-        "%s: stays at ports that it has left (%s) for clients that still know them, until %s at the latest."
+        "%s: previous ports (%s) stay open for clients with stale metadata until %s at the latest."
             .formatted(cluster.name(), String.join(", ", listed), latestDeadline));
   }
 
@@ -116,7 +116,7 @@ final class StatusTable {
     var warnings = new ArrayList<String>();
     for (int nodeId : cluster.unmappedNodeIds()) {
       warnings.add(
-          "%s: clients wait in vain for what broker %d leads: no nodeIdRanges include it."
+          "%s: broker %d is not in nodeIdRanges, so clients cannot use the partitions it leads."
               .formatted(cluster.name(), nodeId));
     }
     return warnings;

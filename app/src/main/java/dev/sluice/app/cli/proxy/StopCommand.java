@@ -2,6 +2,7 @@ package dev.sluice.app.cli.proxy;
 
 import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.cli.client.ManagementClientOptions;
+import dev.sluice.app.config.ConfigValues;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
@@ -16,7 +17,7 @@ import picocli.CommandLine.Mixin;
 /** Implements {@code sluice stop}. */
 @Command(
     name = "stop",
-    description = "Shut a running proxy down gracefully, and wait until it is gone.",
+    description = "Gracefully shut down a running proxy and wait for it to exit.",
     footer = {"", "Example:", "  sluice stop"})
 public final class StopCommand implements Callable<Integer> {
 
@@ -45,9 +46,9 @@ public final class StopCommand implements Callable<Integer> {
     while (client.isReachable()) {
       if (System.nanoTime() - deadlineNanos > 0) {
         throw new CommandFailedException(
-            "Expected the proxy to be gone within "
-                + timeout
-                + ", found that it still answers; look at its log.");
+            "The proxy did not stop within "
+                + ConfigValues.formatDuration(timeout)
+                + ". Check its log.");
       }
       Thread.sleep(POLL_INTERVAL);
     }

@@ -29,20 +29,20 @@ final class TlsFormatter {
   private static String formatTls(GatewayJson.Tls tls) {
     var clientAuth =
         switch (tls.clientAuth()) {
-          case REQUIRED -> "clients have to show a certificate";
-          case REQUESTED -> "clients may show a certificate";
-          case NONE -> "clients are asked for no certificate";
+          case REQUIRED -> "client certificate required";
+          case REQUESTED -> "client certificate optional";
+          case NONE -> "client certificate not requested";
         };
     var certificate = tls.certificate();
     if (certificate == null) {
-      return "TLS, not set up; " + clientAuth;
+      return "TLS not initialized; " + clientAuth;
     }
-    return "%s; %s; shows %s for %s, good until %s"
+    return "%s; %s; server certificate %s for %s, valid until %s"
         .formatted(
             String.join(", ", tls.protocols()),
             clientAuth,
             certificate.subject(),
-            certificate.names().isEmpty() ? "no name" : String.join(", ", certificate.names()),
+            certificate.names().isEmpty() ? "no hostnames" : String.join(", ", certificate.names()),
             certificate.notAfter());
   }
 
@@ -58,9 +58,9 @@ final class TlsFormatter {
       if (notAfter.isBefore(now.plus(EXPIRY_WARNING_PERIOD))) {
         boolean expired = notAfter.isBefore(now);
         warnings.add(
-            "%s: the certificate that clients are shown %s at %s; renew it."
+            "%s: the server certificate %s at %s; renew it."
                 .formatted(
-                    gatewayLabel(cluster, gateway), expired ? "has expired" : "expires", notAfter));
+                    gatewayLabel(cluster, gateway), expired ? "expired" : "expires", notAfter));
       }
     }
     return warnings;

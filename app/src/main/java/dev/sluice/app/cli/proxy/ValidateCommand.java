@@ -15,7 +15,7 @@ import picocli.CommandLine.Mixin;
 /** Implements {@code sluice validate}. */
 @Command(
     name = "validate",
-    description = "Tell everything that is wrong with a configuration, with line and column.",
+    description = "Check a proxy configuration and report every problem with its line and column.",
     footer = {"", "Example:", "  sluice validate -c proxy.yaml"})
 public final class ValidateCommand implements Callable<Integer> {
 

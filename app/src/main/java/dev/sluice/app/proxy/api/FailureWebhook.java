@@ -52,9 +52,9 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
   private static final MetricDefinition DELIVERIES =
       MetricDefinition.counter(
           "sluice.escalations",
-          "Messages about failed virtual clusters, by what became of them.",
-          "Nobody was told of a failure: `failed` and `dropped` ones never arrived.",
-          Label.of("outcome", "what became of it", OUTCOMES.stream()));
+          "Number of webhook notifications about failed virtual clusters, by delivery outcome.",
+          "Detect missed notifications: `failed` and `dropped` ones were not delivered.",
+          Label.of("outcome", "The delivery outcome", OUTCOMES.stream()));
 
   /** The metrics that this class registers. */
   public static final List<MetricDefinition> METRICS = List.of(DELIVERIES);
@@ -171,7 +171,7 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
         .addKeyValue("host", config.url().getHost())
         .addKeyValue("attempts", MAX_ATTEMPTS)
         .addKeyValue("error", error)
-        .log("An escalation could not be delivered");
+        .log("Failed to deliver the failure webhook notification");
   }
 
   /** Returns the error, or an empty string on success. */

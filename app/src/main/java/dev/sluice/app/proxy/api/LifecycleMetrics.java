@@ -27,40 +27,40 @@ public final class LifecycleMetrics implements LifecycleListener {
   private static final MetricDefinition PROXY_STATE =
       MetricDefinition.gauge(
           "sluice.proxy.state",
-          "1 for the state that the proxy as a whole is in, 0 for the others.",
-          "First of all. `partial` and `unavailable` want a look at the virtual clusters.",
+          "State of the proxy: 1 for the current state, 0 for the others.",
+          "Check overall health. If the state is `partial` or `unavailable`, check the virtual clusters.",
           Label.of(
               "state",
-              "of the proxy as a whole",
+              "The proxy state",
               Arrays.stream(ProxyState.values()).map(ProxyState::label)));
   private static final MetricDefinition STATE =
       MetricDefinition.gauge(
           "sluice.virtual.cluster.state",
-          "1 for the state that the virtual cluster is in, 0 for the others.",
-          "Clients of one virtual cluster are not served; `sluice status NAME` says why.",
+          "State of the virtual cluster: 1 for the current state, 0 for the others.",
+          "Find virtual clusters that are not serving. `sluice status NAME` shows the reason.",
           ProxyMetricDefinitions.CLUSTER_LABEL,
-          stateLabel("state", "of the virtual cluster"));
+          stateLabel("state", "The virtual cluster state"));
   private static final MetricDefinition STATE_DURATION =
       MetricDefinition.gauge(
               "sluice.virtual.cluster.state.duration",
-              "How long the virtual cluster has been in its state.",
-              "`initializing` or `draining` lasts: something is awaited that does not come.",
+              "Time that the virtual cluster has spent in its current state.",
+              "Detect a virtual cluster that is stuck in `initializing` or `draining`.",
               ProxyMetricDefinitions.CLUSTER_LABEL)
           .withUnit("seconds");
   private static final MetricDefinition GENERATION =
       MetricDefinition.gauge(
           "sluice.virtual.cluster.generation",
-          "How many configurations of the virtual cluster have been taken in, restarts included.",
-          "Did a reload reach it, and when.",
+          "Generation of the virtual cluster. Increases with each configuration change or restart.",
+          "Check whether and when a reload was applied.",
           ProxyMetricDefinitions.CLUSTER_LABEL);
   private static final MetricDefinition TRANSITIONS =
       MetricDefinition.counter(
           "sluice.virtual.cluster.transitions",
-          "Changes of state.",
-          "It fails and is retried again and again; the history is in `sluice status NAME -o json`.",
+          "Number of virtual cluster state transitions.",
+          "Detect repeated failures and retries. `sluice status NAME -o json` shows the history.",
           ProxyMetricDefinitions.CLUSTER_LABEL,
-          stateLabel("from", "the state before"),
-          stateLabel("to", "the state after"));
+          stateLabel("from", "The previous state"),
+          stateLabel("to", "The new state"));
 
   private static final List<MetricDefinition> PER_CLUSTER_METRICS =
       List.of(STATE, STATE_DURATION, GENERATION, TRANSITIONS);

@@ -153,12 +153,16 @@ public final class ManagementConnector implements ManagementTlsReloader {
       LOG.atInfo()
           .addKeyValue("subject", tls.certificate().subject())
           .addKeyValue("notAfter", tls.certificate().notAfter())
-          .log("The management API shows another certificate from now on");
+          .log("Reloaded the management API certificate");
     } catch (TlsMaterialException e) {
       // The files changed after validation. The file watcher will detect that change too.
-      LOG.atWarn().log("management: {}; the management API goes on as it is", e.message());
+      LOG.atWarn()
+          .log(
+              "Failed to reload management.tls; keeping the previous certificate: {}", e.message());
     } catch (Exception e) {
-      LOG.atError().setCause(e).log("The management API goes on with its former certificate");
+      LOG.atError()
+          .setCause(e)
+          .log("Failed to reload management.tls; keeping the previous certificate");
     }
   }
 

@@ -98,15 +98,18 @@ final class ManagementRoutes {
       throw new ProblemException(
           411,
           "Length Required",
-          "Expected a body whose length is told before (Content-Length), found one that is sent in"
-              + " pieces.");
+          "Chunked request bodies are not supported. Send a Content-Length header.");
     }
     if (ctx.contentLength() > maxBytes) {
       discardBody(ctx);
       throw new ProblemException(
           413,
           "Content Too Large",
-          "Expected a body of at most " + maxBytes + " bytes, found " + ctx.contentLength() + ".");
+          "The request body of "
+              + ctx.contentLength()
+              + " bytes exceeds the limit of "
+              + maxBytes
+              + " bytes.");
     }
   }
 
@@ -135,7 +138,7 @@ final class ManagementRoutes {
       return readiness;
     }
     var reasons = new ArrayList<>(readiness.reasons());
-    reasons.addFirst("The proxy shuts down.");
+    reasons.addFirst("The proxy is shutting down.");
     return new Readiness(false, reasons);
   }
 
@@ -144,7 +147,7 @@ final class ManagementRoutes {
   }
 
   private void stop(Context ctx) {
-    proxy.stop("asked through the management API");
+    proxy.stop("requested through the management API");
     ctx.status(202);
     respond(ctx, new ShutdownJson(shutdownTimeout.toString()));
   }

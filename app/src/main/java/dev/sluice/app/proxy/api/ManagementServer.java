@@ -61,14 +61,12 @@ public final class ManagementServer implements AutoCloseable {
         .addKeyValue("bindAddress", config.bindAddress())
         .addKeyValue("port", javalin.port())
         .addKeyValue("scheme", config.scheme())
-        .log("Management API listens");
+        .log("Management API is listening");
     if (config.isExposedWithoutTls()) {
       LOG.atWarn()
           .addKeyValue("bindAddress", config.bindAddress())
           .log(
-              "The management API is spoken with in plain text from other machines: whoever listens"
-                  + " on the way reads all of it, tokens included, and can use them; set"
-                  + " management.tls, or listen on loopback");
+              "The management API accepts plaintext connections from other hosts, so requests and tokens can be intercepted. Set management.tls or bind to a loopback address.");
     }
     var publisher = new ProxyEventPublisher(events);
     var _ = proxy.addListener(publisher);

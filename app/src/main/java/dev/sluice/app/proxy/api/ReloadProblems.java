@@ -41,23 +41,23 @@ final class ReloadProblems {
   private static String detail(ReloadResult result) {
     return switch (result.disposition()) {
       case Disposition.Invalid(var issues) ->
-          "Expected a valid configuration from "
+          "The configuration from "
               + result.source()
-              + ", found "
+              + " has "
               + formatErrorCount(ConfigReloader.errors(issues).size())
-              + "; nothing was touched.";
+              + ". No changes were made.";
       case Disposition.RestartRequired(var sections) ->
-          "Expected no change of what holds for as long as the process runs, found another "
+          "Changing "
               + String.join(", ", sections)
-              + "; nothing was touched. Start the process again for that.";
+              + " requires a proxy restart. No changes were made.";
       case Disposition.Completed(var report, _) ->
           switch (report.outcome()) {
-            case SUPERSEDED -> "It never ran: a newer reload was asked for while it waited.";
-            case ABORTED -> "The proxy shut down before it was done.";
+            case SUPERSEDED -> "The reload was superseded by a newer one before it started.";
+            case ABORTED -> "The proxy shut down before the reload completed.";
             default ->
-                "Expected every virtual cluster to come to what was asked for, found that "
+                "The reload failed for these virtual clusters: "
                     + String.join(", ", failedClusterNames(report))
-                    + " did not; see what is told of each.";
+                    + ". See virtualClusters for details.";
           };
     };
   }

@@ -104,9 +104,9 @@ final class ReloadRoutes {
       throw new ProblemException(
           415,
           "Unsupported Media Type",
-          "Expected a configuration as application/yaml that is not compressed, found "
-              + (encoding == null ? type : "Content-Encoding " + encoding)
-              + ".");
+          "Unsupported "
+              + (encoding == null ? "Content-Type " + type : "Content-Encoding " + encoding)
+              + ". Send the configuration as uncompressed application/yaml.");
     }
   }
 
@@ -122,10 +122,9 @@ final class ReloadRoutes {
       var bytes = ctx.bodyInputStream().readNBytes(MAX_BODY_BYTES);
       return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
     } catch (CharacterCodingException _) {
-      throw new ProblemException(
-          400, "Bad Request", "Expected a configuration in UTF-8, found other bytes.");
+      throw new ProblemException(400, "Bad Request", "The request body is not valid UTF-8.");
     } catch (IOException _) {
-      throw new ProblemException(400, "Bad Request", "Expected a body, found its early end.");
+      throw new ProblemException(400, "Bad Request", "The request body is incomplete.");
     }
   }
 
@@ -134,9 +133,7 @@ final class ReloadRoutes {
         reloader
             .lastResult()
             .orElseThrow(
-                () ->
-                    new ProblemException(
-                        404, "Not Found", "Expected a reload that has ended, found none yet."));
+                () -> new ProblemException(404, "Not Found", "No reload has completed yet."));
     respond(ctx, ReloadJson.of(last));
   }
 
@@ -155,9 +152,7 @@ final class ReloadRoutes {
                     new ProblemException(
                         404,
                         "Not Found",
-                        "Expected the number of one of the latest reloads, found '"
-                            + parameter
-                            + "'."));
+                        "Unknown reload '" + parameter + "'. Only recent reloads are retained."));
     respond(ctx, ReloadJson.of(result));
   }
 

@@ -1,5 +1,6 @@
 package dev.sluice.app.proxy.api;
 
+import dev.sluice.app.config.ConfigValues;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.app.http.QueryFlag;
 import dev.sluice.lifecycle.TransitionResult;
@@ -43,16 +44,16 @@ final class VirtualClusterRoutes {
    * @param clusterPath the path template of a virtual cluster, containing {@code {name}}
    */
   void register(RoutesConfig routes, String clusterPath) {
-    routes.post(clusterPath + "/retry", ctx -> execute(ctx, proxy::retry, "has failed"));
-    routes.post(clusterPath + "/drain", ctx -> execute(ctx, proxy::drain, "serves"));
-    routes.post(clusterPath + "/start", ctx -> execute(ctx, proxy::start, "is stopped"));
+    routes.post(clusterPath + "/retry", ctx -> execute(ctx, proxy::retry, "failed"));
+    routes.post(clusterPath + "/drain", ctx -> execute(ctx, proxy::drain, "serving"));
+    routes.post(clusterPath + "/start", ctx -> execute(ctx, proxy::start, "stopped"));
     routes.post(clusterPath + "/restart", this::restart);
   }
 
   private void restart(Context ctx) {
     var mode =
         CLOSE_CONNECTIONS.isSet(ctx) ? RestartMode.CLOSE_CONNECTIONS : RestartMode.KEEP_CONNECTIONS;
-    execute(ctx, name -> proxy.restart(name, mode), "serves");
+    execute(ctx, name -> proxy.restart(name, mode), "serving");
   }
 
   private void execute(Context ctx, Operation operation, String requiredState) {
@@ -72,9 +73,9 @@ final class VirtualClusterRoutes {
     return new ProblemException(
         409,
         "Conflict",
-        "Expected a virtual cluster that "
+        "This operation requires a "
             + requiredState
-            + ", found that "
+            + " virtual cluster; "
             + name
             + " is "
             + requireCluster(name).lifecycle().state().kind().label()
@@ -93,11 +94,11 @@ final class VirtualClusterRoutes {
     return new ProblemException(
         404,
         "Not Found",
-        "Expected one of the virtual clusters "
-            + String.join(", ", knownNames)
-            + ", found '"
+        "Unknown virtual cluster '"
             + name
-            + "'.");
+            + "'. Known virtual clusters: "
+            + String.join(", ", knownNames)
+            + ".");
   }
 
   private static TransitionResult await(CompletionStage<TransitionResult> future) {
@@ -107,7 +108,8 @@ final class VirtualClusterRoutes {
       throw new IllegalStateException(e.getCause());
     } catch (TimeoutException e) {
       throw new IllegalStateException(
-          "Expected a step within " + TRANSITION_TIMEOUT + ", found none", e);
+          "Lifecycle transition timed out after " + ConfigValues.formatDuration(TRANSITION_TIMEOUT),
+          e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException(e);

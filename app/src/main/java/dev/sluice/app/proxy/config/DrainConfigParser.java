@@ -39,11 +39,10 @@ final class DrainConfigParser {
     if (timeout.compareTo(network.shutdownTimeout()) > 0 && cluster.has("drainTimeout")) {
       cluster.warning(
           "drainTimeout",
-          "expected at most network.proxy.shutdownTimeout, which is "
+          ConfigValues.formatDuration(timeout)
+              + " exceeds network.proxy.shutdownTimeout ("
               + ConfigValues.formatDuration(network.shutdownTimeout())
-              + ", found "
-              + ConfigValues.formatDuration(timeout)
-              + "; a shutdown will cut this drain short");
+              + "), so a shutdown may force-close connections before the drain completes");
     }
     return timeout;
   }
@@ -54,11 +53,11 @@ final class DrainConfigParser {
     if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
       drain.error(
           key,
-          "expected "
+          "must be between "
               + ConfigValues.formatDuration(min)
-              + " to "
+              + " and "
               + ConfigValues.formatDuration(max)
-              + ", found "
+              + ", but is "
               + drain.displayValue(key));
       return defaultValue;
     }

@@ -50,9 +50,9 @@ final class FailureConfigParser {
     if (section.has("maxBackoff")) {
       section.error(
           "maxBackoff",
-          "expected at least backoff, which is "
+          "must not be less than backoff ("
               + ConfigValues.formatDuration(backoff)
-              + ", found "
+              + "), but is "
               + section.displayValue("maxBackoff"));
     }
     return new Retry(maxRetries, backoff, backoff);
@@ -83,7 +83,7 @@ final class FailureConfigParser {
       // secret.
     }
     section.error(
-        "url", "expected an http or https URL with a host, found " + section.displayValue("url"));
+        "url", "must be an http or https URL with a host, but is " + section.displayValue("url"));
     return Optional.empty();
   }
 
@@ -98,11 +98,11 @@ final class FailureConfigParser {
     if (placeholders != args.size()) {
       section.error(
           section.has("messageFormat") ? "messageFormat" : "args",
-          "expected one %s for each of args, found "
+          "the number of %s placeholders ("
               + placeholders
-              + " %s and "
+              + ") must match the number of args ("
               + args.size()
-              + " args");
+              + ")");
     }
   }
 }

@@ -57,8 +57,7 @@ final class FilterConfigParser {
     definitionNodes.forEach(
         (name, section) -> {
           if (!usedNames.contains(name)) {
-            section.warning(
-                "name", "expected a virtual cluster with a filter '" + name + "', found none");
+            section.warning("name", "filter '" + name + "' is not used by any virtual cluster");
           }
         });
   }
@@ -71,7 +70,7 @@ final class FilterConfigParser {
       name.filter(filterName -> !seenNames.add(filterName))
           .ifPresent(
               filterName ->
-                  reference.error("expected each filter once, found '" + filterName + "' again"));
+                  reference.error("filter '" + filterName + "' is listed more than once"));
       name.flatMap(filterName -> resolve(reference, filterName)).ifPresent(filters::add);
     }
     return filters;
@@ -81,9 +80,9 @@ final class FilterConfigParser {
     usedNames.add(name);
     if (!definitions.containsKey(name)) {
       reference.error(
-          "expected the name of one of filterDefinitions, found '"
+          "filter '"
               + name
-              + "'"
+              + "' is not defined in filterDefinitions"
               + hint(name, definitions.keySet()));
     }
     return definitions.getOrDefault(name, Optional.empty());
@@ -95,9 +94,9 @@ final class FilterConfigParser {
     if (type.isPresent() && factory.isEmpty()) {
       section.error(
           "type",
-          "expected the type of a filter that is on the class path, found '"
+          "filter type '"
               + type.get()
-              + "'"
+              + "' is not on the classpath"
               + hint(type.get(), factories.typeNames()));
     }
     var timeout = section.getDuration("timeout").orElse(FilterConfig.DEFAULT_TIMEOUT);
@@ -112,8 +111,8 @@ final class FilterConfigParser {
         .map(suggestion -> "; did you mean '" + suggestion + "'?")
         .orElse(
             candidates.isEmpty()
-                ? "; there are none"
-                : "; there are " + String.join(", ", candidates));
+                ? "; none are defined"
+                : "; available: " + String.join(", ", candidates));
   }
 
   /** Returns the settings, or empty after reporting their errors. */
@@ -148,11 +147,11 @@ final class FilterConfigParser {
   }
 
   private static void reportMissing(ConfigNode section, ConfigNode config, Setting<?> setting) {
-    var message = "expected the key '" + setting.name() + "', which is missing";
+    var message = "missing required key '" + setting.name() + "'";
     if (section.has("config")) {
       config.error(message);
     } else {
-      section.error("expected the key 'config' with '" + setting.name() + "', which is missing");
+      section.error("missing required key 'config." + setting.name() + "'");
     }
   }
 
@@ -173,7 +172,7 @@ final class FilterConfigParser {
             : Optional.of(setting.kind().description());
     expected.ifPresent(
         description ->
-            config.error(key, "expected " + description + ", found " + config.displayValue(key)));
+            config.error(key, "must be " + description + ", but is " + config.displayValue(key)));
     return expected.isPresent() ? Optional.empty() : value.map(parsed -> parsed);
   }
 }

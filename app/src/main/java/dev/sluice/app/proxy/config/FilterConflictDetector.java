@@ -40,11 +40,13 @@ final class FilterConflictDetector {
               .ifPresent(
                   reason ->
                       section.error(
-                          "expected filters that go together before one Kafka cluster, found '%s' of"
-                                  .formatted(filter.name())
-                              + " virtual cluster %s and '%s' of virtual cluster %s: %s"
-                                  .formatted(
-                                      cluster.name(), otherFilter.name(), other.name(), reason)));
+                          "filter '%s' of virtual cluster %s conflicts with filter '%s' of virtual cluster %s on the same target cluster: %s"
+                              .formatted(
+                                  filter.name(),
+                                  cluster.name(),
+                                  otherFilter.name(),
+                                  other.name(),
+                                  reason)));
         }
       }
     }

@@ -20,7 +20,7 @@ final class FilterFactoryRegistry {
       var existing = registry.factoriesByType.putIfAbsent(factory.type(), factory);
       if (existing != null) {
         throw new IllegalStateException(
-            "expected one filter of type %s on the class path, found %s and %s; take one away"
+            "Filter type %s is provided by both %s and %s. Remove one from the classpath."
                 .formatted(
                     factory.type(), existing.getClass().getName(), factory.getClass().getName()));
       }

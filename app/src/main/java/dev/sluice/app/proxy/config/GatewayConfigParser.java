@@ -40,7 +40,7 @@ final class GatewayConfigParser {
     }
     var tlsConfig = tlsParser.parse(gateway);
     if (tlsConfig.isPresent() && !gateway.child("tls").has("key")) {
-      gateway.error("tls", "expected the key 'key' with what the gateway shows, which is missing");
+      gateway.error("tls", "a server certificate and private key are required; set tls.key");
     }
     var owner = "virtual cluster " + clusterName + ", gateway " + name.get();
     var config =
@@ -84,8 +84,7 @@ final class GatewayConfigParser {
     var section = gateway.child(SNI_KEY);
     if (!gateway.has("tls")) {
       gateway.error(
-          "expected the key 'tls' beside sniHostIdentifiesNode, which is missing: only clients that"
-              + " speak TLS say which host they want");
+          "sniHostIdentifiesNode requires 'tls', because clients send the SNI hostname in the TLS handshake");
     }
     var bootstrap =
         section
@@ -119,7 +118,7 @@ final class GatewayConfigParser {
     if (port.isEmpty()) {
       section.error(
           "advertisedBrokerAddressPattern",
-          "expected a port of 1 to 65535, found "
+          "must have a port from 1 to 65535, but is "
               + section.displayValue("advertisedBrokerAddressPattern"));
     }
     return port.orElse(bootstrap.port());

@@ -13,9 +13,9 @@ final class ManagementConfigParser {
 
   static ManagementConfig parse(ConfigNode root, Path directory) {
     var section = root.child("management");
-    var tls = new TlsConfigParser(directory, "the management API cannot be served").parse(section);
+    var tls = new TlsConfigParser(directory, "the management API cannot start").parse(section);
     if (tls.isPresent() && !section.child("tls").has("key")) {
-      section.error("tls", "expected the key 'key' with what callers are shown, which is missing");
+      section.error("tls", "a server certificate and private key are required; set tls.key");
     }
     var readiness =
         section
@@ -40,22 +40,20 @@ final class ManagementConfigParser {
     if (!config.isLoopback() && !section.has("tokenFile")) {
       section.warning(
           "bindAddress",
-          "expected tokenFile beside an address that is not loopback, found none; calls that change"
-              + " something are accepted from this machine only");
+          "non-loopback address without tokenFile; other hosts can read the status, but changes are accepted only from this host");
     }
     if (config.isExposedWithoutTls() && !section.has("tls")) {
       section.warning(
           "bindAddress",
-          "expected tls beside an address that is not loopback, found none; whoever listens on the"
-              + " way reads all that is said"
-              + (section.has("tokenFile") ? ", the token included, and can use it" : ""));
+          "non-loopback address without tls; management traffic can be intercepted"
+              + (section.has("tokenFile") ? ", including the token" : ""));
     }
   }
 
   private static Optional<Path> tokenFile(ConfigNode section, Path directory) {
     var file = section.getPath("tokenFile", directory);
     if (file.isPresent() && !Files.isReadable(file.get())) {
-      section.error("tokenFile", "expected a file that can be read, found none at " + file.get());
+      section.error("tokenFile", "cannot read file " + file.get());
     }
     return file;
   }

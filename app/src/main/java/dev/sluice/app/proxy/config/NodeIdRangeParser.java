@@ -29,8 +29,7 @@ final class NodeIdRangeParser {
         continue;
       }
       if (end.get() < start.get()) {
-        item.error(
-            "end", "expected at least start, which is " + start.get() + ", found " + end.get());
+        item.error("end", "must not be less than start (" + start.get() + "), but is " + end.get());
         continue;
       }
       var range = new NodeIdRange(name.orElse("default"), start.get(), end.get());
@@ -44,10 +43,7 @@ final class NodeIdRangeParser {
   }
 
   private static String overlapMessage(NodeIdRange range, NodeIdRange other) {
-    return "expected ranges without a node id in common, found "
-        + format(range)
-        + " and "
-        + format(other);
+    return "node ID range " + format(range) + " overlaps " + format(other);
   }
 
   private static String format(NodeIdRange range) {

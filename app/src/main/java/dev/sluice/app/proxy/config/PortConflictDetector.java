@@ -74,13 +74,7 @@ final class PortConflictDetector {
       if (conflict != null) {
         issues.error(
             path,
-            conflict
-                + " "
-                + claim.owner()
-                + " and by "
-                + other.owner()
-                + " in line "
-                + other.line());
+            conflict + " " + claim.owner() + " and " + other.owner() + " on line " + other.line());
         break;
       }
     }
@@ -96,14 +90,14 @@ final class PortConflictDetector {
           .sni
           .hostPattern()
           .findOverlap(other.sni.hostPattern())
-          .map(name -> "expected host names of its own, found that '" + name + "' is wanted by")
+          .map(name -> "hostname '" + name + "' is used by both")
           .orElse(null);
     }
     return claim.sni != null && other.sni != null
-        ? "expected gateways that share port "
+        ? "gateways that share port "
             + port
-            + " to have the same bindAddress and proxyProtocol, found others wanted by"
-        : "expected a port of its own, found that port " + port + " is wanted by";
+            + " must have the same bindAddress and proxyProtocol, but these differ between"
+        : "port " + port + " is used by both";
   }
 
   /** Claims the bootstrap and node ports of a {@code portIdentifiesNode} gateway. */
@@ -121,14 +115,13 @@ final class PortConflictDetector {
     if (lastPort > MAX_PORT) {
       section.error(
           key,
-          "expected the ports of all "
-              + nodeCount
-              + " nodes to be at most "
-              + MAX_PORT
-              + ", found that they need "
+          nodeCount
+              + " nodes need ports "
               + config.nodeStartPort()
               + " to "
-              + lastPort);
+              + lastPort
+              + ", but the highest valid port is "
+              + MAX_PORT);
       return;
     }
     var port = config.nodeStartPort();

@@ -50,12 +50,13 @@ final class TargetConfigParser {
               .map(suggestion -> "; did you mean '" + suggestion + "'?")
               .orElse(
                   knownNames.isEmpty()
-                      ? "; there are none"
-                      : "; there are " + String.join(", ", knownNames));
+                      ? "; none are defined"
+                      : "; available: " + String.join(", ", knownNames));
       target.error(
           "cluster",
-          "expected the name of one of clusterDefinitions, found "
+          "cluster "
               + target.displayValue("cluster")
+              + " is not defined in clusterDefinitions"
               + hint);
     }
     return definitions.getOrDefault(name, TargetConfig.NONE);
@@ -76,8 +77,7 @@ final class TargetConfigParser {
         (name, section) -> {
           if (!usedNames.contains(name)) {
             section.warning(
-                "name",
-                "expected a virtual cluster with target.cluster '" + name + "', found none");
+                "name", "cluster definition '" + name + "' is not used by any virtual cluster");
           }
         });
   }
@@ -100,7 +100,8 @@ final class TargetConfigParser {
     var actual = displayValue.contains("${env:") ? displayValue : "'" + part + "'";
     section.error(
         "bootstrapServers",
-        "expected HOST:PORT, or several separated by commas, with ports of 1 to 65535, found "
-            + actual);
+        "invalid address "
+            + actual
+            + "; use a comma-separated list of HOST:PORT with ports from 1 to 65535");
   }
 }

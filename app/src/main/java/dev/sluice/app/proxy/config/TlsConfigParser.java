@@ -28,7 +28,7 @@ final class TlsConfigParser {
 
   /** Creates a parser for the TLS sections of virtual clusters. */
   TlsConfigParser(Path directory) {
-    this(directory, "the virtual cluster cannot be set up");
+    this(directory, "the virtual cluster cannot start");
   }
 
   /**
@@ -59,7 +59,7 @@ final class TlsConfigParser {
   private Optional<KeyConfig> parseKey(ConfigNode key) {
     if (key.has("certificateFile") || key.has("privateKeyFile")) {
       if (key.has("certificateFile") != key.has("privateKeyFile")) {
-        key.error("expected certificateFile and privateKeyFile together, found one of them");
+        key.error("certificateFile and privateKeyFile must be set together");
       }
       var certificates = parseFile(key, "certificateFile");
       var privateKey = parseFile(key, "privateKeyFile");
@@ -77,8 +77,7 @@ final class TlsConfigParser {
     var trust = tls.child("trust");
     if (trust.getBoolean("insecure").orElse(false)) {
       trust.warning(
-          "insecure",
-          "expected trust in some certificates, found that all are believed, whoever shows them");
+          "insecure", "certificate verification is disabled; do not use this in production");
       return new TrustConfig.Insecure();
     }
     return parseStore(trust)
@@ -128,10 +127,7 @@ final class TlsConfigParser {
             reference ->
                 section.warning(
                     key,
-                    "expected a file that can be read, found none at "
-                        + reference.path()
-                        + "; without it "
-                        + consequence));
+                    "cannot read file " + reference.path() + "; " + consequence + " without it"));
     return file;
   }
 

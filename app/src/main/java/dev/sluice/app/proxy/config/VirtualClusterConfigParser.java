@@ -66,7 +66,7 @@ final class VirtualClusterConfigParser {
   }
 
   private List<GatewayConfig> parseGateways(ConfigNode section, String clusterName) {
-    var names = new DuplicateNameDetector("gateway of this virtual cluster", false);
+    var names = new DuplicateNameDetector("gateway", false);
     var gateways = new ArrayList<GatewayConfig>();
     for (var gateway : section.children("gateways")) {
       gateway.getString("name").ifPresent(name -> names.add(gateway, name));
@@ -89,9 +89,9 @@ final class VirtualClusterConfigParser {
     if (size.isPresent() && size.get() > MAX_FRAME_SIZE) {
       section.error(
           "maxFrameSize",
-          "expected at most "
+          "must be at most "
               + MAX_FRAME_SIZE
-              + " bytes, found "
+              + " bytes, but is "
               + section.displayValue("maxFrameSize"));
       return Optional.empty();
     }

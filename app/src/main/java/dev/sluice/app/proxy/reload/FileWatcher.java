@@ -80,7 +80,7 @@ public final class FileWatcher implements AutoCloseable {
       try {
         onChange.run();
       } catch (RuntimeException e) {
-        LOG.atError().setCause(e).log("What follows from a changed file failed");
+        LOG.atError().setCause(e).log("Failed to handle a file change");
       }
     }
   }

@@ -16,27 +16,26 @@ public final class ReloadMetrics implements ReloadListener {
   private static final MetricDefinition RELOADS =
       MetricDefinition.counter(
           "sluice.reloads",
-          "Reloads that were asked for, by what came of them.",
-          "`partially_applied`, `failed`, `invalid` and `restart_required` want somebody:"
-              + " `GET /api/v1/reloads/last` says what was found.",
-          Label.of("outcome", "what came of it", ReloadResult.outcomes().stream()));
+          "Number of configuration reloads, by outcome.",
+          "Alert on `partially_applied`, `failed`, `invalid` and `restart_required`. `GET /api/v1/reloads/last` has the details.",
+          Label.of("outcome", "The reload outcome", ReloadResult.outcomes().stream()));
   private static final MetricDefinition DURATION =
       MetricDefinition.summary(
           "sluice.reload.duration",
-          "From asking for a reload to its end, drains included.",
-          "Changes take long to arrive.");
+          "Time from a reload request to its completion, including drains.",
+          "Investigate slow configuration changes.");
   private static final MetricDefinition CLUSTERS =
       MetricDefinition.counter(
           "sluice.reload.clusters",
-          "Virtual clusters that a reload was about, by what it meant for them.",
-          "How many a change of the configuration touched, and how they took it.",
+          "Number of virtual clusters processed by reloads, by operation and outcome.",
+          "See how many virtual clusters a reload affected and whether it succeeded for each.",
           Label.of(
               "operation",
-              "what the configuration meant for it",
+              "The change to the virtual cluster",
               Stream.of("unchanged", "changed", "added", "removed", "retried")),
           Label.of(
               "outcome",
-              "what became of it",
+              "The outcome for the virtual cluster",
               Stream.of(
                   "unchanged",
                   "switched",

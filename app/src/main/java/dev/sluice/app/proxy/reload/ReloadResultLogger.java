@@ -23,7 +23,7 @@ final class ReloadResultLogger {
               .addKeyValue("outcome", result.outcome())
               .addKeyValue("durationMs", result.duration().toMillis())
               .addKeyValue("unchanged", countUnchanged(report))
-              .log("Reload ended");
+              .log("Reload completed");
       case Disposition.Invalid(var issues) -> {
         for (var issue : issues) {
           if (issue.severity() == Severity.ERROR) {
@@ -32,14 +32,16 @@ final class ReloadResultLogger {
                 .log("{}", issue.format(result.source()));
           }
         }
-        logRejection(result, "Reload refused: errors were found; what runs goes on as it is");
+        logRejection(
+            result,
+            "Reload rejected: the configuration is invalid; keeping the current configuration");
       }
       case Disposition.RestartRequired(var sections) ->
           logRejection(
               result,
-              "Reload refused: "
+              "Reload rejected: changing "
                   + String.join(", ", sections)
-                  + " cannot change while the process runs; start it again for that");
+                  + " requires a proxy restart");
     }
   }
 

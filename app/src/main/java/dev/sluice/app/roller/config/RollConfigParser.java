@@ -64,7 +64,7 @@ final class RollConfigParser {
         && (nodes.isEmpty() || nodes.size() < root.children("nodes").size())) {
       root.error(
           root.has("nodes") ? "nodes" : "platform",
-          "expected a list of all servers with their roles, which commands do not tell");
+          "the command platform cannot discover nodes; list every node with its roles under 'nodes'");
     }
     if (platform.get() instanceof PlatformConfig.Command(var commands)) {
       CommandPlatform.findSharedCommand(commands, nodes, variables)
@@ -72,8 +72,9 @@ final class RollConfigParser {
               reason ->
                   root.error(
                       "platform",
-                      "expected a command of its own for each server, with {id} or one of its variables, found that "
-                          + reason));
+                      "commands must differ for each node, but "
+                          + reason
+                          + "; use {id} or a node variable"));
     }
     var policySection = root.child("policy");
     return Optional.of(
@@ -180,7 +181,7 @@ final class RollConfigParser {
     try (var reader = Files.newBufferedReader(file)) {
       properties.load(reader);
     } catch (IOException | IllegalArgumentException _) {
-      kafka.error(key, "expected a readable file, found " + kafka.displayValue(key));
+      kafka.error(key, "cannot read properties file " + kafka.displayValue(key));
     }
     return properties.entrySet().stream()
         .collect(Collectors.toMap(e -> e.getKey().toString(), e -> e.getValue().toString()));
@@ -195,7 +196,7 @@ final class RollConfigParser {
         continue;
       }
       if (variables.put(id.get(), node.getStringMap("variables")) != null) {
-        node.error("id", "expected an id that no other server has, found " + id.get());
+        node.error("id", "duplicate node ID " + id.get());
       }
       if (node.getBoolean("skip").orElse(false)) {
         skippedNodeIds.add(id.get());

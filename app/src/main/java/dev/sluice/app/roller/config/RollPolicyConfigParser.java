@@ -102,7 +102,7 @@ final class RollPolicyConfigParser {
     var duration = window.getDuration("duration");
     var zone = parseZone(window);
     if (duration.filter(l -> l.compareTo(MAX_WINDOW_DURATION) > 0).isPresent()) {
-      window.error("duration", "expected at most 24h, found " + window.displayValue("duration"));
+      window.error("duration", "must be at most 24h, but is " + window.displayValue("duration"));
       return Stream.empty();
     }
     if (start.isEmpty() || duration.isEmpty() || zone.isEmpty()) {
@@ -120,7 +120,8 @@ final class RollPolicyConfigParser {
       return Optional.of(ZoneId.of(window.getString("zone").orElse("UTC")));
     } catch (DateTimeException _) {
       window.error(
-          "zone", "expected a zone such as Europe/Berlin, found " + window.displayValue("zone"));
+          "zone",
+          "must be a time zone such as Europe/Berlin, but is " + window.displayValue("zone"));
       return Optional.empty();
     }
   }
