@@ -20,7 +20,7 @@ class SecurityPageTest {
   private static final Path PAGE = ROOT.resolve(Path.of("docs/design/security.md"));
   private static final Pattern TEST_REFERENCE =
       Pattern.compile("`([A-Z]\\w+(?:Test|IT))(?:\\.(\\w+))?`");
-  private static final String THREATS_HEADER = "| threat | answer | tested by |";
+  private static final String THREATS_HEADER = "| Threat | Mitigation | Tested by |";
 
   @Test
   void shouldReferenceOnlyExistingTests() throws IOException {
