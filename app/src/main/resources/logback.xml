@@ -2,10 +2,11 @@
 <!-- To use another file, set SLUICE_LOGGING=FILE or add -Dlogback.configurationFile=FILE to JAVA_OPTS. -->
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
+  <conversionRule conversionWord="escapedKvp" class="dev.sluice.app.logging.EscapedKeyValueConverter"/>
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>
-      <pattern>%d{HH:mm:ss.SSS} %-5level %-28.28logger{0} %msg%replace( %kvp{NONE}){'^ $', ''}%n</pattern>
+      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0} - %msg%escapedKvp%n</pattern>
     </encoder>
   </appender>
   <logger name="io.javalin" level="WARN"/>

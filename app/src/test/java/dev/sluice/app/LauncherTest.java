@@ -24,6 +24,8 @@ class LauncherTest {
       """
       #!/bin/sh
       echo built >> "$ROOT/builds"
+      echo '[INFO] Building Sluice app 0.1.0-SNAPSHOT      [2/9]'
+      echo '[INFO] Building jar: app/target/app.jar'
       sleep 0.3
       mkdir -p app/target/sluice-1/bin app/target/sluice-1/lib app/target/sluice-1/conf
       cat > app/target/sluice-1/bin/sluice <<'END'
@@ -57,6 +59,13 @@ class LauncherTest {
     assertThat(first.output()).contains("sluice: building", "args:1:one argument");
     assertThat(second.output()).isEqualTo("args:1:one argument\n");
     assertThat(buildCount()).isEqualTo(1);
+  }
+
+  @Test
+  void shouldShowOneProgressLinePerModule() throws Exception {
+    assertThat(awaitExit(start("a")).output())
+        .contains("[2/9] Sluice app\n")
+        .doesNotContain("[INFO]", "app.jar");
   }
 
   @Test
@@ -99,7 +108,7 @@ class LauncherTest {
     var result = awaitExit(start("a"));
 
     assertThat(result.status()).isEqualTo(1);
-    assertThat(result.output()).contains("broken", "expected the build to succeed");
+    assertThat(result.output()).contains("broken", "the build failed");
   }
 
   private record Result(int status, String output) {}

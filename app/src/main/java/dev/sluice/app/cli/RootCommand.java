@@ -1,5 +1,6 @@
 package dev.sluice.app.cli;
 
+import dev.sluice.app.logging.ConsoleLog;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -32,6 +33,17 @@ final class RootCommand implements Runnable {
       scope = ScopeType.INHERIT,
       description = "Print the stack trace if the command fails.")
   private boolean debug;
+
+  @Option(
+      names = "--log-format",
+      paramLabel = "FORMAT",
+      scope = ScopeType.INHERIT,
+      description = "Format of the log on standard error: text or json (default: text).")
+  void setLogFormat(ConsoleLog.Format format) {
+    if (format == ConsoleLog.Format.json) {
+      ConsoleLog.useJson();
+    }
+  }
 
   /** Reports a missing subcommand and suggests where to start. */
   @Override

@@ -37,20 +37,24 @@ public final class Signals {
             tryRegister(name, () -> handleTermination(name, number, terminating, callback)));
   }
 
-  /** Runs the callback on every SIGHUP instead of terminating. */
-  public static void onHangUp(Runnable callback) {
-    tryRegister(HANG_UP, callback);
+  /**
+   * Runs the callback on every SIGHUP instead of terminating. Returns false if SIGHUP cannot be
+   * handled.
+   */
+  public static boolean onHangUp(Runnable callback) {
+    return tryRegister(HANG_UP, callback);
   }
 
-  private static void tryRegister(String name, Runnable callback) {
+  private static boolean tryRegister(String name, Runnable callback) {
     try {
-      register(name, callback);
+      return register(name, callback);
     } catch (ReflectiveOperationException | IllegalArgumentException e) {
       LOG.atWarn()
           .addKeyValue("signal", name)
           .setCause(e)
           .log(
               "Failed to install signal handler; this signal will terminate the process immediately");
+      return false;
     }
   }
 
@@ -63,7 +67,11 @@ public final class Signals {
     }
   }
 
-  private static void register(String name, Runnable callback) throws ReflectiveOperationException {
+  /**
+   * Returns false if the signal was ignored at startup, in which case the JVM keeps ignoring it.
+   */
+  private static boolean register(String name, Runnable callback)
+      throws ReflectiveOperationException {
     var signalClass = Class.forName("sun.misc.Signal");
     var handlerClass = Class.forName("sun.misc.SignalHandler");
     var run =
@@ -71,11 +79,13 @@ public final class Signals {
             .findVirtual(Runnable.class, "run", MethodType.methodType(void.class))
             .bindTo(callback);
     var adapted = MethodHandles.dropArguments(run, 0, signalClass);
-    signalClass
-        .getMethod("handle", signalClass, handlerClass)
-        .invoke(
-            null,
-            signalClass.getConstructor(String.class).newInstance(name),
-            MethodHandleProxies.asInterfaceInstance(handlerClass, adapted));
+    var previous =
+        signalClass
+            .getMethod("handle", signalClass, handlerClass)
+            .invoke(
+                null,
+                signalClass.getConstructor(String.class).newInstance(name),
+                MethodHandleProxies.asInterfaceInstance(handlerClass, adapted));
+    return !handlerClass.getField("SIG_IGN").get(null).equals(previous);
   }
 }

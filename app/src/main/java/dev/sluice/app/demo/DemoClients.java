@@ -29,20 +29,18 @@ record DemoClients(String cluster, String clients, AuditThresholds thresholds, S
             DATA_INTEGRITY_ONLY
                 .withMaxCount(AuditMetric.REBOOTSTRAPS, 0)
                 .withMaxCount(AuditMetric.REBALANCES, 0),
-            "which served all the time: what a client has to repeat is told and not judged"),
+            "served throughout; retries are reported but allowed"),
         new DemoClients(
             "payments",
             "java-consumer,java-plain",
             DATA_INTEGRITY_ONLY,
-            "which was stopped for a while: that cannot be hidden, but nothing may be lost"));
+            "stopped briefly; client errors are expected, data loss is not"));
   }
 
   /** Returns clients for a rolling restart of the brokers. */
   static List<DemoClients> forRollScenario() {
     // Without idempotence, Kafka itself may duplicate a record when the leader changes.
-    var description =
-        "whose brokers were restarted: what Kafka's clients repeat by themselves then is told and"
-            + " not judged, only data is";
+    var description = "brokers restarted; only data integrity is checked";
     return List.of(
         new DemoClients("orders", "java-idempotent", DATA_INTEGRITY_ONLY, description),
         new DemoClients("payments", "java-consumer", DATA_INTEGRITY_ONLY, description));

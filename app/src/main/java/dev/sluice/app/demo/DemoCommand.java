@@ -7,6 +7,7 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
+import dev.sluice.app.logging.ConsoleLog;
 import dev.sluice.app.proxy.ProxyServer;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
@@ -22,20 +23,16 @@ import picocli.CommandLine.Option;
 @Command(
     name = "demo",
     description = {
-      "The story, unattended: a real Kafka cluster of three servers, a proxy with two virtual"
-          + " clusters, clients of both, and what may happen to them. Then Kafka is restarted server"
-          + " by server.",
-      "Each part ends with what its clients noticed. Exit status 0 only if every step came as"
-          + " expected, no record was lost, duplicated or reordered, and no client"
-          + " of the virtual cluster that served all the time began anew or lost its place in a group"
-          + " until Kafka itself was restarted.",
-      "The proxy's log is left out down to warnings: SLUICE_LOG_LEVEL=INFO takes it in."
+      "Reconfigure a proxy and roll a local Kafka cluster under load, then verify every record.",
+      "Exits with status 0 if every step behaves as expected, no record is lost, duplicated,"
+          + " reordered or corrupted, and the proxy changes cause no rebootstrap or rebalance on"
+          + " the virtual cluster that keeps serving."
     },
     footer = {
       "",
       "Examples:",
       "  sluice demo",
-      "  sluice demo --keep      # goes on afterwards, until Ctrl-C",
+      "  sluice demo --keep      # keep running until Ctrl-C",
       "  sluice demo -o json > demo.json"
     })
 public final class DemoCommand implements Callable<Integer> {
@@ -46,8 +43,15 @@ public final class DemoCommand implements Callable<Integer> {
   @Mixin private final PlaygroundMixin playground = new PlaygroundMixin();
   @Mixin private final OutputOption output = new OutputOption();
 
-  @Option(names = "--keep", description = "Keep all of it running afterwards, until Ctrl-C.")
+  @Option(names = "--keep", description = "Keep Kafka and the proxy running until Ctrl-C.")
   private boolean keep;
+
+  @Option(
+      names = {"-v", "--verbose"},
+      description =
+          "Show command output, per-client reports and logged warnings. Also set"
+              + " SLUICE_LOG_LEVEL=INFO to see the full proxy log.")
+  private boolean verbose;
 
   public DemoCommand(
       Terminal terminal,
@@ -60,28 +64,30 @@ public final class DemoCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    return playground.run(terminal, this::run);
+    var demoOutput = new DemoOutput(progressTerminal(), verbose);
+    return playground.run(terminal, (kafka, config) -> run(kafka, config, demoOutput));
   }
 
-  private int run(LocalCluster kafka, ProxyServerConfig config) throws InterruptedException {
+  private int run(LocalCluster kafka, ProxyServerConfig config, DemoOutput demoOutput)
+      throws InterruptedException {
     var file = UpCommand.writeConfig(kafka, config);
     var configFile = new ReloadableConfigFile(loaderFactory.create(), Optional.of(file));
     try (var server = ProxyServer.start(config, configFile)) {
-      var env = new DemoEnvironment(server, config, kafka, progressTerminal(), commandRunner);
+      var env = new DemoEnvironment(server, config, kafka, demoOutput.details(), commandRunner);
 
-      env.println(env.managementUrl() + " shows all of it live, in a browser.");
-      int status = runScenarios(env);
+      demoOutput.println("Dashboard: " + env.managementUrl());
+      int status = runScenarios(env, demoOutput);
       if (keep) {
         server.installSignalHandlers();
-        env.println("");
-        env.println("It all goes on until Ctrl-C, and can be seen at " + env.managementUrl() + ".");
+        demoOutput.println("");
+        demoOutput.println("Still running at " + env.managementUrl() + ". Press Ctrl-C to stop.");
       } else {
-        server.proxy().stop("the demo is over");
+        server.proxy().stop("the demo finished");
       }
       ProxyCommand.awaitExitStatus(server);
       return status;
     } catch (IOException e) {
-      throw new CommandFailedException("Expected to take a port, could not: " + e.getMessage(), e);
+      throw new CommandFailedException("Cannot bind a port for the demo: " + e.getMessage(), e);
     }
   }
 
@@ -92,15 +98,24 @@ public final class DemoCommand implements Callable<Integer> {
         : new Terminal(terminal.err(), terminal.err(), false);
   }
 
-  private int runScenarios(DemoEnvironment env) throws IOException, InterruptedException {
-    var runner = new DemoRunner(env);
-    for (var scenario : DemoScenario.all()) {
-      runner.run(scenario);
+  private int runScenarios(DemoEnvironment env, DemoOutput demoOutput)
+      throws IOException, InterruptedException {
+    var runner = new DemoRunner(env, demoOutput);
+    boolean passed = false;
+    try (var _ = ConsoleLog.redirectTo(demoOutput.details().err())) {
+      for (var scenario : DemoScenario.all()) {
+        runner.run(scenario);
+      }
+      passed = runner.passed();
+    } finally {
+      if (!passed) {
+        demoOutput.printBufferedDetails();
+      }
     }
     runner.printSummary();
     if (output.format() != OutputOption.Format.table) {
       terminal.out().println(output.serialize(Json.toTree(runner.result())));
     }
-    return runner.passed() ? ExitStatus.SUCCESS : ExitStatus.FAILURE;
+    return passed ? ExitStatus.SUCCESS : ExitStatus.FAILURE;
   }
 }

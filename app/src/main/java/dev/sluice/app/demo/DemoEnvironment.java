@@ -15,6 +15,7 @@ import java.util.Optional;
 /**
  * The proxy, Kafka cluster and terminal that demo steps use.
  *
+ * @param terminal the destination for details
  * @param config the proxy's initial configuration
  */
 record DemoEnvironment(
@@ -24,7 +25,7 @@ record DemoEnvironment(
     Terminal terminal,
     CommandRunner commandRunner) {
 
-  void println(String line) {
+  void printDetail(String line) {
     terminal.out().println(line);
   }
 
@@ -45,6 +46,17 @@ record DemoEnvironment(
     return "http://127.0.0.1:" + server.managementPort();
   }
 
+  /** Returns the name and current state of each virtual cluster. */
+  String describeStates() throws InterruptedException {
+    try (var client = new ManagementClient(URI.create(managementUrl()), Optional.empty())) {
+      var states = new ArrayList<String>();
+      for (var cluster : client.get("/api/v1/virtual-clusters").path("virtualClusters")) {
+        states.add(cluster.path("name").asText() + " is " + cluster.path("state").asText());
+      }
+      return String.join(", ", states);
+    }
+  }
+
   /** Reloads the configuration file and returns the result. */
   JsonNode reload() throws InterruptedException {
     try (var client = new ManagementClient(URI.create(managementUrl()), Optional.empty())) {
@@ -52,18 +64,18 @@ record DemoEnvironment(
     }
   }
 
-  /**
-   * Echoes and runs a {@code sluice} command, and returns whether it exited with the expected
-   * status.
-   */
-  boolean runCommand(int expectedStatus, String... command) {
-    println("$ sluice " + String.join(" ", command));
+  /** Echoes and runs a {@code sluice} command, and checks its exit status. */
+  DemoStep.Result runCommand(int expectedStatus, String successSummary, String... command) {
+    var commandLine = "sluice " + String.join(" ", command);
+    printDetail("$ " + commandLine);
     var arguments = new ArrayList<>(List.of(command));
     arguments.addAll(List.of("--management-url", managementUrl()));
     int status = commandRunner.run(terminal, arguments.toArray(String[]::new));
-    if (status != expectedStatus) {
-      println("Expected exit status " + expectedStatus + ", found " + status + ".");
-    }
-    return status == expectedStatus;
+    return status == expectedStatus
+        ? new DemoStep.Result(true, successSummary)
+        : new DemoStep.Result(
+            false,
+            "'%s' exited with status %d instead of %d"
+                .formatted(commandLine, status, expectedStatus));
   }
 }

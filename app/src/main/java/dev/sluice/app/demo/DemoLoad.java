@@ -28,7 +28,7 @@ final class DemoLoad implements AutoCloseable {
                 .withClients(ClientSelection.parse(clients.clients()));
         var audit = Audit.start(config, new LogbackSource());
         load.audits.put(clients, audit);
-        audit.warmUp(step -> env.println(clients.cluster() + ": " + step));
+        audit.warmUp(step -> env.printDetail(clients.cluster() + ": " + step));
       }
       return load;
     } catch (IllegalStateException | InterruptedException e) {

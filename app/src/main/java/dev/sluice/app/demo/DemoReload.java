@@ -23,15 +23,15 @@ final class DemoReload {
 
   private DemoReload() {}
 
-  /** Returns whether the reload was applied in place without closing any connection. */
-  static boolean run(DemoEnvironment env) throws InterruptedException {
+  /** Succeeds if the reload was applied in place without closing any connection. */
+  static DemoStep.Result run(DemoEnvironment env) throws InterruptedException {
     var previous = env.config();
     var next = withChanges(previous);
     printChange(env, clusterConfig(previous), clusterConfig(next));
     UpCommand.writeConfig(env.kafka(), next);
-    env.println("$ sluice reload");
+    env.printDetail("$ sluice reload");
     var response = env.reload();
-    ReloadTable.format(response).forEach(env::println);
+    ReloadTable.format(response).forEach(env::printDetail);
     var result = Json.fromTree(response, ReloadJson.class);
     var cluster = clusterResult(result);
     int initialConnections = cluster.connections().getOrDefault("before", 0);
@@ -42,17 +42,17 @@ final class DemoReload {
             && "in_place".equals(cluster.mode())
             && switched > 0
             && switched + closedByClient == initialConnections;
-    env.println(
+    return new DemoStep.Result(
+        succeeded,
         succeeded
-            ? "  %d of %d connections were switched, none was closed for it"
+            ? "%d of %d connections switched to the new configuration; the proxy closed none"
                 .formatted(switched, initialConnections)
-            : "Expected every connection to be switched in place, found: " + response);
-    return succeeded;
+            : "Some connections were not switched in place: " + response);
   }
 
   private static void printChange(
       DemoEnvironment env, VirtualClusterConfig from, VirtualClusterConfig to) {
-    env.println(
+    env.printDetail(
         String.format(
             Locale.ROOT,
             "  in sluice.yaml: drainTimeout %ds -> %ds, limits.maxConnections %d -> %d",

@@ -37,12 +37,10 @@ final class DemoRoll {
 
   private DemoRoll() {}
 
-  /**
-   * Returns whether each node was restarted once, one at a time, with the active controller last.
-   */
-  static boolean run(DemoEnvironment env) throws InterruptedException {
+  /** Succeeds if each node was restarted once, one at a time, with the active controller last. */
+  static DemoStep.Result run(DemoEnvironment env) throws InterruptedException {
     var file = PlaygroundRollFile.write(env.kafka(), MIN_READY_TIME);
-    env.println("$ sluice roll run -c " + file + " --reason '" + REASON + "'");
+    env.printDetail("$ sluice roll run -c " + file + " --reason '" + REASON + "'");
     try (var session = RollSession.open(loadConfig(file))) {
       var runner = session.runner();
       var tracker = new RollStatusTracker();
@@ -56,31 +54,31 @@ final class DemoRoll {
               new CompositeRollListener(List.of(tracker, order, progress)),
               (_, _, _) -> {});
       var report = tracker.status().orElseThrow().report();
-      env.println("");
-      RollTable.format(report).forEach(env::println);
-      env.println(outcome.message());
-      return verify(env, outcome, report, order);
+      env.printDetail("");
+      RollTable.format(report).forEach(env::printDetail);
+      env.printDetail(outcome.message());
+      return verify(outcome, report, order);
     } catch (IOException e) {
-      env.println(String.valueOf(e.getMessage()));
-      return false;
+      return new DemoStep.Result(false, String.valueOf(e.getMessage()));
     }
   }
 
-  private static boolean verify(
-      DemoEnvironment env, RollOutcome outcome, RollReport report, RestartOrderRecorder order) {
-    boolean restartedOnce = order.batches.size() == Playground.NODE_COUNT && order.isOneAtATime();
-    if (restartedOnce && order.isActiveControllerLast()) {
-      env.println(
-          "Each once, one at a time; server %d, the active controller, last."
-              .formatted(order.batches.getLast().nodeIds().iterator().next()));
-    } else {
-      env.println(
-          "Expected each server once and the active controller last, found " + order.batches);
+  private static DemoStep.Result verify(
+      RollOutcome outcome, RollReport report, RestartOrderRecorder order) {
+    if (!(outcome instanceof RollOutcome.Finished)) {
+      return new DemoStep.Result(false, outcome.message());
     }
-    return outcome instanceof RollOutcome.Finished
-        && restartedOnce
-        && order.isActiveControllerLast()
-        && report.underMinIsr().isEmpty();
+    boolean restartedOnce = order.batches.size() == Playground.NODE_COUNT && order.isOneAtATime();
+    if (!restartedOnce || !order.isActiveControllerLast()) {
+      return new DemoStep.Result(false, "Unexpected restart order: " + order.batches);
+    }
+    if (!report.underMinIsr().isEmpty()) {
+      return new DemoStep.Result(
+          false, "Partitions dropped below min.insync.replicas: " + report.underMinIsr());
+    }
+    return new DemoStep.Result(
+        true,
+        "one node at a time, active controller last, no partition seen below min.insync.replicas");
   }
 
   private static RollConfig loadConfig(Path file) {
@@ -88,8 +86,7 @@ final class DemoRoll {
     return switch (result) {
       case Accepted(var config, _) -> config;
       case Rejected(var issues) ->
-          throw new IllegalStateException(
-              "Expected a valid configuration of the roll, found " + issues);
+          throw new IllegalStateException("Invalid roll configuration: " + issues);
     };
   }
 

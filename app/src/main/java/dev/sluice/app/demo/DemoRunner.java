@@ -1,5 +1,6 @@
 package dev.sluice.app.demo;
 
+import dev.sluice.app.console.TableFormatter;
 import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
@@ -22,25 +23,27 @@ final class DemoRunner {
   private static final List<String> LEGEND =
       List.of(
           "",
-          "LOST, DUP(licated), REORD(ered), CORR(upted): records. EXC: errors of the application.",
-          "CANC: requests cancelled in flight. WARN, ERR: lines in the client's log.",
-          "DISC: connections lost. REBOOT: began anew. REBAL: rebalances of its group.",
-          "PAUSE: the longest without a record; in brackets, that before anything happened.");
+          "LOST, DUP, REORD, CORR: lost, duplicated, reordered and corrupted records.",
+          "EXC: exceptions seen by the application. CANC: canceled in-flight requests.",
+          "WARN, ERR: client log lines. DISC: disconnects. REBOOT: rebootstraps. REBAL: rebalances.",
+          "PAUSE: longest time without a record, with the baseline in parentheses.");
 
   private final DemoEnvironment env;
+  private final DemoOutput output;
+  private final List<String> violations = new ArrayList<>();
   private final List<ScenarioResult> scenarios = new ArrayList<>();
   private final List<AuditResult> auditResults = new ArrayList<>();
   private int stepNumber;
   private boolean stepsSucceeded = true;
-  private boolean withinThresholds = true;
 
-  DemoRunner(DemoEnvironment env) {
+  DemoRunner(DemoEnvironment env, DemoOutput output) {
     this.env = env;
+    this.output = output;
   }
 
   /** Returns whether all steps succeeded and all clients stayed within their thresholds. */
   boolean passed() {
-    return stepsSucceeded && withinThresholds;
+    return stepsSucceeded && violations.isEmpty();
   }
 
   Result result() {
@@ -48,23 +51,36 @@ final class DemoRunner {
   }
 
   void run(DemoScenario scenario) throws IOException, InterruptedException {
-    env.println("");
-    env.println(scenario.description());
-    env.println("Clients come aboard, of each virtual cluster its own.");
-    try (var load = DemoLoad.start(scenario.clients(), env)) {
-      Thread.sleep(STEP_INTERVAL);
+    output.println("");
+    output.println(scenario.description());
+    try (var load =
+        output.withProgress("  Starting clients", () -> DemoLoad.start(scenario.clients(), env))) {
+      output.withProgress("  Measuring a baseline", () -> sustain(load));
       load.startEventPhase();
       for (var step : scenario.steps()) {
-        env.println("");
-        env.println("%d. %s".formatted(++stepNumber, step.description()));
-        stepsSucceeded &= step.action().run(env);
-        Thread.sleep(STEP_INTERVAL);
-        env.println("   %d records sent so far".formatted(load.recordsSent()));
+        runStep(step, load);
       }
-      env.println("");
-      env.println("The load has ended; reading everything once more ...");
-      reportAudits(scenario, load.finish());
+      reportAudits(scenario, output.withProgress("  Verifying every record", load::finish));
     }
+  }
+
+  private void runStep(DemoStep step, DemoLoad load) throws IOException, InterruptedException {
+    var result =
+        output.withProgress(
+            "  %d. %s".formatted(++stepNumber, step.description()),
+            () -> {
+              var stepResult = step.action().run(env);
+              env.printDetail("     %d records sent so far".formatted(sustain(load)));
+              return stepResult;
+            });
+    stepsSucceeded &= result.succeeded();
+    output.println("     " + (result.succeeded() ? "OK: " : "FAILED: ") + result.summary());
+  }
+
+  /** Lets the load run for one interval and returns the total number of records sent. */
+  private static long sustain(DemoLoad load) throws InterruptedException {
+    Thread.sleep(STEP_INTERVAL);
+    return load.recordsSent();
   }
 
   private void reportAudits(DemoScenario scenario, Map<DemoClients, AuditReport> reports) {
@@ -73,47 +89,49 @@ final class DemoRunner {
     for (var entry : reports.entrySet()) {
       var clients = entry.getKey();
       var verdict = clients.thresholds().evaluate(entry.getValue());
-      withinThresholds &= verdict.passed();
+      verdict
+          .violations()
+          .forEach(
+              violation ->
+                  violations.add(
+                      "%s, %s: %s".formatted(scenario.name(), clients.cluster(), violation)));
       audits.put(clients.cluster(), ReportJson.of(entry.getValue(), verdict));
-      env.println("");
-      env.println(
-          "What clients of " + clients.cluster() + " noticed, " + clients.description() + ":");
-      ReportTable.format(entry.getValue(), verdict).forEach(env::println);
+      env.printDetail("");
+      env.printDetail("Clients of %s (%s):".formatted(clients.cluster(), clients.description()));
+      ReportTable.format(entry.getValue(), verdict).forEach(env::printDetail);
       if (auditResults.isEmpty()) {
-        LEGEND.forEach(env::println);
+        LEGEND.forEach(env::printDetail);
       }
       auditResults.add(new AuditResult(clients, scenario, entry.getValue()));
     }
   }
 
   void printSummary() {
-    env.println("");
-    env.println(
-        "In sum: %d records acknowledged, %d lost, %d duplicated, %d reordered, %d corrupted."
-            .formatted(
-                sum(AuditMetric.ACKNOWLEDGED),
-                sum(AuditMetric.LOST),
-                sum(AuditMetric.DUPLICATED),
-                sum(AuditMetric.REORDERED),
-                sum(AuditMetric.CORRUPTED)));
-    for (var audit : auditResults) {
-      env.println(
-          "  %s, %s: errors that reached an application: %d; longest pause: %d ms"
-              .formatted(
-                  audit.scenario().name(),
-                  audit.clients().cluster(),
-                  audit.sum(AuditMetric.EXCEPTIONS),
-                  audit.longestPause().toMillis()));
+    var rows = new ArrayList<List<String>>();
+    rows.add(
+        List.of(
+            "PART",
+            "CLUSTER",
+            "ACKED",
+            "LOST",
+            "DUPLICATED",
+            "REORDERED",
+            "CORRUPTED",
+            "EXCEPTIONS",
+            "MAX PAUSE"));
+    auditResults.forEach(audit -> rows.add(audit.toRow()));
+    output.println("");
+    TableFormatter.format(rows).forEach(output::println);
+    output.println(
+        "Steps 3 to 5 take payments offline, so its clients pause and may see exceptions.");
+    output.println("");
+    violations.forEach(violation -> output.println("FAILED: " + violation));
+    if (!stepsSucceeded) {
+      output.println("FAILED: At least one step did not behave as expected.");
     }
-    env.println(
-        passed()
-            ? "PASSED: every step came as expected, and clients noticed no more than they may."
-            : "FAILED: "
-                + (stepsSucceeded ? "see what is FAILED above." : "a step came otherwise."));
-  }
-
-  private long sum(AuditMetric metric) {
-    return auditResults.stream().mapToLong(audit -> audit.sum(metric)).sum();
+    if (passed()) {
+      output.println("PASSED: No records were lost, duplicated, reordered or corrupted.");
+    }
   }
 
   /** The output of {@code sluice demo -o json}. */
@@ -123,6 +141,22 @@ final class DemoRunner {
 
   /** The audit report of one virtual cluster in one scenario. */
   private record AuditResult(DemoClients clients, DemoScenario scenario, AuditReport report) {
+
+    List<String> toRow() {
+      var row = new ArrayList<>(List.of(scenario.name(), clients.cluster()));
+      for (var metric :
+          List.of(
+              AuditMetric.ACKNOWLEDGED,
+              AuditMetric.LOST,
+              AuditMetric.DUPLICATED,
+              AuditMetric.REORDERED,
+              AuditMetric.CORRUPTED,
+              AuditMetric.EXCEPTIONS)) {
+        row.add(Long.toString(sum(metric)));
+      }
+      row.add(longestPause().toMillis() + "ms");
+      return row;
+    }
 
     long sum(AuditMetric metric) {
       return report.clients().stream()

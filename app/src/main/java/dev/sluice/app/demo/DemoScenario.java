@@ -16,14 +16,12 @@ record DemoScenario(
     return List.of(
         new DemoScenario(
             "proxy",
-            "Part one: the proxy changes, and Kafka stays as it is.",
+            "Part 1: Reconfigure the proxy while clients produce and consume",
             DemoClients.forProxyScenario(),
             DemoStep.proxySteps()),
         new DemoScenario(
             "kafka",
-            "Part two: Kafka is restarted server by server, and the proxy stays as it is. Producers"
-                + " are idempotent now: without that Kafka itself may write a record twice when a"
-                + " broker goes.",
+            "Part 2: Restart Kafka under load (idempotent producers)",
             DemoClients.forRollScenario(),
             DemoStep.rollSteps()));
   }

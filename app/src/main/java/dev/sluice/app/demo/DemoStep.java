@@ -14,47 +14,54 @@ import java.util.List;
  */
 record DemoStep(String description, Action action) {
 
-  /** Runs a step and returns whether it had the expected result. */
+  /** Whether a step behaved as expected, with a one-line summary. */
+  record Result(boolean succeeded, String summary) {}
+
   interface Action {
-    boolean run(DemoEnvironment env) throws IOException, InterruptedException;
+    Result run(DemoEnvironment env) throws IOException, InterruptedException;
   }
 
   static List<DemoStep> proxySteps() {
     return List.of(
         new DemoStep(
-            "Everything behind the clients of orders is made anew. They keep their connections.",
-            env -> env.runCommand(ExitStatus.SUCCESS, "restart", "orders")),
+            "Restarting virtual cluster orders (sluice restart orders)",
+            env ->
+                env.runCommand(
+                    ExitStatus.SUCCESS, "orders restarted and is serving", "restart", "orders")),
+        new DemoStep("Changing the connection limit of orders (sluice reload)", DemoReload::run),
         new DemoStep(
-            "orders gets another configuration, in place: its clients keep their connections.",
-            DemoReload::run),
+            "Draining virtual cluster payments (sluice drain payments)",
+            env -> env.runCommand(ExitStatus.SUCCESS, "payments is stopped", "drain", "payments")),
         new DemoStep(
-            "payments is drained: what was sent is answered, then nobody is served. orders goes on.",
-            env -> env.runCommand(ExitStatus.SUCCESS, "drain", "payments")),
-        new DemoStep(
-            "Somebody else takes its port: payments fails, and says why. orders goes on.",
+            "Starting payments while its port is in use (sluice start payments)",
             DemoStep::startWithPortInUse),
         new DemoStep(
-            "The port is free again: a retry is all that it takes.",
-            env -> env.runCommand(ExitStatus.SUCCESS, "retry", "payments")),
-        new DemoStep("Both serve.", env -> env.runCommand(ExitStatus.SUCCESS, "status")));
+            "Retrying after the port is released (sluice retry payments)",
+            env ->
+                env.runCommand(
+                    ExitStatus.SUCCESS, "payments is serving again", "retry", "payments")),
+        new DemoStep(
+            "Checking both virtual clusters (sluice status)",
+            env -> env.runCommand(ExitStatus.SUCCESS, env.describeStates(), "status")));
   }
 
   static List<DemoStep> rollSteps() {
     return List.of(
         new DemoStep(
-            "All "
-                + Playground.NODE_COUNT
-                + " servers are restarted, each only when the others can do without it. Clients go"
-                + " on.",
+            "Restarting all " + Playground.NODE_COUNT + " Kafka nodes (sluice roll run)",
             DemoRoll::run));
   }
 
-  private static boolean startWithPortInUse(DemoEnvironment env)
+  private static Result startWithPortInUse(DemoEnvironment env)
       throws IOException, InterruptedException {
     try (var conflictingSocket = new ServerSocket()) {
       conflictingSocket.bind(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), env.bootstrapPort("payments")));
-      return env.runCommand(ExitStatus.FAILURE, "start", "payments");
+      return env.runCommand(
+          ExitStatus.FAILURE,
+          "payments failed as expected; the proxy keeps running",
+          "start",
+          "payments");
     }
   }
 }

@@ -45,11 +45,12 @@ public record Playground(int basePort, int managementPort) {
     var maxBasePort = MAX_PORT - (CLUSTER_NAMES.size() - 1) * PORT_OFFSET - NODE_COUNT;
     if (basePort < 1 || basePort > maxBasePort) {
       return Optional.of(
-          "Expected a base port of 1 to " + maxBasePort + ", found " + basePort + ".");
+          "Invalid --base-port %d: must be between 1 and %d.".formatted(basePort, maxBasePort));
     }
     if (managementPort < 0 || managementPort > MAX_PORT) {
       return Optional.of(
-          "Expected a management port of 0 to " + MAX_PORT + ", found " + managementPort + ".");
+          "Invalid --management-port %d: must be between 0 and %d."
+              .formatted(managementPort, MAX_PORT));
     }
     return requiredPorts().stream()
         .skip(1)
@@ -57,11 +58,8 @@ public record Playground(int basePort, int managementPort) {
         .findFirst()
         .map(
             required ->
-                "Expected a management port of its own, found that port "
-                    + managementPort
-                    + " is also that of "
-                    + required.owner()
-                    + ".");
+                "Management port %d is also used by %s."
+                    .formatted(managementPort, required.owner()));
   }
 
   /** Returns the ports that the proxy binds, starting with the management port. */

@@ -22,15 +22,15 @@ final class PlaygroundMixin {
       paramLabel = "PORT",
       defaultValue = "9192",
       description =
-          "Bootstrap port of the first virtual cluster; its nodes take the next three, the second"
-              + " virtual cluster the same 100 further on (default: ${DEFAULT-VALUE}).")
+          "Bootstrap port of the first virtual cluster. Its brokers use the next three ports."
+              + " The second virtual cluster starts 100 ports higher (default: ${DEFAULT-VALUE}).")
   private int basePort;
 
   @Option(
       names = "--management-port",
       paramLabel = "PORT",
       defaultValue = "9190",
-      description = "Port of the management API; 0 takes a free one (default: ${DEFAULT-VALUE}).")
+      description = "Management API port, or 0 for any free port (default: ${DEFAULT-VALUE}).")
   private int managementPort;
 
   @Spec(Spec.Target.MIXEE)
@@ -51,17 +51,20 @@ final class PlaygroundMixin {
     var playground = validatedPlayground();
     try {
       PortInUseException.checkAvailable(playground.requiredPorts());
-      terminal
-          .err()
-          .println("Starting a Kafka cluster of " + Playground.NODE_COUNT + " servers ...");
-      var clusterConfig =
-          LocalClusterConfig.combined(Playground.NODE_COUNT).withClasspath(classpath());
-      try (var kafka = LocalCluster.start(clusterConfig)) {
+      try (var kafka = startKafka(terminal)) {
         return task.run(kafka, playground.proxyConfig(kafka.bootstrapServers()));
       }
     } catch (PortInUseException e) {
       throw new CommandFailedException(
-          e.getMessage() + " Other ports: --base-port and --management-port.", e);
+          e.getMessage() + " Use --base-port and --management-port to choose other ports.", e);
+    }
+  }
+
+  private static LocalCluster startKafka(Terminal terminal) throws InterruptedException {
+    var label = "Starting a %d-node Kafka cluster".formatted(Playground.NODE_COUNT);
+    try (var _ = new ProgressDots(terminal.err(), label)) {
+      return LocalCluster.start(
+          LocalClusterConfig.combined(Playground.NODE_COUNT).withClasspath(classpath()));
     }
   }
 

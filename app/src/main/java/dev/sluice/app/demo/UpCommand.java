@@ -20,9 +20,8 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "up",
     description = {
-      "Start a real Kafka cluster of three servers, and a proxy with two virtual clusters.",
-      "Both are on this machine and stay until Ctrl-C, which ends all of it and removes what it"
-          + " wrote."
+      "Start a local three-node Kafka cluster and a proxy with two virtual clusters.",
+      "Both run until you press Ctrl-C, which stops them and deletes their data."
     },
     footer = {
       "",
@@ -70,7 +69,7 @@ public final class UpCommand implements Callable<Integer> {
         Kafka        %s
         orders       %s
         payments     %s
-        management   %s   (in a browser, too)
+        management   %s   (API and dashboard)
         config       %s   (edit it, then run sluice reload)
 
         Try in another terminal:
@@ -80,9 +79,9 @@ public final class UpCommand implements Callable<Integer> {
           kcat -b %s -C -t greetings -e
           curl -s %s/api/v1/virtual-clusters
           curl -sN %s/api/v1/events
-          %s roll run -c %s --reason 'to see it roll'
+          %s roll run -c %s --reason 'test restart'
 
-        Ctrl-C ends all of it."""
+        Press Ctrl-C to stop."""
         .formatted(
             kafka.bootstrapServers(),
             orders,

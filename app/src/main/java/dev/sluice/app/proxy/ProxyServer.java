@@ -35,9 +35,13 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Runs a proxy together with its management API, metrics, file watchers and failure webhook. */
 public final class ProxyServer implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ProxyServer.class);
 
   /** Time added to the shutdown timeout for closing event loops and sockets. */
   private static final Duration SHUTDOWN_MARGIN = Duration.ofSeconds(10);
@@ -181,7 +185,13 @@ public final class ProxyServer implements AutoCloseable {
   public void installSignalHandlers() {
     Signals.onTermination(name -> proxy.stop("the process received " + name));
     if (reloader.path().isPresent()) {
-      Signals.onHangUp(() -> reloader.reloadFile("SIGHUP"));
+      boolean installed = Signals.onHangUp(() -> reloader.reloadFile("SIGHUP"));
+      if (!installed) {
+        LOG.atWarn()
+            .log(
+                "SIGHUP is ignored in this process (for example, under nohup) and cannot reload"
+                    + " the configuration. Use 'sluice reload' instead.");
+      }
     }
   }
 

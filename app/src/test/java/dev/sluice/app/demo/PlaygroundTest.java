@@ -29,7 +29,7 @@ class PlaygroundTest {
     assertThat(new Playground(9192, 9190).validate()).isEmpty();
     assertThat(new Playground(65_432, 0).validate()).isEmpty();
     assertThat(new Playground(65_433, 0).validate())
-        .contains("Expected a base port of 1 to 65432, found 65433.");
+        .contains("Invalid --base-port 65433: must be between 1 and 65432.");
     assertThat(new Playground(0, 0).validate()).isPresent();
     assertThat(new Playground(9192, -1).validate()).isPresent();
     assertThat(new Playground(9192, 65_536).validate()).isPresent();
@@ -38,7 +38,7 @@ class PlaygroundTest {
   @Test
   void shouldRejectManagementPortUsedByVirtualCluster() {
     assertThat(new Playground(9190, 9190).validate().orElseThrow())
-        .contains("9190 is also that of virtual cluster orders, bootstrap");
+        .contains("9190 is also used by virtual cluster orders, bootstrap");
     assertThat(new Playground(9192, 9293).validate().orElseThrow())
         .contains("virtual cluster payments, node 1");
   }

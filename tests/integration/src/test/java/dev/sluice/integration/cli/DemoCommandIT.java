@@ -22,6 +22,12 @@ class DemoCommandIT {
         SluiceProcess.start("demo", "-o", "json", "--base-port", port, "--management-port", "0")) {
       assertThat(demo.awaitExit(TIMEOUT)).as(demo.output()).isZero();
       assertThat(demo.stdout()).contains("\"stepsAsExpected\" : true", "\"passed\" : true");
+      var progress = demo.output().substring(demo.stdout().length());
+      assertThat(progress.lines()).hasSizeLessThanOrEqualTo(60);
+      assertThat(progress)
+          .containsOnlyOnce("MAX PAUSE")
+          .contains("PASSED")
+          .doesNotContain(" WARN ", " ERROR ");
     }
   }
 }

@@ -22,7 +22,7 @@ class UpCommandIT {
   void shouldServeClientsAndStopAllProcessesOnSigint() throws Exception {
     var port = FreePorts.allocateRange(PORTS);
     try (var up = SluiceProcess.start("up", "--base-port", "" + port, "--management-port", "0")) {
-      up.awaitOutput("Ctrl-C ends all of it.");
+      up.awaitOutput("Press Ctrl-C to stop.");
       var managementUrl = up.managementUrl();
 
       assertThat(runSluice("status", "--management-url", managementUrl))

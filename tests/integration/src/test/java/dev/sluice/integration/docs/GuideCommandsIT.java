@@ -69,7 +69,7 @@ class GuideCommandsIT {
     port = FreePorts.allocateRange(UP_PORTS + TUTORIAL_PROXY_PORTS);
     var shell = GuideShell.create(dir);
     try (var up = SluiceProcess.start("up", "--base-port", "" + port, "--management-port", "0")) {
-      up.awaitOutput("Ctrl-C ends all of it.");
+      up.awaitOutput("Press Ctrl-C to stop.");
       bootstrapServers = up.output().replaceFirst("(?s).*\\nKafka +(\\S+)\n.*", "$1");
       var localShell =
           shell
@@ -100,7 +100,7 @@ class GuideCommandsIT {
     var shell = GuideShell.create(dir).withManagementUrl(management);
     try (var proxy = SluiceProcess.start("proxy", "-c", file.toString())) {
       proxy.awaitAnyOutput("Management API listens");
-      proxy.awaitAnyOutput("virtualCluster=orders from=initializing to=serving");
+      proxy.awaitAnyOutput("virtualCluster=\"orders\" from=\"initializing\" to=\"serving\"");
       for (var example : GuidePage.read("docs/proxy/reload.md").examples()) {
         if (!example.command().contains("next.yaml")) {
           Files.copy(next, file, StandardCopyOption.REPLACE_EXISTING);
@@ -149,7 +149,7 @@ class GuideCommandsIT {
         if (example.command().equals(PROXY_COMMAND) && name.endsWith("getting-started.md")) {
           var file = dir.resolve("sluice.yaml").toString();
           proxies.add(SluiceProcess.start("proxy", "-c", file));
-          proxies.getLast().awaitAnyOutput("to=serving");
+          proxies.getLast().awaitAnyOutput("to=\"serving\"");
           proxies.getLast().awaitAnyOutput("Management API listens");
         } else {
           verifyExample(shell, name, example);

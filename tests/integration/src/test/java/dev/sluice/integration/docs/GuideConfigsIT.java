@@ -90,7 +90,7 @@ class GuideConfigsIT {
         SluiceProcess.start(
             Path.of(command.getFirst()),
             command.subList(1, command.size()).toArray(String[]::new))) {
-      proxy.awaitAnyOutput("to=serving");
+      proxy.awaitAnyOutput("to=\"serving\"");
       var kcatOptions = "-b localhost:" + port + " -t " + topic;
       var produced = shell.run("echo hello | kcat -P " + kcatOptions);
       assertThat(shell.run("kcat -C -e -q " + kcatOptions))

@@ -74,7 +74,7 @@ class KroxyliciousGuideIT {
     writeConfig("proxy.yaml", yaml, sluicePort, bootstrapServers);
     try (var kroxylicious = new KroxyliciousProcess();
         var sluice = SluiceProcess.start("proxy", "-c", dir.resolve("proxy.yaml").toString())) {
-      sluice.awaitAnyOutput("to=serving");
+      sluice.awaitAnyOutput("to=\"serving\"");
       kroxylicious.awaitServing(shell);
       assertDelivered(shell, kroxyliciousPort, sluicePort, "from them to us");
       assertDelivered(shell, sluicePort, kroxyliciousPort, "and back");

@@ -150,7 +150,7 @@ class TlsGuideIT {
         SluiceProcess.start(
             Path.of(command.getFirst()),
             command.subList(1, command.size()).toArray(String[]::new))) {
-      proxy.awaitAnyOutput("to=serving");
+      proxy.awaitAnyOutput("to=\"serving\"");
       proxy.awaitAnyOutput("Management API listens");
       for (var following : followingBlocks) {
         if (following.language().equals("text")) {

@@ -122,7 +122,7 @@ class GracefulShutdownIT {
     assertThat(drainingLines.getLast())
         .as("both drain before one ends")
         .isLessThan(stoppedLines.getFirst());
-    assertThat(output.get(stoppedLines.getFirst())).contains("virtualCluster=short-drain ");
+    assertThat(output.get(stoppedLines.getFirst())).contains("virtualCluster=\"short-drain\" ");
     assertThat(drainReportLines(output))
         .as("%s", output)
         .hasSize(2)
@@ -132,7 +132,7 @@ class GracefulShutdownIT {
   /** Returns the indexes of the log lines that report a transition to the state during shutdown. */
   private static List<Integer> transitionLineIndexes(List<String> output, String state) {
     return Stream.iterate(0, i -> i < output.size(), i -> i + 1)
-        .filter(i -> output.get(i).contains(" to=" + state + " "))
+        .filter(i -> output.get(i).contains(" to=\"" + state + "\" "))
         .filter(i -> i > indexOfLine(output, "Shutting down"))
         .toList();
   }

@@ -1,0 +1,5 @@
+/** Text and JSON log formats, implemented with Logback. */
+@NullMarked
+package dev.sluice.app.logging;
+
+import org.jspecify.annotations.NullMarked;
