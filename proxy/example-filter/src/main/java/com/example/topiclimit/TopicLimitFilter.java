@@ -74,7 +74,8 @@ final class TopicLimitFilter implements Filter {
                   .setName(topic.name())
                   .setErrorCode(Errors.POLICY_VIOLATION.code())
                   .setErrorMessage(
-                      "expected at most %d topics, found %d".formatted(maxTopics, topicCount)));
+                      "Topic limit exceeded: maxTopics is %d and the cluster already has %d"
+                          .formatted(maxTopics, topicCount)));
     }
     return response;
   }

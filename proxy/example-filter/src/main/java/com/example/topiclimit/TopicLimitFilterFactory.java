@@ -11,8 +11,8 @@ import java.util.List;
 public final class TopicLimitFilterFactory implements FilterFactory {
 
   static final Setting<Long> MAX_TOPICS =
-      Setting.number("maxTopics", "How many topics there may be; internal ones do not count.")
-          .withValidator(max -> max >= 0, "a number of topics, from 0 on");
+      Setting.number("maxTopics", "The maximum number of topics, excluding internal topics.")
+          .withValidator(max -> max >= 0, "at least 0");
 
   /** Called by the service loader. */
   public TopicLimitFilterFactory() {}

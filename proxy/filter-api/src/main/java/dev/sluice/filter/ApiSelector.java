@@ -82,8 +82,8 @@ public final class ApiSelector {
   private static long versionMask(int minVersion, int maxVersion) {
     if (minVersion < 0 || maxVersion < minVersion || maxVersion >= VERSION_BITS) {
       throw new IllegalArgumentException(
-          "expected versions from 0 to %d, oldest first, found %d to %d"
-              .formatted(VERSION_BITS - 1, minVersion, maxVersion));
+          "Invalid version range %d to %d: versions must be in ascending order and between 0 and %d"
+              .formatted(minVersion, maxVersion, VERSION_BITS - 1));
     }
     long mask = 0;
     for (int version = minVersion; version <= maxVersion; version++) {

@@ -27,7 +27,7 @@ public interface FilterKafkaClient {
   FilterKafkaClient UNAVAILABLE =
       (_, _) ->
           CompletableFuture.failedStage(
-              new IOException("expected a Kafka cluster that can be asked, found none"));
+              new IOException("No Kafka cluster is available in this context"));
 
   /**
    * Sends a request.

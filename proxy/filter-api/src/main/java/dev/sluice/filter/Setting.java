@@ -24,11 +24,11 @@ public final class Setting<T> {
   /** The configuration syntax and Java type of a value. */
   public enum Kind {
     /** A {@code String}. */
-    STRING(String.class, "a text"),
+    STRING(String.class, "a string"),
     /** A {@code List<String>}. */
-    STRING_LIST(List.class, "a list of texts"),
+    STRING_LIST(List.class, "a list of strings"),
     /** A {@code Long}. */
-    NUMBER(Long.class, "a whole number"),
+    NUMBER(Long.class, "an integer"),
     /** A {@code Long} number of bytes, such as {@code 1048576}, {@code 64KiB} or {@code 1MiB}. */
     SIZE(Long.class, "a size such as 64KiB"),
     /** A {@code Duration}, such as {@code 1m30s} or {@code 500ms}. */

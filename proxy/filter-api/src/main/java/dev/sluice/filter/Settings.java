@@ -35,25 +35,23 @@ public final class Settings {
               ? configured.get(setting.name())
               : setting.defaultValue();
       if (value == null) {
-        throw new IllegalArgumentException(
-            "expected the key '" + setting.name() + "', which is missing");
+        throw new IllegalArgumentException("Missing required setting '" + setting.name() + "'");
       }
       setting
           .validate(value)
           .ifPresent(
               expected -> {
                 throw new IllegalArgumentException(
-                    "expected '%s' to be %s, found %s".formatted(setting.name(), expected, value));
+                    "Invalid value '%s' for setting '%s': must be %s"
+                        .formatted(value, setting.name(), expected));
               });
       values.put(setting.name(), value);
     }
     for (var name : configured.keySet()) {
       if (!values.containsKey(name)) {
         throw new IllegalArgumentException(
-            "expected one of "
-                + definitions.stream().map(Setting::name).toList()
-                + ", found "
-                + name);
+            "Unknown setting '%s'. Valid settings: %s"
+                .formatted(name, definitions.stream().map(Setting::name).toList()));
       }
     }
     return new Settings(Map.copyOf(values));
@@ -76,7 +74,7 @@ public final class Settings {
           .forEach((name, value) -> text.append(encode(name)).append(encode(value)));
       return HexFormat.of().formatHex(sha.digest(text.toString().getBytes(StandardCharsets.UTF_8)));
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("expected every JDK to have SHA-256", e);
+      throw new IllegalStateException("SHA-256 is not available", e);
     }
   }
 

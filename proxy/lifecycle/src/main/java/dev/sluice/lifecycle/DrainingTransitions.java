@@ -45,24 +45,33 @@ final class DrainingTransitions {
   static TransitionResult handle(Draining state, LifecycleEvent event) {
     return switch (event) {
       case Quiesced(int generation) when generation == state.generation() ->
-          completeDrain(state, reason(Code.QUIESCED, "No connection is left."), List.of());
+          completeDrain(state, reason(Code.QUIESCED, "Drain completed."), List.of());
       case DeadlinePassed(Instant deadline) when !deadline.isBefore(state.deadline()) ->
           completeDrain(
               state,
-              reason(Code.DEADLINE_PASSED, "The time is up: what was left is cut."),
+              reason(
+                  Code.DEADLINE_PASSED,
+                  "Drain timed out; the remaining connections were force-closed."),
               List.of(new LifecycleAction.ForceCloseConnections(state.generation())));
       case DrainRequested(Instant deadline) -> onDrainRequested(state, deadline);
       case RemovalRequested(Instant deadline) ->
           tightenDrain(
-              state, new Removal(), deadline, reason(Code.REMOVED, "It is no longer configured."));
+              state,
+              new Removal(),
+              deadline,
+              reason(Code.REMOVED, "Removed from the configuration."));
       case ShutdownRequested(Instant deadline) ->
           tightenDrain(
-              state, new Shutdown(), deadline, reason(Code.SHUTDOWN, "The proxy shuts down."));
+              state,
+              new Shutdown(),
+              deadline,
+              reason(Code.SHUTDOWN, "The proxy is shutting down."));
       case ConfigurationAccepted _ ->
-          rejectedInState(state, "It drains: ask again when the drain has ended.");
+          rejectedInState(state, "A drain is in progress. Try again when it completes.");
       case SwitchRequested _, ReloadCancelled _ -> onReloadCommand(state);
-      case RetryRequested _ -> rejectedInState(state, "It drains: there is nothing to retry.");
-      case BarrierOpened _ -> ignored(Code.NO_CHANGE, "It has served already.");
+      case RetryRequested _ ->
+          rejectedInState(state, "Cannot retry a virtual cluster that is draining.");
+      case BarrierOpened _ -> ignored(Code.NO_CHANGE, "The startup barrier is already open.");
       case Quiesced _, DeadlinePassed _, Prepared _, PrepareFailed _, RetryDue _ -> staleEvent();
     };
   }
@@ -96,13 +105,12 @@ final class DrainingTransitions {
 
   private static TransitionResult onDrainRequested(Draining state, Instant deadline) {
     return state.isReloading()
-        ? rejected(
-            Code.RELOAD_IN_PROGRESS, "A reload of it is under way: ask again when it has ended.")
+        ? rejected(Code.RELOAD_IN_PROGRESS, "A reload is in progress. Try again when it completes.")
         : tightenDrain(
             state,
             new Manual(),
             deadline,
-            reason(Code.DRAIN_REQUESTED, "A person asked for the drain."));
+            reason(Code.DRAIN_REQUESTED, "Drain requested by an operator."));
   }
 
   /** Merges a request into the current drain: the higher priority and the earlier deadline win. */
@@ -129,14 +137,14 @@ final class DrainingTransitions {
     }
     return earlierDeadline
         ? new TransitionResult.Updated(
-            next, actions, reason(Code.DEADLINE_TIGHTENED, "It has to be drained sooner."))
-        : ignored(Code.NO_CHANGE, "It drains already, and as soon as that.");
+            next, actions, reason(Code.DEADLINE_TIGHTENED, "The drain timeout was shortened."))
+        : ignored(Code.NO_CHANGE, "Already draining with the same or an earlier deadline.");
   }
 
   /** Rejects a repeated reload command, or ignores it if another drain superseded the reload. */
   private static TransitionResult onReloadCommand(Draining state) {
     return state.purpose() instanceof Reload
-        ? invalidState("The switch is under way: it is not asked for twice, and not undone.")
+        ? invalidState("The switch is in progress and cannot be repeated or canceled.")
         : staleEvent();
   }
 }

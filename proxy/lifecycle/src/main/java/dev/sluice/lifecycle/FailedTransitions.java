@@ -44,23 +44,17 @@ final class FailedTransitions {
           initialize(
               state,
               new Initializing(state.generation(), 1, new Setup.Fresh(), state.barrier()),
-              reason(Code.RETRY_REQUESTED, "It is tried again, as asked."));
+              reason(Code.RETRY_REQUESTED, "Retry requested."));
       case RetryDue(Instant scheduledFor) -> onRetryDue(state, scheduledFor);
       case RemovalRequested _ ->
-          stop(
-              state,
-              StopReason.REMOVED,
-              reason(Code.REMOVED, "It was removed while it had failed."));
+          stop(state, StopReason.REMOVED, reason(Code.REMOVED, "Removed from the configuration."));
       case ShutdownRequested _ ->
-          stop(
-              state,
-              StopReason.SHUT_DOWN,
-              reason(Code.SHUTDOWN, "The proxy shuts down while it had failed."));
+          stop(state, StopReason.SHUT_DOWN, reason(Code.SHUTDOWN, "The proxy is shutting down."));
       case BarrierOpened _ -> onBarrierOpened(state);
-      case DrainRequested _ ->
-          invalidState("It has failed: nobody is served who could be drained.");
+      case DrainRequested _ -> invalidState("Cannot drain a virtual cluster that has failed.");
       case SwitchRequested _, ReloadCancelled _ ->
-          invalidState("It has failed: there is nothing beside it to switch to or to give up.");
+          invalidState(
+              "A failed virtual cluster has no pending generation to switch to or cancel.");
       case Prepared _, PrepareFailed _, Quiesced _, DeadlinePassed _ -> staleEvent();
     };
   }
@@ -72,7 +66,7 @@ final class FailedTransitions {
     return initialize(
         state,
         new Initializing(generation, 1, new Setup.Fresh(), state.barrier()),
-        reason(Code.CONFIGURATION_CHANGED, "It is tried with another configuration."));
+        reason(Code.CONFIGURATION_CHANGED, "Retrying with a new configuration."));
   }
 
   /** Starts the currently scheduled retry and ignores stale timers. */
@@ -83,7 +77,7 @@ final class FailedTransitions {
     int attempt = state.attempts() + 1;
     return TransitionResults.transitioned(
         new Initializing(state.generation(), attempt, new Setup.Fresh(), state.barrier()),
-        reason(Code.RETRY_DUE, "It is tried again: attempt " + attempt + "."),
+        reason(Code.RETRY_DUE, "Retrying automatically (attempt " + attempt + ")."),
         new LifecycleAction.PrepareGeneration(state.generation(), attempt));
   }
 
@@ -104,10 +98,10 @@ final class FailedTransitions {
 
   private static TransitionResult onBarrierOpened(Failed state) {
     return state.barrier() == Barrier.OPEN
-        ? ignored(Code.NO_CHANGE, "No barrier holds it back.")
+        ? ignored(Code.NO_CHANGE, "The startup barrier is already open.")
         : updated(
             new Failed(state.failure(), state.retryDecision(), Barrier.OPEN),
-            reason(Code.BARRIER_OPENED, "Once retried it serves as soon as it is prepared."));
+            reason(Code.BARRIER_OPENED, "Will accept connections as soon as a retry succeeds."));
   }
 
   private static List<LifecycleAction> cancelRetryActions(Failed state) {

@@ -108,16 +108,14 @@ public record FailurePolicy(Serve serve, Optional<Retry> retry) {
     public Retry {
       if (maxRetries != UNLIMITED && maxRetries < 1) {
         throw new IllegalArgumentException(
-            "maxRetries: expected -1 (for ever) or at least 1, found "
+            "maxRetries must be -1 (unlimited) or at least 1, but is "
                 + maxRetries
-                + "; leave retry out to have none");
+                + ". Omit retry to disable retries.");
       }
       if (!backoff.isPositive() || maxBackoff.compareTo(backoff) < 0) {
         throw new IllegalArgumentException(
-            "expected 0 < backoff <= maxBackoff, found backoff "
-                + backoff
-                + ", maxBackoff "
-                + maxBackoff);
+            "backoff (%s) must be positive and must not exceed maxBackoff (%s)"
+                .formatted(DurationFormat.format(backoff), DurationFormat.format(maxBackoff)));
       }
     }
 

@@ -50,20 +50,22 @@ final class InitializingTransitions {
       case BarrierOpened _ -> onBarrierOpened(state);
       case SwitchRequested _, ReloadCancelled _ ->
           invalidState(
-              "It is being set up: there is nothing beside it to switch to or to give up.");
-      case RetryRequested _ -> rejectedInState(state, "It is being set up already.");
+              "An initializing virtual cluster has no pending generation to switch to or cancel.");
+      case RetryRequested _ -> rejectedInState(state, "Initialization is already in progress.");
       case DrainRequested _ ->
-          rejectedInState(state, "It is being set up: nobody is served who could be drained.");
+          rejectedInState(state, "Cannot drain a virtual cluster that is initializing.");
       case RemovalRequested _ ->
           stop(
               state,
               StopReason.REMOVED,
-              reason(Code.REMOVED, "It was removed before its set-up ended."));
+              reason(Code.REMOVED, "Removed from the configuration during initialization."));
       case ShutdownRequested _ ->
           stop(
               state,
               StopReason.SHUT_DOWN,
-              reason(Code.SHUTDOWN, "The proxy shuts down before its set-up ended."));
+              reason(
+                  Code.SHUTDOWN,
+                  "Initialization was canceled because the proxy is shutting down."));
       case RetryDue _, Quiesced _, DeadlinePassed _ -> staleEvent();
     };
   }
@@ -72,7 +74,9 @@ final class InitializingTransitions {
     if (state.setup() instanceof Rollback) {
       return rejected(
           Code.RELOAD_IN_PROGRESS,
-          "It goes back to generation " + state.generation() + ": ask again when it serves.");
+          "A rollback to generation "
+              + state.generation()
+              + " is in progress. Try again when it completes.");
     }
     if (generation <= state.generation()) {
       return staleGeneration(generation, state);
@@ -82,7 +86,7 @@ final class InitializingTransitions {
         new Initializing(generation, 1, state.setup(), barrier),
         reason(
             Code.CONFIGURATION_CHANGED,
-            "A newer configuration arrived: generation " + state.generation() + " is given up."),
+            "A newer configuration superseded generation " + state.generation() + "."),
         new LifecycleAction.AbortSetup(state.generation()),
         new LifecycleAction.PrepareGeneration(generation, 1));
   }
@@ -99,12 +103,15 @@ final class InitializingTransitions {
               new Initializing(state.generation(), state.attempt(), state.setup(), Barrier.REACHED),
               reason(
                   Code.PREPARED_AWAITING_OTHERS,
-                  "It is prepared; no port accepts until every cluster is."));
-      case Fresh _ -> transitioned(serving, reason(Code.PREPARED, "It is set up."), admit);
+                  "Waiting for the other virtual clusters to initialize before accepting connections."));
+      case Fresh _ ->
+          transitioned(serving, reason(Code.PREPARED, "Initialization completed."), admit);
       case AfterDrain afterDrain ->
           transitioned(
               serving,
-              reason(Code.PREPARED, "Its new generation is in the place of the drained one."),
+              reason(
+                  Code.PREPARED,
+                  "Switched to generation " + state.generation() + " after the drain."),
               admit,
               new LifecycleAction.ReleaseGeneration(afterDrain.retainedGeneration()));
       case Rollback rollback ->
@@ -112,7 +119,7 @@ final class InitializingTransitions {
               serving,
               reason(
                   Code.ROLLED_BACK,
-                  "It is back on the generation that served before: " + rollback.cause().cause()),
+                  "Rolled back to the previous configuration: " + rollback.cause().cause()),
               admit);
     };
   }
@@ -130,7 +137,10 @@ final class InitializingTransitions {
               new Initializing(retained, 1, new Rollback(failure, holdUntil), state.barrier()),
               reason(
                   Code.ROLLING_BACK,
-                  "Generation " + state.generation() + " is given up: " + failure.cause()),
+                  "Rolling back because generation "
+                      + state.generation()
+                      + " failed: "
+                      + failure.cause()),
               new LifecycleAction.AbortSetup(state.generation()),
               new LifecycleAction.RestoreGeneration(retained));
       case AfterDrain _ -> fail(state, event, reason(Code.PREPARE_FAILED, failure.cause()));
@@ -140,10 +150,8 @@ final class InitializingTransitions {
               event,
               reason(
                   Code.ROLL_BACK_FAILED,
-                  "The new generation failed: "
-                      + rollback.cause().cause()
-                      + " So did the one before it: "
-                      + failure.cause()));
+                  "The new configuration failed (%s) and the rollback also failed: %s"
+                      .formatted(rollback.cause().cause(), failure.cause())));
     };
   }
 
@@ -164,15 +172,17 @@ final class InitializingTransitions {
 
   private static TransitionResult onBarrierOpened(Initializing state) {
     return switch (state.barrier()) {
-      case OPEN -> ignored(Code.NO_CHANGE, "No barrier holds it back.");
+      case OPEN -> ignored(Code.NO_CHANGE, "The startup barrier is already open.");
       case CLOSED ->
           updated(
               new Initializing(state.generation(), state.attempt(), state.setup(), Barrier.OPEN),
-              reason(Code.BARRIER_OPENED, "It serves as soon as it is prepared."));
+              reason(
+                  Code.BARRIER_OPENED,
+                  "Will accept connections as soon as initialization completes."));
       case REACHED ->
           transitioned(
               new Serving(state.generation(), GenerationChange.NONE),
-              reason(Code.BARRIER_OPENED, "Every cluster is prepared."),
+              reason(Code.BARRIER_OPENED, "All virtual clusters are initialized."),
               new LifecycleAction.AdmitClients(state.generation()));
     };
   }

@@ -54,11 +54,7 @@ public record LifecycleSnapshot(
   public Update restart(Barrier barrier, Instant at) {
     if (!(state instanceof Stopped stopped)) {
       throw new IllegalStateException(
-          "expected "
-              + name
-              + " to be stopped before it begins a new life, found "
-              + state.kind().label()
-              + "; wait until it is stopped");
+          "Cannot start virtual cluster " + name + " because it is " + state.kind().label());
     }
     return start(
         name, barrier, at, Optional.of(new PreviousRun(since, stopped.stopReason(), reason)));
@@ -68,7 +64,7 @@ public record LifecycleSnapshot(
       String name, Barrier barrier, Instant at, Optional<PreviousRun> previous) {
     var reason =
         new TransitionReason(
-            TransitionReason.Code.FIRST_CONFIGURATION, "Its first configuration is set up.");
+            TransitionReason.Code.FIRST_CONFIGURATION, "Applying the initial configuration.");
     var state = new Initializing(1, 1, new Setup.Fresh(), barrier);
     var snapshot =
         new LifecycleSnapshot(

@@ -46,7 +46,7 @@ public record Readiness(boolean ready, List<String> reasons) {
       shuttingDown |= isShuttingDown(snapshot.state());
     }
     if (required.isEmpty()) {
-      return new Readiness(false, List.of("No virtual cluster is there to serve."));
+      return new Readiness(false, List.of("No virtual cluster is running."));
     }
     boolean policyMet =
         switch (policy) {

@@ -55,15 +55,16 @@ final class ServingTransitions {
               state,
               new DrainPurpose.Removal(),
               deadline,
-              reason(Code.REMOVED, "It is no longer configured."));
+              reason(Code.REMOVED, "Removed from the configuration."));
       case ShutdownRequested(Instant deadline) ->
           startDrain(
               state,
               new DrainPurpose.Shutdown(),
               deadline,
-              reason(Code.SHUTDOWN, "The proxy shuts down."));
-      case RetryRequested _ -> rejectedInState(state, "It serves: there is nothing to retry.");
-      case BarrierOpened _ -> ignored(Code.NO_CHANGE, "It serves already.");
+              reason(Code.SHUTDOWN, "The proxy is shutting down."));
+      case RetryRequested _ ->
+          rejectedInState(state, "Cannot retry a virtual cluster that is already serving.");
+      case BarrierOpened _ -> ignored(Code.NO_CHANGE, "The startup barrier is already open.");
       case RetryDue _ -> staleEvent();
     };
   }
@@ -72,7 +73,7 @@ final class ServingTransitions {
     if (state.isReloading()) {
       return rejected(
           Code.RELOAD_IN_PROGRESS,
-          "A reload or restart of it is under way: ask again when it has ended.");
+          "A reload or restart is in progress. Try again when it completes.");
     }
     if (generation <= state.generation()) {
       return staleGeneration(generation, state);
@@ -81,7 +82,7 @@ final class ServingTransitions {
         new Serving(state.generation(), new Preparing(generation)),
         reason(
             Code.PREPARING_NEXT_GENERATION,
-            "Generation " + generation + " is prepared while " + state.generation() + " serves."),
+            "Preparing configuration generation " + generation + "."),
         new LifecycleAction.PrepareGeneration(generation, 1));
   }
 
@@ -91,7 +92,9 @@ final class ServingTransitions {
     }
     return updated(
         new Serving(state.generation(), new Ready(generation)),
-        reason(Code.PREPARED_NEXT_GENERATION, "Generation " + generation + " is prepared."));
+        reason(
+            Code.PREPARED_NEXT_GENERATION,
+            "Configuration generation " + generation + " is ready."));
   }
 
   private static TransitionResult onPrepareFailed(Serving state, InitializationFailure failure) {
@@ -102,14 +105,14 @@ final class ServingTransitions {
         new Serving(state.generation(), GenerationChange.NONE),
         reason(
             Code.PREPARE_FAILED_NEXT_GENERATION,
-            "Generation " + state.generation() + " goes on serving: " + failure.cause()),
+            "Kept the previous configuration: " + failure.cause()),
         new LifecycleAction.AbortSetup(failure.generation()));
   }
 
   private static TransitionResult onSwitchRequested(Serving state, SwitchRequested request) {
     int next = request.generation();
     if (!state.change().equals(new Ready(next))) {
-      return invalidState("Generation " + next + " is not prepared beside the one that serves.");
+      return invalidState("Cannot switch to generation " + next + " because it is not ready.");
     }
     return switch (request.mode()) {
       case IN_PLACE ->
@@ -118,19 +121,21 @@ final class ServingTransitions {
               request,
               reason(
                   Code.SWITCHED_IN_PLACE,
-                  "Generation " + next + " serves on the same connections."));
+                  "Switching existing connections to generation " + next + "."));
       case HANDOVER ->
           takeOver(
               state,
               request,
-              reason(Code.HANDED_OVER, "Generation " + next + " serves whoever arrives."));
+              reason(
+                  Code.HANDED_OVER,
+                  "New connections use generation " + next + "; draining the old connections."));
       case DRAIN -> {
         var purpose = new DrainPurpose.Reload(next, request.fallback());
         yield transitioned(
             new Draining(state.generation(), purpose, request.deadline()),
             reason(
                 Code.RELOAD_NEEDS_DRAIN,
-                "Generations " + state.generation() + " and " + next + " must not serve together."),
+                "Closing all connections before switching to generation " + next + "."),
             new LifecycleAction.Quiesce(state.generation(), purpose, request.deadline()));
       }
     };
@@ -153,7 +158,8 @@ final class ServingTransitions {
       case Ready(int next) when next == generation -> abortNextGeneration(state, next);
       case Retiring _ ->
           rejected(
-              Code.RELOAD_IN_PROGRESS, "The new generation has taken over: that is not undone.");
+              Code.RELOAD_IN_PROGRESS,
+              "Cannot cancel the reload because the new configuration is already active.");
       case None _, Preparing _, Ready _ -> staleEvent();
     };
   }
@@ -161,7 +167,7 @@ final class ServingTransitions {
   private static TransitionResult abortNextGeneration(Serving state, int next) {
     return updated(
         new Serving(state.generation(), GenerationChange.NONE),
-        reason(Code.RELOAD_CANCELLED, "Generation " + state.generation() + " goes on serving."),
+        reason(Code.RELOAD_CANCELLED, "Reload canceled; kept the previous configuration."),
         new LifecycleAction.AbortSetup(next));
   }
 
@@ -171,7 +177,9 @@ final class ServingTransitions {
     }
     return updated(
         new Serving(state.generation(), GenerationChange.NONE),
-        reason(Code.PREVIOUS_DRAINED, "No connection of generation " + previous + " is left."),
+        reason(
+            Code.PREVIOUS_DRAINED,
+            "Switch from generation " + previous + " to " + state.generation() + " completed."),
         new LifecycleAction.ReleaseGeneration(previous));
   }
 
@@ -182,7 +190,11 @@ final class ServingTransitions {
     }
     return updated(
         new Serving(state.generation(), GenerationChange.NONE),
-        reason(Code.PREVIOUS_FORCE_CLOSED, "What was left of generation " + previous + " is cut."),
+        reason(
+            Code.PREVIOUS_FORCE_CLOSED,
+            "Drain of generation "
+                + previous
+                + " timed out; its remaining connections were force-closed."),
         new LifecycleAction.ForceCloseConnections(previous),
         new LifecycleAction.ReleaseGeneration(previous));
   }
@@ -191,13 +203,13 @@ final class ServingTransitions {
     if (state.isReloading()) {
       return rejected(
           Code.RELOAD_IN_PROGRESS,
-          "A reload or restart of it is under way: ask again when it has ended.");
+          "A reload or restart is in progress. Try again when it completes.");
     }
     return startDrain(
         state,
         new DrainPurpose.Manual(),
         deadline,
-        reason(Code.DRAIN_REQUESTED, "A person asked for the drain."));
+        reason(Code.DRAIN_REQUESTED, "Drain requested by an operator."));
   }
 
   /** Aborts any pending generation. The drain includes connections of a retiring generation. */

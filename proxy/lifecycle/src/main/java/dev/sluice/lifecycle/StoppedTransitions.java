@@ -30,11 +30,11 @@ final class StoppedTransitions {
       case ConfigurationAccepted _, RetryRequested _ ->
           rejected(
               Code.STOPPED_IS_FINAL,
-              "This life is over ("
+              "The virtual cluster is stopped ("
                   + state.stopReason().label().replace('_', ' ')
-                  + "): begin a new one with start, or by changing its configuration.");
+                  + "). Start it, or change its configuration and reload.");
       case DrainRequested _, RemovalRequested _, ShutdownRequested _ ->
-          ignored(Code.NO_CHANGE, "It is stopped already.");
+          ignored(Code.NO_CHANGE, "Already stopped.");
       case BarrierOpened _,
           SwitchRequested _,
           ReloadCancelled _,

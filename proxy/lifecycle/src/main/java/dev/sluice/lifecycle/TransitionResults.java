@@ -23,7 +23,7 @@ final class TransitionResults {
   }
 
   static TransitionResult staleEvent() {
-    return ignored(Code.OUTDATED, "This is about something that is over: nothing to do.");
+    return ignored(Code.OUTDATED, "Ignored a stale event.");
   }
 
   static TransitionResult rejected(Code code, String message) {
@@ -43,9 +43,9 @@ final class TransitionResults {
     return invalidState(
         "Generation "
             + generation
-            + " is not newer than "
+            + " is not newer than the current generation "
             + state.generation()
-            + ": number it anew.");
+            + ".");
   }
 
   static TransitionReason reason(Code code, String message) {

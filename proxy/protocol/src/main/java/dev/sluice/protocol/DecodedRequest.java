@@ -40,11 +40,10 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
           key, version, "too many array elements or colliding keys", e);
     } catch (RuntimeException e) {
       throw MalformedFrameException.forRequest(
-          key, version, content.readableBytes() + " bytes that do not parse", e);
+          key, version, "cannot parse " + content.readableBytes() + " bytes", e);
     }
     if (remaining > 0) {
-      throw MalformedFrameException.forRequest(
-          key, version, remaining + " bytes behind its end", null);
+      throw MalformedFrameException.forRequest(key, version, remaining + " trailing bytes", null);
     }
     return new DecodedRequest(header, body);
   }
@@ -59,7 +58,7 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
       throw MalformedFrameException.forRequest(
           header.requestApiKey(),
           header.requestApiVersion(),
-          newBody.getClass().getSimpleName(),
+          "unexpected body type " + newBody.getClass().getSimpleName(),
           null);
     }
     return new DecodedRequest(header, newBody);
@@ -78,7 +77,7 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
       return MessageCodec.encode(
           header, ApiRegistry.requestHeaderVersion(key, version), body, version, allocator);
     } catch (RuntimeException e) {
-      throw MalformedFrameException.forRequest(key, version, "what cannot be written", e);
+      throw MalformedFrameException.forRequest(key, version, "cannot encode the message", e);
     }
   }
 }

@@ -49,7 +49,9 @@ public record DecodedResponse(ResponseHeaderData header, ApiMessage body) {
   public DecodedResponse withBody(ApiMessage newBody) throws MalformedFrameException {
     if (newBody.getClass() != body.getClass()) {
       throw new MalformedFrameException(
-          body.apiKey(), body.highestSupportedVersion(), newBody.getClass().getSimpleName());
+          body.apiKey(),
+          body.highestSupportedVersion(),
+          "unexpected body type " + newBody.getClass().getSimpleName());
     }
     return new DecodedResponse(header, newBody);
   }

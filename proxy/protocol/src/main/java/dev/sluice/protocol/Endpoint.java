@@ -14,7 +14,11 @@ public record Endpoint(String host, int port) {
     Objects.requireNonNull(host, "host");
     if (host.isBlank() || port < 1 || port > 65_535) {
       throw new IllegalArgumentException(
-          "expected HOST:PORT with a port of 1 to 65535, found '" + host + ":" + port + "'");
+          "Invalid address '"
+              + host
+              + ":"
+              + port
+              + "': must be HOST:PORT with a port from 1 to 65535");
     }
   }
 

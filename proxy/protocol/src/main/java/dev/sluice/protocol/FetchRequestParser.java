@@ -42,7 +42,7 @@ public final class FetchRequestParser {
     var isShareFetch = key == ApiKeys.SHARE_FETCH.id;
     if (!isShareFetch && key != ApiKeys.FETCH.id) {
       throw new IllegalArgumentException(
-          "expected a Fetch or ShareFetch request, found " + ApiRegistry.name(key));
+          "Not a Fetch or ShareFetch request: " + ApiRegistry.name(key));
     }
     var frameEnd = index + FrameValidator.LENGTH_BYTES + in.getInt(index);
     cursor.attach(in, index + FIXED_HEADER_BYTES, Math.min(end, frameEnd));

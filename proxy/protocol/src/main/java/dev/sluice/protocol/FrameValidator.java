@@ -21,6 +21,9 @@ public final class FrameValidator {
   /** The size of the correlation ID that starts every response. */
   public static final int MIN_RESPONSE_BYTES = 4;
 
+  private static final String PROXY_PROTOCOL_REMEDY =
+      "Set the gateway's proxyProtocol to required or allowed, or disable the PROXY protocol on the load balancer.";
+
   private static final String[] HTTP_METHODS = {
     "GET ",
     "POST ",
@@ -73,19 +76,19 @@ public final class FrameValidator {
    * @param maxFrameBytes the maximum frame size, excluding the length prefix
    */
   public static String describeInvalidRequest(ByteBuf in, int index, int end, int maxFrameBytes) {
-    var expected = "expected a Kafka request, found ";
+    var prefix = "Invalid Kafka request: received ";
     var otherProtocol = detectClientProtocol(in, index, end);
     if (otherProtocol != null) {
-      return expected + otherProtocol;
+      return prefix + otherProtocol;
     }
     var lengthError = describeInvalidLength(in, index, end, MIN_REQUEST_BYTES, maxFrameBytes);
     if (lengthError != null) {
-      return expected + lengthError + "; check what connects to this port";
+      return prefix + lengthError + ". Check which client is connecting to this port.";
     }
     if (end - index < LENGTH_BYTES + 4) {
-      return expected + "the end of the connection within a request header";
+      return prefix + "a truncated request header.";
     }
-    return expected + describeInvalidHeader(in.getShort(index + 4), in.getShort(index + 6));
+    return prefix + describeInvalidHeader(in.getShort(index + 4), in.getShort(index + 6));
   }
 
   /**
@@ -96,55 +99,50 @@ public final class FrameValidator {
    * @param maxFrameBytes the maximum frame size, excluding the length prefix
    */
   public static String describeInvalidResponse(ByteBuf in, int index, int end, int maxFrameBytes) {
-    var expected = "expected a Kafka response, found ";
+    var prefix = "Invalid Kafka response: received ";
     var otherProtocol = detectBrokerProtocol(in, index, end);
     if (otherProtocol != null) {
-      return expected + otherProtocol;
+      return prefix + otherProtocol;
     }
     var lengthError = describeInvalidLength(in, index, end, MIN_RESPONSE_BYTES, maxFrameBytes);
-    return expected
-        + (lengthError == null ? "something that cannot be parsed" : lengthError)
-        + "; check that the upstream is a Kafka broker's listener";
+    return prefix
+        + (lengthError == null ? "malformed data" : lengthError)
+        + ". Check that the upstream address is a Kafka listener.";
   }
 
   private static @Nullable String detectClientProtocol(ByteBuf in, int index, int end) {
     if (isTlsRecord(in, index, end, 0x16)) {
-      return "a TLS handshake: the client speaks TLS, this gateway is plain;"
-          + " set security.protocol=PLAINTEXT (or SASL_PLAINTEXT) in the client";
+      return "a TLS handshake on a plaintext gateway. Configure tls on the gateway, or set the client's security.protocol to PLAINTEXT or SASL_PLAINTEXT.";
     }
     for (var method : HTTP_METHODS) {
       if (startsWith(in, index, end, method)) {
-        return "an HTTP request: this port speaks Kafka;"
-            + " check the address of the HTTP client, probe or scraper";
+        return "an HTTP request. Check the address used by the HTTP client, probe or scraper.";
       }
     }
     if (startsWith(in, index, end, "SSH-")) {
-      return "an SSH banner: this port speaks Kafka; check the address of the SSH client";
+      return "an SSH banner. Check the address used by the SSH client.";
     }
     if (startsWith(in, index, end, "PROXY ")) {
-      return "a PROXY protocol header (version 1): a load balancer sends it;"
-          + " turn the PROXY protocol off at the load balancer";
+      return "a PROXY protocol header (version 1). " + PROXY_PROTOCOL_REMEDY;
     }
     if (startsWith(in, index, end, PROXY_V2_PREFIX)) {
-      return "a PROXY protocol header (version 2): a load balancer sends it;"
-          + " turn the PROXY protocol off at the load balancer";
+      return "a PROXY protocol header (version 2). " + PROXY_PROTOCOL_REMEDY;
     }
     return null;
   }
 
   private static @Nullable String detectBrokerProtocol(ByteBuf in, int index, int end) {
     if (isTlsRecord(in, index, end, 0x15)) {
-      return "a TLS alert: the broker's listener expects TLS, and is spoken to in plain;"
-          + " name a plain listener";
+      return "a TLS alert. The broker's listener requires TLS; configure targetCluster.tls.";
     }
     if (isTlsRecord(in, index, end, 0x16)) {
-      return "a TLS handshake: the upstream is no Kafka broker; check its address";
+      return "a TLS handshake. Check that the upstream address is a Kafka listener.";
     }
     if (startsWith(in, index, end, "HTTP/")) {
-      return "an HTTP response: the upstream is a web server; check its host and port";
+      return "an HTTP response. Check that the upstream address is a Kafka listener.";
     }
     if (startsWith(in, index, end, "SSH-")) {
-      return "an SSH banner: the upstream is an SSH server; check its host and port";
+      return "an SSH banner. Check that the upstream address is a Kafka listener.";
     }
     return null;
   }
@@ -152,43 +150,34 @@ public final class FrameValidator {
   private static @Nullable String describeInvalidLength(
       ByteBuf in, int index, int end, int minFrameBytes, int maxFrameBytes) {
     if (end - index < LENGTH_BYTES) {
-      return "the end of the connection within a frame's length";
+      return "a truncated frame length";
     }
     var length = in.getInt(index);
     if (length < 0) {
       return "a negative frame length (" + toHex(length) + ")";
     }
     if (length > maxFrameBytes) {
-      return "a frame of "
-          + length
-          + " bytes ("
-          + toHex(length)
-          + "), more than the bound of "
-          + maxFrameBytes
-          + " (maxFrameSize)";
+      return "a frame of %d bytes (%s), which exceeds maxFrameSize of %d"
+          .formatted(length, toHex(length), maxFrameBytes);
     }
     return length < minFrameBytes
-        ? "a frame of " + length + " bytes, less than the " + minFrameBytes + " of a header"
+        ? "a frame of " + length + " bytes, shorter than the " + minFrameBytes + "-byte header"
         : null;
   }
 
   private static String describeInvalidHeader(short key, short version) {
     if (!ApiRegistry.isApiSupported(key)) {
-      return "API key "
-          + key
-          + ", which is not offered to clients; check what connects to this port";
+      return "unsupported API key " + key + ". Check which client is connecting to this port.";
     }
     if (!ApiRegistry.isVersionSupported(key, version)) {
-      return ApiRegistry.name(key)
-          + " version "
-          + version
-          + ", offered are "
-          + ApiRegistry.minVersion(key)
-          + " to "
-          + ApiRegistry.maxVersion(key)
-          + "; use a client that asks with ApiVersions first, or another release of it";
+      return "%s version %d, but only versions %d to %d are supported. Use a client that negotiates versions with ApiVersions."
+          .formatted(
+              ApiRegistry.name(key),
+              version,
+              ApiRegistry.minVersion(key),
+              ApiRegistry.maxVersion(key));
     }
-    return ApiRegistry.name(key) + " version " + version + " with a header that cannot be parsed";
+    return ApiRegistry.name(key) + " version " + version + " with a malformed header.";
   }
 
   private static String toHex(int firstFourBytes) {

@@ -25,18 +25,12 @@ public final class MalformedFrameException extends Exception {
   static MalformedFrameException forRequest(
       short key, short version, String detail, @Nullable Throwable cause) {
     return new MalformedFrameException(
-        "expected a request of %s version %d, found %s; check which client sends it"
-            .formatted(ApiRegistry.name(key), version, detail),
+        "Invalid request for %s version %d: %s".formatted(ApiRegistry.name(key), version, detail),
         cause);
   }
 
   private static String responseMessage(short key, short version, String detail) {
-    return "expected a response to "
-        + ApiRegistry.name(key)
-        + " version "
-        + version
-        + ", found "
-        + detail
-        + "; check that the upstream is a Kafka broker of a supported release";
+    return "Invalid response to %s version %d: %s. Check that the broker runs a supported Kafka version."
+        .formatted(ApiRegistry.name(key), version, detail);
   }
 }

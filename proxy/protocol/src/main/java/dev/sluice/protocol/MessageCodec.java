@@ -29,10 +29,10 @@ public final class MessageCodec {
           decode(new ByteBufferAccessor(frame.nioBuffer()), header, headerVersion, body, version);
     } catch (RuntimeException e) {
       throw new MalformedFrameException(
-          key, version, frame.readableBytes() + " bytes that do not parse", e);
+          key, version, "cannot parse " + frame.readableBytes() + " bytes", e);
     }
     if (remaining > 0) {
-      throw new MalformedFrameException(key, version, remaining + " bytes behind its end");
+      throw new MalformedFrameException(key, version, remaining + " trailing bytes");
     }
     return header;
   }
@@ -69,7 +69,7 @@ public final class MessageCodec {
     try {
       return encode(header, headerVersion, body, version, allocator);
     } catch (RuntimeException e) {
-      throw new MalformedFrameException(body.apiKey(), version, "what cannot be written again", e);
+      throw new MalformedFrameException(body.apiKey(), version, "cannot encode the message", e);
     }
   }
 

@@ -81,7 +81,7 @@ public final class Proxy {
         new VirtualClusterManager(config, network, listenerContext, listener, this::terminate);
     this.reloadCoordinator = new ReloadCoordinator(clusterManager, network);
     clusterManager.registerReloadHooks(reloadCoordinator);
-    LOG.atDebug().addKeyValue("transport", transport.name()).log("Proxy made");
+    LOG.atDebug().addKeyValue("transport", transport.name()).log("Proxy created");
   }
 
   /**
@@ -276,7 +276,7 @@ public final class Proxy {
   }
 
   private void onTerminated(ShutdownResult result) {
-    LOG.atInfo().addKeyValue("reason", result.reason()).log("Ended");
+    LOG.atInfo().addKeyValue("reason", result.reason()).log("Proxy stopped");
     terminationFuture.complete(result);
   }
 }

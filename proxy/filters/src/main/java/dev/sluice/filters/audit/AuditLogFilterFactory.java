@@ -42,12 +42,12 @@ public final class AuditLogFilterFactory implements FilterFactory {
 
   /** The APIs to audit. */
   public static final Setting<List<String>> APIS =
-      Setting.stringList("apis", "Names of the APIs that are audited, as Kafka calls them.")
+      Setting.stringList("apis", "The names of the Kafka APIs to audit.")
           .withDefault(DEFAULT_APIS.stream().map(key -> key.name).toList())
           .withValidator(
               names ->
                   !names.isEmpty() && names.stream().allMatch(name -> findApi(name).isPresent()),
-              "a list of names of APIs, such as CreateTopics");
+              "a list of Kafka API names, such as CreateTopics");
 
   /** Called by the service loader. */
   public AuditLogFilterFactory() {}
@@ -86,7 +86,7 @@ public final class AuditLogFilterFactory implements FilterFactory {
               .addKeyValue("correlationId", header.correlationId())
               .addKeyValue("api", ApiKeys.forId(header.apiKey()).name)
               .addKeyValue("resources", resources)
-              .log("Asked");
+              .log("Request");
       case AuditLogEntry.Response(var header, var client, var errorCounts) ->
           LOG.atInfo()
               .addKeyValue("virtualCluster", context.virtualCluster())
@@ -95,7 +95,7 @@ public final class AuditLogFilterFactory implements FilterFactory {
               .addKeyValue("correlationId", header.correlationId())
               .addKeyValue("api", ApiKeys.forId(header.apiKey()).name)
               .addKeyValue("outcomes", errorCounts)
-              .log("Answered");
+              .log("Response");
     }
   }
 }

@@ -168,7 +168,6 @@ final class ResourceRequestRewriter {
     return new DeleteAclsFilterResult()
         .setErrorCode(Errors.INVALID_REQUEST.code())
         .setErrorMessage(
-            "Expected a filter with the name of a resource and a pattern type other than MATCH,"
-                + " since others reach beyond this virtual cluster.");
+            "The ACL filter could match resources outside this virtual cluster. Specify a resource name and a pattern type other than MATCH.");
   }
 }

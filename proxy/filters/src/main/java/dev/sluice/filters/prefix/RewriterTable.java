@@ -68,7 +68,7 @@ final class RewriterTable {
 
   private RewriterTable put(Entry<?> entry) {
     if (entries.put(entry.range().key(), entry) != null) {
-      throw new IllegalStateException("expected one row, found two: " + entry.range().key());
+      throw new IllegalStateException("Duplicate rewriter for " + entry.range().key());
     }
     return this;
   }

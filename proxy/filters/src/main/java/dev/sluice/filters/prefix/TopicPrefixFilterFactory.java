@@ -19,13 +19,10 @@ public final class TopicPrefixFilterFactory implements FilterFactory {
   public static final Setting<String> PREFIX =
       Setting.string(
               "prefix",
-              "What the names of the tenant's topics, groups and transactional ids begin with on"
-                  + " the brokers. No tenant's prefix may begin with another's: end it with a"
-                  + " separator.")
+              "The prefix added to the tenant's topic names, group IDs and transactional IDs on the brokers. End it with a separator, because it must not be a prefix of another tenant's prefix.")
           .withValidator(
               Pattern.compile("[a-zA-Z0-9._-]{1,200}").asMatchPredicate(),
-              "1 to 200 of the characters that a topic's name may have: letters, digits, '.', '_'"
-                  + " and '-'");
+              "1 to 200 characters that are legal in a topic name: letters, digits, '.', '_' and '-'");
 
   /** Called by the service loader. */
   public TopicPrefixFilterFactory() {}
@@ -56,8 +53,7 @@ public final class TopicPrefixFilterFactory implements FilterFactory {
     boolean firstIsLonger = first.startsWith(second);
     return firstIsLonger || second.startsWith(first)
         ? Optional.of(
-            ("the prefix '%s' begins with '%s': one tenant would see what the other has; end each"
-                    + " with a separator")
+            ("the prefix '%s' starts with '%s', which would expose one tenant's resources to the other; end each prefix with a separator")
                 .formatted(firstIsLonger ? first : second, firstIsLonger ? second : first))
         : Optional.empty();
   }

@@ -17,7 +17,7 @@ public final class ProduceValidationFilterFactory implements FilterFactory {
   public static final Setting<Long> MAX_RECORD_SIZE =
       Setting.size(
               "maxRecordSize",
-              "The largest record that is taken, uncompressed: key, value and headers.")
+              "The maximum uncompressed size of a record, including its key, value and headers.")
           .withDefault((long) Integer.MAX_VALUE)
           .withValidator(bytes -> bytes > 0, "more than 0 bytes");
 
@@ -31,7 +31,7 @@ public final class ProduceValidationFilterFactory implements FilterFactory {
           .withDefault(List.of())
           .withValidator(
               names -> names.size() <= 20 && names.stream().noneMatch(String::isBlank),
-              "at most 20 names of headers");
+              "a list of at most 20 header names");
 
   /** The decompression budget of one request. */
   public static final Setting<Long> MAX_DECOMPRESSED_SIZE =

@@ -50,6 +50,6 @@ public record ClientTraits(
 
   @Override
   public String toString() {
-    return throttleBehavior + ", " + Duration.ofNanos(roundTripNanos).toMillis() + " ms away";
+    return throttleBehavior + ", round trip " + Duration.ofNanos(roundTripNanos).toMillis() + "ms";
   }
 }

@@ -36,16 +36,15 @@ public record QuiesceOptions(
     long max = QuiesceLimits.MAX_THROTTLE_TIME.toNanos();
     if (throttleNanos < min || throttleNanos > max) {
       throw new IllegalArgumentException(
-          "expected a pause from %s to %s, found %s; choose one within"
+          "Throttle time must be between %dms and %dms, but is %dms"
               .formatted(
-                  QuiesceLimits.MIN_THROTTLE_TIME,
-                  QuiesceLimits.MAX_THROTTLE_TIME,
-                  Duration.ofNanos(throttleNanos)));
+                  QuiesceLimits.MIN_THROTTLE_TIME.toMillis(),
+                  QuiesceLimits.MAX_THROTTLE_TIME.toMillis(),
+                  Duration.ofNanos(throttleNanos).toMillis()));
     }
     if (deadline - graceDeadline < 0) {
       throw new IllegalArgumentException(
-          "expected the grace to end by the deadline, found it %d ns later"
-              .formatted(graceDeadline - deadline));
+          "The grace period ends %dns after the deadline".formatted(graceDeadline - deadline));
     }
   }
 

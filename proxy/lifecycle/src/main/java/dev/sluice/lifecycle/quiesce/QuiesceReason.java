@@ -4,35 +4,38 @@ import java.util.Locale;
 
 /** The reason for the last decision made while handling a quiesce event. */
 public enum QuiesceReason {
-  EVENT_RECORDED("A fact was noted; nothing follows from it yet."),
-  NOT_QUIESCING("It is not to go quiet."),
-  CLOSING("It is over: nothing is forwarded any more."),
-  THROTTLED("The first response that can carry it, while less than half a pause is left."),
-  AWAITING_THROTTLE("It is to end, and waits for a response that can ask for the pause."),
-  AWAITING_HANDSHAKE("A client whose first answer is an end may not come back."),
-  SWITCH_DEFERRED("A waiting group or a share consumer would notice the switch."),
-  AWAITING_IN_FLIGHT("It is switched as soon as nothing is in flight."),
-  EARLY_FETCH_RESPONSE("The broker may sit on it for longer than there is time."),
-  FETCH_HELD("It is answered empty, but not at once: some clients would spin."),
-  BEHIND_HELD_REQUEST("Its answer would come before that to an earlier request, which is held."),
-  REJECTED("The grace is over: it is answered in the broker's place, paced."),
-  NOT_REJECTABLE("No client takes an error for it quietly: the connection ends without one."),
-  GRACE_EXPIRED("What is left of the drain is for those who are still there."),
-  THROTTLE_IGNORED("The client sends while it was asked not to."),
+  EVENT_RECORDED("The event was recorded and requires no action yet."),
+  NOT_QUIESCING("The connection is not quiescing."),
+  CLOSING("The connection is closing and no longer forwards requests."),
+  THROTTLED(
+      "The response throttles the client, because less than half of the throttle time remains."),
+  AWAITING_THROTTLE("Waiting for a response that can carry a throttle time."),
+  AWAITING_HANDSHAKE(
+      "Waiting for the handshake, because a client that is disconnected before its first response may not reconnect."),
+  SWITCH_DEFERRED("Switching now would disrupt a group rebalance or a share consumer."),
+  AWAITING_IN_FLIGHT("Waiting for in-flight requests to complete before switching."),
+  EARLY_FETCH_RESPONSE(
+      "The proxy responds to the fetch early, because the broker may delay it for too long."),
+  FETCH_HELD("The empty fetch response is delayed so that the client does not spin."),
+  BEHIND_HELD_REQUEST(
+      "The request is queued behind a deferred request to preserve response order."),
+  REJECTED("The grace period has expired, so the proxy rejects the request after a delay."),
+  NOT_REJECTABLE("The API has no error that clients retry silently, so the connection is closed."),
+  GRACE_EXPIRED("The grace period has expired."),
+  THROTTLE_IGNORED("The client sent a request while throttled."),
   QUIET_PERIOD_ELAPSED(
-      "Nothing is in flight, nothing was read for a while, the client still pauses."),
-  IDLE("Nothing is in flight, and nothing has moved for a while."),
-  THROTTLE_WAIT_EXPIRED(
-      "Nothing that could ask for a pause has come for a while: it ends without one."),
-  NOTHING_IN_FLIGHT("Nothing is in flight, and nothing better can be waited for."),
-  OPTIONS_TIGHTENED("It has to be quiet sooner, or in a stronger way."),
-  READY_TO_SWITCH("Nothing is in flight."),
-  SWITCHED("The new generation is behind it."),
-  UPSTREAM_LOST("What was with the broker cannot be answered any more."),
-  CLIENT_CLOSED("The client has gone by itself."),
-  BOTH_SIDES_CLOSED("Both sides have sent their last byte."),
-  HALF_CLOSE_TIMED_OUT("The client's own end did not come."),
-  DEADLINE_PASSED("The time is up.");
+      "The client is still throttled, has no requests in flight and has stopped sending."),
+  IDLE("The connection is idle and has no requests in flight."),
+  THROTTLE_WAIT_EXPIRED("Timed out waiting for a response that can carry a throttle time."),
+  NOTHING_IN_FLIGHT("No requests are in flight, and waiting longer would not make closing safer."),
+  OPTIONS_TIGHTENED("An earlier deadline or a stricter mode was requested."),
+  READY_TO_SWITCH("No requests are in flight, so the connection can switch."),
+  SWITCHED("The connection switched to the new generation."),
+  UPSTREAM_LOST("The broker connection closed, so forwarded requests will get no response."),
+  CLIENT_CLOSED("The client closed the connection."),
+  BOTH_SIDES_CLOSED("Both sides shut down their output."),
+  HALF_CLOSE_TIMED_OUT("Timed out waiting for the client to close its side."),
+  DEADLINE_PASSED("The drain timed out.");
 
   private final String message;
 

@@ -85,13 +85,13 @@ public sealed interface ClusterChange {
   /** Returns a human-readable description. */
   default String message() {
     return switch (this) {
-      case Unchanged _ -> "It runs as configured.";
-      case Changed changed -> "It changes in " + labels(changed.changedSections()) + ".";
+      case Unchanged _ -> "No changes.";
+      case Changed changed -> "Changed " + labels(changed.changedSections()) + ".";
       case Added(_, _, var from) ->
-          from.map(oldName -> "It looks like " + oldName + " under another name.")
-              .orElse("It is newly configured.");
-      case Removed _ -> "It is no longer configured.";
-      case Retried _ -> "It had failed with this configuration.";
+          from.map(oldName -> "Possibly renamed from " + oldName + ".")
+              .orElse("Added to the configuration.");
+      case Removed _ -> "Removed from the configuration.";
+      case Retried _ -> "Previously failed with the same configuration.";
     };
   }
 

@@ -70,18 +70,18 @@ public sealed interface ClusterOutcome {
   default String message() {
     return switch (this) {
       case Switched(var decision) ->
-          "Switched " + describeMode(decision) + ", since " + decision.message() + ".";
-      case Started _ -> "It was set up and serves.";
-      case Removed _ -> "It was drained and removed.";
+          "Switched " + describeMode(decision) + " because " + decision.message() + ".";
+      case Started _ -> "Started.";
+      case Removed _ -> "Drained and removed.";
       case PreviousRetained(var cause) -> cause;
       case RolledBack(var decision, var cause) ->
-          "Drained, since " + decision.message() + ", and brought back as before. " + cause;
-      case AddFailed(var cause) -> "It was not added. " + cause;
-      case Failed(var cause) -> "It has failed. " + cause;
+          "Drained because " + decision.message() + ", then rolled back: " + cause;
+      case AddFailed(var cause) -> "Not added: " + cause;
+      case Failed(var cause) -> "Failed to start: " + cause;
       case Rejected(var reason) -> reason;
       case Cancelled(var failedCluster) ->
-          "Left as it was: " + failedCluster + " could not be prepared.";
-      case Aborted _ -> "The proxy shut down before it was done.";
+          "Not applied because virtual cluster " + failedCluster + " failed to initialize.";
+      case Aborted _ -> "The proxy shut down before the reload completed.";
     };
   }
 
@@ -89,7 +89,7 @@ public sealed interface ClusterOutcome {
     return switch (decision.mode()) {
       case IN_PLACE -> "in place";
       case HANDOVER -> "by handover";
-      case DRAIN -> "by drain";
+      case DRAIN -> "after a drain";
     };
   }
 }

@@ -31,7 +31,7 @@ public enum ConfigSection {
    * The mapping of topic and group names. To clients, a change looks like a different Kafka
    * cluster.
    */
-  NAMES("names of topics and groups", SwitchMode.DRAIN);
+  NAMES("topic and group names", SwitchMode.DRAIN);
 
   private final String displayName;
   private final SwitchMode minimumMode;

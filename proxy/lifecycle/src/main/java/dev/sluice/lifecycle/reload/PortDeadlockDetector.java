@@ -29,10 +29,9 @@ final class PortDeadlockDetector {
     return waiting.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "Expected ports that become free one after the other, found that "
+            "Virtual clusters "
                 + String.join(", ", waiting.keySet())
-                + " exchange theirs; move one to ports that nobody has first, and the others after"
-                + " that.");
+                + " cannot swap ports in one reload. Move one of them to unused ports first.");
   }
 
   private static boolean hasNoDependents(String name, Map<String, Set<String>> waiting) {

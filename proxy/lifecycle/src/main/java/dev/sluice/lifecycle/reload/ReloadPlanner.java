@@ -138,14 +138,8 @@ public final class ReloadPlanner {
     for (var change : changes.values()) {
       if (change instanceof Added(var name, _, var from) && from.isPresent()) {
         warnings.add(
-            name
-                + " looks like "
-                + from.get()
-                + " under another name. A name is an identity: "
-                + from.get()
-                + " is drained and removed, and then "
-                + name
-                + " begins; its clients are served by neither in between.");
+            "Virtual cluster %s appears to have been renamed to %s. A rename drains and removes the old virtual cluster before starting the new one, so clients cannot connect in between."
+                .formatted(from.get(), name));
       }
     }
     return warnings;

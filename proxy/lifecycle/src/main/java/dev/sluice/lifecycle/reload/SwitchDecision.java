@@ -77,9 +77,9 @@ public record SwitchDecision(SwitchMode mode, Reason reason, Set<ConfigSection> 
       case CHANGED_SECTIONS ->
           changedSections.stream().map(ConfigSection::displayName).collect(Collectors.joining(", "))
               + " changed";
-      case DIFFERENT_KAFKA_CLUSTER -> "another Kafka cluster is behind it";
+      case DIFFERENT_KAFKA_CLUSTER -> "the target is a different Kafka cluster";
       case UNKNOWN_KAFKA_CLUSTER ->
-          "its upstream addresses changed, and which Kafka cluster is there could not be asked";
+          "the bootstrap servers changed and the cluster ID could not be verified";
       case DRAIN_STRATEGY -> "reload.strategy is drain";
     };
   }

@@ -38,7 +38,7 @@ public final class NotCoordinatorResponses {
           case SYNC_GROUP -> new SyncGroupRequest(new SyncGroupRequestData(), version);
           default ->
               throw new IllegalArgumentException(
-                  "expected JoinGroup or SyncGroup, found " + ApiRegistry.name(key));
+                  "Not a JoinGroup or SyncGroup request: " + ApiRegistry.name(key));
         };
     var response = request.getErrorResponse(0, Errors.NOT_COORDINATOR.exception());
     if (ThrottleSupport.hasThrottleTime(key, version)) {

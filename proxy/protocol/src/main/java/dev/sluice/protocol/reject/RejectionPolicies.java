@@ -32,7 +32,7 @@ final class RejectionPolicies {
   }
 
   private static final RejectionPolicy DEFAULT_POLICY =
-      new ForwardOrClose("nobody is known to take an error for it quietly");
+      new ForwardOrClose("no error is known that clients retry silently");
 
   private final Map<ApiKeys, List<Rule>> rules = new EnumMap<>(ApiKeys.class);
 
@@ -54,17 +54,17 @@ final class RejectionPolicies {
     addForTrait(
         ApiKeys.PRODUCE,
         RequestTrait.ACKS_ZERO,
-        new ForwardOrClose("there is no response: what is not forwarded is lost"));
+        new ForwardOrClose("there is no response, so a request that is not forwarded is lost"));
     addDefault(
         error(
             Errors.NOT_LEADER_OR_FOLLOWER,
-            "retried by every client; it reorders what is not idempotent, hence a last resort"),
+            "all clients retry; a last resort, because non-idempotent writes may be reordered"),
         ApiKeys.PRODUCE);
     addDefault(
-        new RespondEmpty("quiet in all clients, as long as the fetch session keeps its id"),
+        new RespondEmpty("all clients accept it silently if the fetch session ID is preserved"),
         ApiKeys.FETCH);
     addDefault(
-        error(Errors.NOT_LEADER_OR_FOLLOWER, "metadata is looked up again, and the leader asked"),
+        error(Errors.NOT_LEADER_OR_FOLLOWER, "clients refresh their metadata and retry"),
         ApiKeys.LIST_OFFSETS,
         ApiKeys.OFFSET_FOR_LEADER_EPOCH,
         ApiKeys.DELETE_RECORDS,
@@ -73,21 +73,21 @@ final class RejectionPolicies {
 
   private void addDiscoveryRules() {
     addDefault(
-        new ForwardOrClose("short, and its answer says where and how to go on"),
+        new ForwardOrClose("completes quickly, and clients need the response to reconnect"),
         ApiKeys.METADATA,
         ApiKeys.API_VERSIONS,
         ApiKeys.DESCRIBE_CLUSTER);
     addDefault(
         new ForwardOrError(
             Errors.COORDINATOR_NOT_AVAILABLE.code(),
-            "looked up again; NOT_COORDINATOR would be fatal in Java's admin client"),
+            "clients retry; NOT_COORDINATOR is fatal in the Java admin client"),
         ApiKeys.FIND_COORDINATOR);
     addDefault(
-        new ForwardOrClose("an error would be fatal: complete, or close before it starts"),
+        new ForwardOrClose("authentication errors are fatal"),
         ApiKeys.SASL_HANDSHAKE,
         ApiKeys.SASL_AUTHENTICATE);
     addDefault(
-        new ForwardOrClose("telemetry: losing a push is silent"),
+        new ForwardOrClose("clients ignore lost telemetry"),
         ApiKeys.GET_TELEMETRY_SUBSCRIPTIONS,
         ApiKeys.PUSH_TELEMETRY);
   }
@@ -95,17 +95,16 @@ final class RejectionPolicies {
   private void addGroupRules() {
     addDefault(
         new ForwardOrError(
-            Errors.NOT_COORDINATOR.code(), "short, and a commit that is done need not be repeated"),
+            Errors.NOT_COORDINATOR.code(),
+            "completes quickly, and forwarding avoids a repeated commit"),
         ApiKeys.OFFSET_COMMIT);
     addUpToVersion(
-        1,
-        new ForwardOrClose("version 1 has no place for an error of the group"),
-        ApiKeys.OFFSET_FETCH);
-    addDefault(notCoordinator("the coordinator is looked up, and asked"), ApiKeys.OFFSET_FETCH);
+        1, new ForwardOrClose("version 1 has no group-level error code"), ApiKeys.OFFSET_FETCH);
+    addDefault(
+        notCoordinator("clients rediscover the coordinator and retry"), ApiKeys.OFFSET_FETCH);
     addDefault(
         notCoordinator(
-            "the coordinator is looked up; COORDINATOR_LOAD_IN_PROGRESS is an exception in Java,"
-                + " COORDINATOR_NOT_AVAILABLE makes sarama give up"),
+            "clients rediscover the coordinator; COORDINATOR_LOAD_IN_PROGRESS throws in the Java client, and sarama gives up on COORDINATOR_NOT_AVAILABLE"),
         ApiKeys.JOIN_GROUP,
         ApiKeys.SYNC_GROUP);
     addDefault(
@@ -115,12 +114,13 @@ final class RejectionPolicies {
         ApiKeys.LEAVE_GROUP);
     addDefault(
         new ForwardOrError(
-            Errors.NOT_COORDINATOR.code(), "short; a code that is not expected is fatal"),
+            Errors.NOT_COORDINATOR.code(),
+            "completes quickly, and unexpected error codes are fatal"),
         ApiKeys.CONSUMER_GROUP_HEARTBEAT,
         ApiKeys.SHARE_GROUP_HEARTBEAT,
         ApiKeys.STREAMS_GROUP_HEARTBEAT);
     addDefault(
-        notCoordinator("Java's admin client looks the coordinator up, and asks again"),
+        notCoordinator("the Java admin client rediscovers the coordinator and retries"),
         ApiKeys.DESCRIBE_GROUPS,
         ApiKeys.DELETE_GROUPS,
         ApiKeys.OFFSET_DELETE,
@@ -131,7 +131,7 @@ final class RejectionPolicies {
         ApiKeys.ALTER_SHARE_GROUP_OFFSETS,
         ApiKeys.DELETE_SHARE_GROUP_OFFSETS);
     addDefault(
-        error(Errors.COORDINATOR_NOT_AVAILABLE, "Java's admin client asks that broker again"),
+        error(Errors.COORDINATOR_NOT_AVAILABLE, "the Java admin client retries on the same broker"),
         ApiKeys.LIST_GROUPS,
         ApiKeys.LIST_TRANSACTIONS);
   }
@@ -140,11 +140,15 @@ final class RejectionPolicies {
     addForTrait(
         ApiKeys.SHARE_FETCH,
         RequestTrait.ACKNOWLEDGING,
-        new ForwardOrClose("only the broker can take acknowledgements: the application waits"));
-    addDefault(new RespondEmpty("quiet, and nothing is lost"), ApiKeys.SHARE_FETCH);
+        new ForwardOrClose(
+            "only the broker can process acknowledgements, and the application waits for the result"));
+    addDefault(
+        new RespondEmpty("clients accept it silently and no records are lost"),
+        ApiKeys.SHARE_FETCH);
     addDefault(
         new ForwardOrError(
-            Errors.COORDINATOR_NOT_AVAILABLE.code(), "only the broker can take acknowledgements"),
+            Errors.COORDINATOR_NOT_AVAILABLE.code(),
+            "only the broker can process acknowledgements"),
         ApiKeys.SHARE_ACKNOWLEDGE);
   }
 
@@ -152,7 +156,7 @@ final class RejectionPolicies {
     addDefault(
         error(
             Errors.NOT_CONTROLLER,
-            "Java's admin client retries quietly; after a lost answer a repetition would fail"),
+            "the Java admin client retries silently, whereas a retry after a lost response would fail"),
         ApiKeys.CREATE_TOPICS,
         ApiKeys.DELETE_TOPICS,
         ApiKeys.CREATE_ACLS,
@@ -164,7 +168,7 @@ final class RejectionPolicies {
         ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
         ApiKeys.UPDATE_FEATURES);
     addDefault(
-        new ForwardOrClose("no code is retried"),
+        new ForwardOrClose("clients do not retry any error code"),
         ApiKeys.ALTER_CONFIGS,
         ApiKeys.CREATE_DELEGATION_TOKEN,
         ApiKeys.RENEW_DELEGATION_TOKEN,
@@ -190,14 +194,14 @@ final class RejectionPolicies {
     addForTrait(
         ApiKeys.INIT_PRODUCER_ID,
         RequestTrait.TRANSACTIONAL,
-        notCoordinator("the coordinator is looked up, and asked"));
+        notCoordinator("clients rediscover the coordinator and retry"));
     addDefault(
         error(
             Errors.COORDINATOR_LOAD_IN_PROGRESS,
-            "asked again; NOT_COORDINATOR makes Java ask for the coordinator of null"),
+            "clients retry; NOT_COORDINATOR makes the Java client look up a null transactional ID"),
         ApiKeys.INIT_PRODUCER_ID);
     addDefault(
-        notCoordinator("the coordinator is looked up, and the request repeated"),
+        notCoordinator("clients rediscover the coordinator and retry"),
         ApiKeys.ADD_PARTITIONS_TO_TXN,
         ApiKeys.ADD_OFFSETS_TO_TXN,
         ApiKeys.END_TXN,

@@ -32,7 +32,7 @@ public final class RejectionResponses {
   private static final RejectionPolicies POLICIES = new RejectionPolicies();
 
   private static final RejectionPolicy UNSUPPORTED_API_POLICY =
-      new ForwardOrClose("not known here: only a broker can say what it takes");
+      new ForwardOrClose("the proxy does not support this API version");
 
   /** Lower than the limit for filters, because these requests are decoded on an event loop. */
   private static final int MAX_ELEMENTS = 20_000;
@@ -49,8 +49,7 @@ public final class RejectionResponses {
         return rule.policy();
       }
     }
-    throw new IllegalStateException(
-        "expected a last row for all, found none: " + ApiRegistry.name(key));
+    throw new IllegalStateException("No default rejection policy for " + ApiRegistry.name(key));
   }
 
   /**

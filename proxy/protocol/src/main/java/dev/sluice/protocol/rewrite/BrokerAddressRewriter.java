@@ -70,7 +70,7 @@ public final class BrokerAddressRewriter {
       }
       default ->
           throw new IllegalArgumentException(
-              "expected an API whose responses list brokers, found " + ApiRegistry.name(key));
+              ApiRegistry.name(key) + " responses do not contain broker addresses");
     };
   }
 
@@ -167,6 +167,6 @@ public final class BrokerAddressRewriter {
   }
 
   private static String unmappedCoordinatorMessage(int nodeId) {
-    return "The coordinator, broker " + nodeId + ", has no address at this gateway.";
+    return "The coordinator, broker " + nodeId + ", is not exposed by this gateway.";
   }
 }

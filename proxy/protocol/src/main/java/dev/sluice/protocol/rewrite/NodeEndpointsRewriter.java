@@ -93,7 +93,7 @@ public final class NodeEndpointsRewriter {
   public int feed(ByteBuf in, int from, int to) throws MalformedFrameException {
     if (plan == null || to - from > remaining) {
       throw new IllegalStateException(
-          "expected at most " + remaining + " bytes of the response begun, found " + (to - from));
+          "Received " + (to - from) + " bytes, but only " + remaining + " remain in the response");
     }
     try {
       if (partialTail != null) {
@@ -145,7 +145,8 @@ public final class NodeEndpointsRewriter {
       throws MalformedFrameException {
     var tailBytes = scanner.remaining();
     if (tailBytes > MAX_TAIL_BYTES) {
-      throw scanner.malformed(tailBytes + " bytes of end points, more than " + MAX_TAIL_BYTES);
+      throw scanner.malformed(
+          "node endpoints of " + tailBytes + " bytes exceed the limit of " + MAX_TAIL_BYTES);
     }
     if (remaining > 0) {
       partialTail = allocator.buffer(tailBytes, tailBytes).writeBytes(in, position, to - position);
@@ -176,7 +177,7 @@ public final class NodeEndpointsRewriter {
     try {
       section = NodeEndpointsSection.read(plan.tagged, in.nioBuffer(from, bytes));
     } catch (RuntimeException e) {
-      throw new MalformedFrameException(key, version, "end points that do not parse", e);
+      throw new MalformedFrameException(key, version, "malformed node endpoints", e);
     }
     if (section.nodes().isEmpty()) {
       return null;

@@ -85,7 +85,7 @@ record NodeEndpointsSection(boolean tagged, List<Node> nodes, List<RawTaggedFiel
   private static void readNodes(ByteBufferAccessor in, List<Node> nodes) {
     var count = in.readUnsignedVarint() - 1;
     if (count < 0) {
-      throw new IllegalArgumentException("expected end points, found null");
+      throw new IllegalArgumentException("The node endpoints array is null");
     }
     for (var i = 0; i < count; i++) {
       nodes.add(Node.read(in));
@@ -100,7 +100,7 @@ record NodeEndpointsSection(boolean tagged, List<Node> nodes, List<RawTaggedFiel
       var tag = in.readUnsignedVarint();
       if (tag <= previousTag) {
         throw new IllegalArgumentException(
-            "expected a tag above " + previousTag + ", found " + tag);
+            "Tag " + tag + " is out of order after tag " + previousTag);
       }
       previousTag = tag;
       in.readUnknownTaggedField(fields, tag, in.readUnsignedVarint());
@@ -109,7 +109,7 @@ record NodeEndpointsSection(boolean tagged, List<Node> nodes, List<RawTaggedFiel
 
   private static void requireFullyRead(ByteBufferAccessor in) {
     if (in.remaining() > 0) {
-      throw new IllegalArgumentException("expected the end, found " + in.remaining() + " bytes");
+      throw new IllegalArgumentException(in.remaining() + " trailing bytes");
     }
   }
 
@@ -153,7 +153,7 @@ record NodeEndpointsSection(boolean tagged, List<Node> nodes, List<RawTaggedFiel
   /** Returns a copy without racks or, if there are none, without the last endpoint. */
   private NodeEndpointsSection shrink() {
     if (nodes.isEmpty()) {
-      throw new IllegalStateException("expected room for no end points at all, found none");
+      throw new IllegalStateException("Cannot shrink an empty node endpoints section");
     }
     if (nodes.stream().anyMatch(node -> node.rack != null)) {
       return new NodeEndpointsSection(

@@ -44,8 +44,8 @@ public final class ThrottleTimeWriter {
     var scanPlan = ThrottleSupport.scanPlan(key, version);
     if (scanPlan == null || throttleTimeMs < 0) {
       throw new IllegalArgumentException(
-          "expected a response with a throttle time, and a time of at least 0 ms, found "
-              + (ApiRegistry.name(key) + " version " + version + " and " + throttleTimeMs + " ms"));
+          "Cannot set a throttle time of %dms in a response to %s version %d"
+              .formatted(throttleTimeMs, ApiRegistry.name(key), version));
     }
     plan = scanPlan;
     scanner.start(key, version, bodyBytes);
@@ -69,7 +69,7 @@ public final class ThrottleTimeWriter {
   public void feed(ByteBuf in, int from, int to) throws MalformedFrameException {
     if (plan == null || to - from > remaining) {
       throw new IllegalStateException(
-          "expected at most " + remaining + " bytes of the response begun, found " + (to - from));
+          "Received " + (to - from) + " bytes, but only " + remaining + " remain in the response");
     }
     remaining -= to - from;
     var position = from;
@@ -77,7 +77,7 @@ public final class ThrottleTimeWriter {
       position = scanner.scan(plan, in, from, to);
       fieldReached = position < to;
       if (fieldReached && scanner.remaining() < Integer.BYTES) {
-        throw scanner.malformed("an end within the throttle time");
+        throw scanner.malformed("truncated throttle time");
       }
     }
     while (position < to && bytesWritten < Integer.BYTES) {

@@ -51,7 +51,7 @@ public final class ResponseScanner {
     position = from;
     advance(plan, in, to);
     if (remaining == 0) {
-      throw malformed("an end before the field that all have");
+      throw malformed("missing required field");
     }
     return position;
   }
@@ -131,13 +131,13 @@ public final class ResponseScanner {
       case ScanPlan.COMPACT_ARRAY -> enterLoop(value == 0 ? 0 : value - 1, argument);
       case ScanPlan.ARRAY_32 -> enterLoop(value == -1 ? 0 : value, argument);
       case ScanPlan.TAGGED_FIELDS -> enterLoop(value, argument);
-      default -> throw new IllegalStateException("expected an operation, found " + opcode);
+      default -> throw new IllegalStateException("Unknown opcode " + opcode);
     }
   }
 
   private void skip(int bytes) throws MalformedFrameException {
     if (bytes < 0 || bytes > remaining) {
-      throw malformed("a field of " + Integer.toUnsignedString(bytes) + " bytes");
+      throw malformed("invalid field length " + Integer.toUnsignedString(bytes));
     }
     bytesToSkip = bytes;
   }
@@ -145,7 +145,7 @@ public final class ResponseScanner {
   /** Every element takes at least one byte, which limits the valid count. */
   private void enterLoop(int count, int exitPc) throws MalformedFrameException {
     if (count < 0 || count > remaining) {
-      throw malformed("an array of " + Integer.toUnsignedString(count));
+      throw malformed("invalid array length " + Integer.toUnsignedString(count));
     }
     if (count == 0) {
       pc = exitPc;
@@ -187,7 +187,7 @@ public final class ResponseScanner {
       }
       numberBits += 7;
       if (numberBits > LAST_VARINT_SHIFT) {
-        throw malformed("a number of more than five bytes");
+        throw malformed("varint longer than five bytes");
       }
     }
     return false;

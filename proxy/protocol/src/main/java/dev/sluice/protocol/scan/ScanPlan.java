@@ -84,10 +84,7 @@ public final class ScanPlan {
       }
     }
     throw new IllegalArgumentException(
-        "expected a response that is scanned, found "
-            + ApiRegistry.name(key)
-            + " version "
-            + version);
+        "No scan plan for " + ApiRegistry.name(key) + " version " + version);
   }
 
   int opcode(int pc) {

@@ -51,7 +51,7 @@ public final class ScanPlanCompiler {
       }
       emitType(field.def.type);
     }
-    throw new IllegalStateException("expected a field " + targetField + ", found " + response);
+    throw new IllegalStateException("No field " + targetField + " in schema " + response);
   }
 
   private ScanPlan finish(boolean tagged) {
@@ -127,7 +127,7 @@ public final class ScanPlanCompiler {
   private void emitLoop(int opcode, Runnable body) {
     if (++depth > ScanPlan.MAX_DEPTH) {
       throw new IllegalStateException(
-          "expected at most " + ScanPlan.MAX_DEPTH + " arrays within arrays");
+          "Arrays are nested more than " + ScanPlan.MAX_DEPTH + " levels deep");
     }
     var start = emit(opcode, 0);
     body.run();
@@ -148,7 +148,7 @@ public final class ScanPlanCompiler {
       case "COMPACT_STRING", "COMPACT_NULLABLE_STRING" -> emit(ScanPlan.COMPACT_BYTES, 0);
       case "COMPACT_BYTES", "COMPACT_NULLABLE_BYTES" -> emit(ScanPlan.COMPACT_BYTES, 0);
       case "COMPACT_RECORDS", "COMPACT_NULLABLE_RECORDS" -> emit(ScanPlan.COMPACT_BYTES, 0);
-      default -> throw new IllegalStateException("expected a type known here, found " + type);
+      default -> throw new IllegalStateException("Unsupported field type " + type);
     }
   }
 

@@ -18,11 +18,11 @@ public final class CommandRejections {
   public static TransitionResult.Rejected reloadInProgress() {
     return new TransitionResult.Rejected(
         new TransitionReason(
-            Code.RELOAD_IN_PROGRESS, "A reload of it is under way: ask again when it has ended."));
+            Code.RELOAD_IN_PROGRESS, "A reload is in progress. Try again when it completes."));
   }
 
   static TransitionResult.Rejected shuttingDown() {
     return new TransitionResult.Rejected(
-        new TransitionReason(Code.INVALID_STATE, "The proxy shuts down: nothing begins any more."));
+        new TransitionReason(Code.INVALID_STATE, "The proxy is shutting down."));
   }
 }

@@ -1,6 +1,7 @@
 package dev.sluice.proxy.cluster;
 
 import dev.sluice.filter.FilterFactoryContext;
+import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.ListFormat;
@@ -113,7 +114,7 @@ public final class FilterChainFactory {
     var reason = failure.getMessage();
     return new InitializationException(
         "filter_failed",
-        "expected filter '%s' of type %s to initialize, found: %s"
+        "Cannot initialize filter '%s' of type %s: %s"
             .formatted(
                 config.name(),
                 config.factory().type(),
@@ -123,10 +124,9 @@ public final class FilterChainFactory {
   private static InitializationException timeoutFailure(List<FilterConfig> configs) {
     return new InitializationException(
         "filter_failed",
-        "expected the filters %s to initialize within %d s, found some that had not; see what they"
-                .formatted(
-                    ListFormat.format(configs.stream().map(FilterConfig::name).toList()),
-                    INIT_TIMEOUT.toSeconds())
-            + " wait for, then try again");
+        "The filter chain (%s) failed to initialize within %s. Check the services that the filters depend on."
+            .formatted(
+                ListFormat.format(configs.stream().map(FilterConfig::name).toList()),
+                DurationFormat.format(INIT_TIMEOUT)));
   }
 }

@@ -109,7 +109,8 @@ final class GenerationFactory {
     cancelled = true;
     switch (stage) {
       // Each pending step releases its own result.
-      case PREPARING -> promise.tryFailure(new CancellationException("nobody wants it any more"));
+      case PREPARING ->
+          promise.tryFailure(new CancellationException("Initialization was canceled"));
       // Binding is quick; wait for it to know which ports are held.
       case BINDING -> {}
       case DISCOVERING -> promise.trySuccess(Objects.requireNonNull(created));

@@ -87,10 +87,7 @@ public final class GenerationManager {
     var config = configs.get(generation);
     if (config == null) {
       throw new IllegalStateException(
-          "expected generation "
-              + generation
-              + " to be configured, found only "
-              + configs.keySet());
+          "Unknown generation " + generation + ". Configured generations: " + configs.keySet());
     }
     return config;
   }
@@ -188,7 +185,7 @@ public final class GenerationManager {
     var instance = active.get(generation);
     if (instance == null) {
       throw new IllegalStateException(
-          "expected generation " + generation + " to be held, found only " + active.keySet());
+          "Generation " + generation + " is not active. Active generations: " + active.keySet());
     }
     return instance;
   }

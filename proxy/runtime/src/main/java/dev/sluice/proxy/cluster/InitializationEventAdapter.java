@@ -57,7 +57,7 @@ final class InitializationEventAdapter implements GenerationManager.Callbacks {
     LOG.atError()
         .addKeyValue("virtualCluster", virtualCluster)
         .setCause(cause)
-        .log("Set-up failed unexpectedly");
+        .log("Unexpected error while initializing the virtual cluster");
     return new InitializationFailure(now, generation, attempt, "unexpected", cause.toString());
   }
 }

@@ -36,7 +36,7 @@ public final class RestartOperation {
     if (!(state instanceof Serving)) {
       return CompletableFuture.completedFuture(
           CommandRejections.invalidState(
-              state, "It is " + state.kind().label() + ": only what serves is restarted."));
+              state, "Cannot restart a virtual cluster that is " + state.kind().label() + "."));
     }
     var submission = cluster.submit(cluster.config());
     if (submission.result() instanceof TransitionResult.Rejected) {

@@ -4,6 +4,9 @@ import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.proxy.config.ListFormat;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -11,6 +14,12 @@ import org.slf4j.LoggerFactory;
 final class TransitionLogger implements LifecycleListener {
 
   private static final Logger LOG = LoggerFactory.getLogger(TransitionLogger.class);
+
+  private final Function<String, VirtualClusterConfig> configByName;
+
+  TransitionLogger(Function<String, VirtualClusterConfig> configByName) {
+    this.configByName = configByName;
+  }
 
   @Override
   public void onTransition(
@@ -25,7 +34,7 @@ final class TransitionLogger implements LifecycleListener {
               .addKeyValue("to", transitioned.state().kind().label())
               .addKeyValue("generation", after.generation())
               .addKeyValue("code", transitioned.reason().code().label())
-              .log("{}", transitioned.reason().message());
+              .log("{}", describeTransition(before, after));
       case TransitionResult.Updated updated ->
           (updated.reason().code() == TransitionReason.Code.PREPARE_FAILED_NEXT_GENERATION
                   ? LOG.atWarn()
@@ -33,14 +42,36 @@ final class TransitionLogger implements LifecycleListener {
               .addKeyValue("virtualCluster", after.name())
               .addKeyValue("state", after.state().kind().label())
               .addKeyValue("code", updated.reason().code().label())
-              .log("{}", updated.reason().message());
+              .log("Virtual cluster {}: {}", after.name(), updated.reason().message());
       case TransitionResult.Rejected rejected ->
           LOG.atWarn()
               .addKeyValue("virtualCluster", after.name())
               .addKeyValue("state", after.state().kind().label())
               .addKeyValue("code", rejected.reason().code().label())
-              .log("Refused: {}", rejected.reason().message());
+              .log(
+                  "Virtual cluster {} rejected an operation: {}",
+                  after.name(),
+                  rejected.reason().message());
       case TransitionResult.Ignored _ -> {}
     }
+  }
+
+  private String describeTransition(LifecycleSnapshot before, LifecycleSnapshot after) {
+    var subject = "Virtual cluster " + after.name();
+    var reason = after.reason();
+    return switch (after.state().kind()) {
+      case SERVING -> {
+        var serving = subject + " is serving on " + bootstrapAddresses(after.name());
+        yield before.hasServed() ? serving + ". " + reason.message() : serving;
+      }
+      case FAILED -> subject + " failed: " + reason.message();
+      case INITIALIZING, DRAINING, STOPPED ->
+          subject + " is " + after.state().kind().label() + ": " + reason.message();
+    };
+  }
+
+  private String bootstrapAddresses(String name) {
+    return ListFormat.format(
+        configByName.apply(name).gateways(), gateway -> gateway.bootstrapAddress().toString());
   }
 }

@@ -152,7 +152,7 @@ public final class VirtualCluster {
                 .addKeyValue("virtualCluster", lifecycle().name())
                 .addKeyValue("cause", cause.label())
                 .addKeyValue("suppressed", count)
-                .log("Closed more connections"));
+                .log("Closed additional connections that were not logged individually"));
   }
 
   /** Executes the actions of the initial transition. */
@@ -170,7 +170,7 @@ public final class VirtualCluster {
     if (!(before.state() instanceof VirtualClusterState.Stopped)) {
       return CommandRejections.invalidState(
           before.state(),
-          "It is " + before.state().kind().label() + ": only what is stopped can begin again.");
+          "Cannot start a virtual cluster that is " + before.state().kind().label() + ".");
     }
     var update = before.restart(barrier, network.clock().instant());
     generations.releaseAllKeepingConfig(0);

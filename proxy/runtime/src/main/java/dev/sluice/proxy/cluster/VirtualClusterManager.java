@@ -1,5 +1,6 @@
 package dev.sluice.proxy.cluster;
 
+import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.LifecycleEvent;
 import dev.sluice.lifecycle.LifecycleSnapshot;
@@ -81,7 +82,7 @@ public final class VirtualClusterManager {
     this.listenerContext = listenerContext;
     this.onShutdownComplete = onShutdownComplete;
     this.removalFuture = network.controlExecutor().newSucceededFuture(null);
-    listeners.add(new TransitionLogger());
+    listeners.add(new TransitionLogger(name -> cluster(name).orElseThrow().config()));
     listeners.add(listener);
     var initialClusters = new LinkedHashMap<String, VirtualCluster>();
     for (var clusterConfig : config.virtualClusters()) {
@@ -268,7 +269,10 @@ public final class VirtualClusterManager {
       notifyListeners(after.name(), listener -> listener.onFailed(after, failed));
     }
     if (decision.shutdownRequired()) {
-      var reason = "The policy is serve: none, and " + after.name() + " has failed: ";
+      var reason =
+          "Virtual cluster "
+              + after.name()
+              + " has failed and the failure policy is 'serve: none': ";
       shutdown(new ShutdownResult(true, reason + decision.cause()));
     }
     maybeCompleteStartupOrShutdown();
@@ -293,7 +297,7 @@ public final class VirtualClusterManager {
     shutdownResult = result;
     LOG.atInfo()
         .addKeyValue("reason", result.reason())
-        .addKeyValue("shutdownTimeout", config.network().shutdownTimeout())
+        .addKeyValue("shutdownTimeout", DurationFormat.format(config.network().shutdownTimeout()))
         .log("Shutting down");
     reloadHooks().onShutdown();
     var now = network.clock().instant();

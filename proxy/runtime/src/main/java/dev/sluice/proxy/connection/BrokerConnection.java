@@ -212,7 +212,7 @@ final class BrokerConnection {
     if (!attempt.isSuccess()) {
       listener.onCloseRequired(
           DisconnectCause.UPSTREAM_UNREACHABLE,
-          "no broker could be reached: " + attempt.cause().getMessage());
+          "cannot connect to any broker: " + attempt.cause().getMessage());
     } else if (state.isClosing()) {
       discard(attempt);
     } else {
@@ -275,7 +275,7 @@ final class BrokerConnection {
   void forward(ByteBuf bytes, int completedAcksZero) {
     if (upstream == null) {
       bytes.release();
-      throw new IllegalStateException("expected a connected upstream, found none");
+      throw new IllegalStateException("The broker connection is not established");
     }
     var channel = upstream.channel();
     if (completedAcksZero == 0) {

@@ -1,5 +1,6 @@
 package dev.sluice.proxy.connection;
 
+import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.connection.ConnectionCloseState.Action;
@@ -174,9 +175,9 @@ final class ConnectionCloser {
     try {
       maybeLogClose(
           DisconnectCause.OUT_OF_MEMORY,
-          "no memory was left for its bytes: "
+          "out of buffer memory: "
               + failure.getMessage()
-              + "; raise -XX:MaxDirectMemorySize, or -Xmx, or lower limits.maxConnections",
+              + ". Increase -XX:MaxDirectMemorySize or -Xmx, or reduce limits.maxConnections.",
           null);
     } catch (OutOfMemoryError _) {
       // The connection is closed and its cause is recorded, so the log line can be lost.
@@ -200,7 +201,7 @@ final class ConnectionCloser {
                       .addKeyValue("virtualCluster", state.context().name())
                       .addKeyValue("client", state.remoteAddress())
                       .setCause(failure)
-                      .log("Closed a connection after a defect of the proxy"));
+                      .log("Closed connection after an internal error"));
     }
   }
 
@@ -256,7 +257,7 @@ final class ConnectionCloser {
         .addKeyValue("client", state.remoteAddress())
         .addKeyValue("cause", cause.label())
         .setCause(failure)
-        .log("Closed a connection: {}", reason);
+        .log("Closed connection: {}", reason);
   }
 
   /** Closes the client channel immediately, discarding pending writes. */
@@ -364,9 +365,8 @@ final class ConnectionCloser {
         state.metrics().recordLimitReached(LimitType.UNAUTHENTICATED_IDLE_TIMEOUT);
         close(
             DisconnectCause.IDLE,
-            "no request was answered within unauthenticatedIdleTimeout of "
-                + networkConfig.unauthenticatedIdleTimeout().toMillis()
-                + " ms");
+            "no request completed within unauthenticatedIdleTimeout of "
+                + DurationFormat.format(networkConfig.unauthenticatedIdleTimeout()));
       }
     }
   }
@@ -375,9 +375,9 @@ final class ConnectionCloser {
   private void closeIfStalled(long nowNanos, NetworkConfig networkConfig) {
     long timeoutNanos = networkConfig.partialFrameTimeout().toNanos();
     if (reads.isReadingClient() && timeouts.isRequestStalled(nowNanos, timeoutNanos)) {
-      closeStalled("a request of the client", networkConfig);
+      closeStalled("request from the client", networkConfig);
     } else if (reads.isReadingBroker() && timeouts.isResponseStalled(nowNanos, timeoutNanos)) {
-      closeStalled("a response of the broker", networkConfig);
+      closeStalled("response from the broker", networkConfig);
     }
   }
 
@@ -385,7 +385,8 @@ final class ConnectionCloser {
     state.metrics().recordLimitReached(LimitType.PARTIAL_FRAME_TIMEOUT);
     close(
         DisconnectCause.STALLED,
-        "%s had begun and did not go on within partialFrameTimeout of %d ms"
-            .formatted(frameDescription, networkConfig.partialFrameTimeout().toMillis()));
+        "a partial %s stalled for longer than partialFrameTimeout of %s"
+            .formatted(
+                frameDescription, DurationFormat.format(networkConfig.partialFrameTimeout())));
   }
 }

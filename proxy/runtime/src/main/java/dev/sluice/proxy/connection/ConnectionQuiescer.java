@@ -254,7 +254,7 @@ final class ConnectionQuiescer implements TrafficInterceptor {
     pendingEvents.add(event);
     if (dispatching) {
       throw new IllegalStateException(
-          "expected nothing to be read while " + quiesceState + " is obeyed");
+          "Reentrant read while executing the actions of " + quiesceState);
     }
     dispatchUntil(event);
     return requestAction;

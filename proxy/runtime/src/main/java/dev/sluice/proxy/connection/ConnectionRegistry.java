@@ -111,9 +111,8 @@ public final class ConnectionRegistry {
       context.metrics().recordLimitReached(LimitType.MAX_CONNECTIONS);
       connection.close(
           DisconnectCause.TOO_MANY_CONNECTIONS,
-          "the virtual cluster has its limits.maxConnections of "
-              + context.limits().maxConnections()
-              + " connections");
+          "the virtual cluster has reached limits.maxConnections of "
+              + context.limits().maxConnections());
       return;
     }
     var listener = drainListener;
@@ -219,11 +218,7 @@ public final class ConnectionRegistry {
   public void release() {
     if (released) {
       throw new IllegalStateException(
-          "expected generation "
-              + context.generation()
-              + " of "
-              + context.name()
-              + " to be held, found it released");
+          "Generation " + context.generation() + " of " + context.name() + " is already released");
     }
     released = true;
     reconnectListener = null;

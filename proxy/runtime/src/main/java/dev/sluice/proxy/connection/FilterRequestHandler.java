@@ -1,6 +1,7 @@
 package dev.sluice.proxy.connection;
 
 import dev.sluice.filter.FilterKafkaClient;
+import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.FrameValidator;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.TlsChannels;
@@ -11,6 +12,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.Queue;
@@ -94,8 +96,7 @@ final class FilterRequestHandler extends ChannelInboundHandlerAdapter {
                 () ->
                     close(
                         "The broker did not respond to a filter's request within "
-                            + timeoutMs
-                            + " ms"),
+                            + DurationFormat.format(Duration.ofMillis(timeoutMs))),
                 timeoutMs,
                 TimeUnit.MILLISECONDS);
     future.whenComplete((_, _) -> timer.cancel(false));

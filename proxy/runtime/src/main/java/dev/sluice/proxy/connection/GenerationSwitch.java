@@ -189,8 +189,10 @@ final class GenerationSwitch {
         .addKeyValue("client", state.remoteAddress())
         .setCause(cause)
         .log(
-            "No broker of the new generation was reached; the connection {}",
-            keepUpstream ? "keeps its own" : "is closed quietly");
+            "Cannot connect to a broker with the new configuration; {}",
+            keepUpstream
+                ? "keeping the existing broker connection"
+                : "draining the client connection");
     if (keepUpstream) {
       quiesceForSwitch(newPlan.withoutReconnect(), options);
     } else {

@@ -94,7 +94,7 @@ public final class InFlightRequests {
   /** Stops expecting responses from a replaced upstream connection. Nothing may be in flight. */
   public void abandonBrokerResponses() {
     if (!isEmpty()) {
-      throw new IllegalStateException("expected nothing in flight, found " + size());
+      throw new IllegalStateException(size() + " requests are still in flight");
     }
     brokerPosition = nextPosition;
   }
@@ -153,7 +153,7 @@ public final class InFlightRequests {
   /** Records that the next response has been passed to the client channel. */
   public void markResponded() {
     if (!hasPendingResponse()) {
-      throw new IllegalStateException("expected a request in flight, found none");
+      throw new IllegalStateException("No request is in flight");
     }
     respondedPosition++;
   }
@@ -169,7 +169,7 @@ public final class InFlightRequests {
   public void markWrittenUpTo(long position) {
     if (position > respondedPosition) {
       throw new IllegalStateException(
-          "expected a position of at most " + respondedPosition + ", found " + position);
+          "Position " + position + " is beyond the responded position " + respondedPosition);
     }
     writtenPosition = Math.max(writtenPosition, position);
   }

@@ -27,15 +27,15 @@ public record RemainingConnection(
   /** The event that the connection is waiting for. */
   public enum BlockedBy {
     /** The broker has not responded yet. */
-    BROKER_RESPONSE("its broker has not answered"),
+    BROKER_RESPONSE("waiting for a broker response"),
     /** The client has not read its response. */
-    CLIENT_READ("the client does not read its answer"),
+    CLIENT_READ("waiting for the client to read a response"),
     /** The broker connection is being established. */
-    BROKER_CONNECT("no broker is reached yet"),
+    BROKER_CONNECT("connecting to a broker"),
     /** The client has not closed its side. */
-    CLIENT_CLOSE("the client does not say its end"),
+    CLIENT_CLOSE("waiting for the client to close"),
     /** Nothing is in flight, and the connection is scheduled to close. */
-    SCHEDULED("nothing is in flight, its turn to go comes");
+    SCHEDULED("idle and scheduled to close");
 
     private final String message;
 
@@ -67,7 +67,7 @@ public record RemainingConnection(
 
   @Override
   public String toString() {
-    return "%s at %s (%s%s for %s s%s)"
+    return "%s at %s (%s%s, %ss%s)"
         .formatted(
             clientId.isEmpty() ? "a client" : clientId,
             address(),

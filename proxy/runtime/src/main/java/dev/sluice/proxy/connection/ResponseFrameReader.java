@@ -146,15 +146,13 @@ final class ResponseFrameReader {
       return FrameValidator.describeInvalidResponse(in, index, in.writerIndex(), maxFrameSize);
     }
     if (!inFlight.awaitsBrokerResponse()) {
-      return "expected no response, found one of " + frameBytes + " bytes: nothing was asked";
+      return "the broker sent a response of " + frameBytes + " bytes with no request in flight";
     }
-    return "expected a response to "
-        + ApiRegistry.name(inFlight.apiKey(inFlight.brokerPosition()))
-        + " with correlation id "
-        + inFlight.correlationId(inFlight.brokerPosition())
-        + ", found "
-        + in.getInt(index + FrameValidator.LENGTH_BYTES)
-        + "; check that the upstream is a Kafka broker's listener";
+    return "response correlation ID %d does not match %d of the %s request. Check that the upstream address is a Kafka listener."
+        .formatted(
+            in.getInt(index + FrameValidator.LENGTH_BYTES),
+            inFlight.correlationId(inFlight.brokerPosition()),
+            ApiRegistry.name(inFlight.apiKey(inFlight.brokerPosition())));
   }
 
   /**

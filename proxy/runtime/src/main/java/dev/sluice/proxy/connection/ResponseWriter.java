@@ -269,7 +269,7 @@ final class ResponseWriter {
       try {
         throttleWriter.feed(response, bodyIndex, response.writerIndex());
       } catch (MalformedFrameException e) {
-        throw new IllegalStateException("expected what was just written to be readable", e);
+        throw new IllegalStateException("Cannot parse a locally created response", e);
       }
     }
     return response;

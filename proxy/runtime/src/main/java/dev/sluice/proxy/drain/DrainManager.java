@@ -1,5 +1,6 @@
 package dev.sluice.proxy.drain;
 
+import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.proxy.config.ListFormat;
 import dev.sluice.proxy.connection.ConnectionRegistry;
@@ -9,6 +10,7 @@ import dev.sluice.proxy.net.NetworkContext;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.PromiseCombiner;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -77,7 +79,10 @@ public final class DrainManager {
           .addKeyValue("mode", progress.mode().label())
           .addKeyValue("deadline", progress.deadline())
           .addKeyValue("remainingConnections", progress.remainingConnections())
-          .log("Still waits for {}", ListFormat.format(blockedBy, progress.remainingConnections()));
+          .log(
+              "Drain of {} is still waiting for {}",
+              virtualCluster,
+              ListFormat.format(blockedBy, progress.remainingConnections()));
     }
   }
 
@@ -103,10 +108,24 @@ public final class DrainManager {
             .addKeyValue("generation", registry.context().generation())
             .addKeyValue("connections", connections)
             .addKeyValue("requestsInFlight", metrics.inFlight())
-            .log("Cutting connections that did not become quiet in time");
+            .log(
+                "Drain of {} timed out after {}; force-closed {} {}",
+                virtualCluster,
+                DurationFormat.format(activeTimeout()),
+                connections,
+                connections == 1 ? "connection" : "connections");
       }
       reportFuture = combine(reportFuture, registry.forceCloseAll());
     }
+  }
+
+  /** Rounds up to 100ms, because the deadline is computed shortly before the drain starts. */
+  private Duration activeTimeout() {
+    long timeoutMs =
+        progress()
+            .map(drain -> Duration.between(drain.startedAt(), drain.deadline()).toMillis())
+            .orElse(0L);
+    return Duration.ofMillis(Math.ceilDiv(Math.max(0, timeoutMs), 100) * 100);
   }
 
   /** Completes the active drain, if any, and publishes its report. */
@@ -157,7 +176,11 @@ public final class DrainManager {
         .addKeyValue("unanswered", totals.unanswered())
         .addKeyValue("acksZeroRequestsLost", totals.acksZeroRequestsLost())
         .addKeyValue("reconnectTimeouts", totals.reconnectTimeouts())
-        .log(report.mode() == SwitchMode.DRAIN ? "Drained" : "Left the former generation");
+        .log(
+            "{} virtual cluster {} in {}",
+            report.mode() == SwitchMode.DRAIN ? "Drained" : "Retired the previous configuration of",
+            virtualCluster,
+            DurationFormat.format(report.duration()));
   }
 
   /** Returns a future that completes once all reports are published and {@code other} is done. */

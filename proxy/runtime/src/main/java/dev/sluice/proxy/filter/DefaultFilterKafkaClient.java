@@ -1,6 +1,7 @@
 package dev.sluice.proxy.filter;
 
 import dev.sluice.filter.FilterKafkaClient;
+import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.DecodedRequest;
 import dev.sluice.protocol.DecodedResponse;
@@ -83,7 +84,7 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
     if (count > MAX_IN_FLIGHT_REQUESTS) {
       future.completeExceptionally(
           newException(
-              "expected at most " + MAX_IN_FLIGHT_REQUESTS + " open questions, found one more"));
+              "the limit of " + MAX_IN_FLIGHT_REQUESTS + " in-flight requests was reached"));
       return future.minimalCompletionStage();
     }
     try {
@@ -105,12 +106,11 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
   /** Encodes a request into a buffer that needs no release. The caller sets the correlation ID. */
   static ByteBuf encode(String clientId, ApiMessage request, short version) {
     if (request instanceof ProduceRequestData produce && produce.acks() == 0) {
-      throw new IllegalArgumentException("expected a request with an answer, found acks=0");
+      throw new IllegalArgumentException("Filters cannot send Produce requests with acks=0");
     }
     if (!ApiRegistry.isVersionSupported(request.apiKey(), version)) {
       throw new IllegalArgumentException(
-          "expected a version of %s that is known here, found %d"
-              .formatted(ApiRegistry.name(request.apiKey()), version));
+          "%s version %d is not supported".formatted(ApiRegistry.name(request.apiKey()), version));
     }
     var header =
         new RequestHeaderData()
@@ -167,7 +167,7 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
     var calls = List.copyOf(unsent);
     unsent.clear();
     if (!attempt.isSuccess()) {
-      var cause = newException("no broker could be reached: " + attempt.cause().getMessage());
+      var cause = newException("cannot connect to any broker: " + attempt.cause().getMessage());
       calls.forEach(call -> call.fail(cause));
       return;
     }
@@ -200,18 +200,14 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
           } else {
             call.fail(
                 newException(
-                    "expected an answer, found the connection closed; does the listener want"
-                        + " authentication, which filters have not?"));
+                    "the connection closed before the response arrived. Check whether the listener requires SASL, which a filter's own connection does not support."));
           }
         });
   }
 
   private void onTimeout(Call call) {
     unsent.remove(call);
-    call.fail(
-        newException(
-            "expected an answer within its timeout of %d ms, found none"
-                .formatted(filter.timeout().toMillis())));
+    call.fail(newException("timed out after " + DurationFormat.format(filter.timeout())));
     disconnect();
   }
 
@@ -222,11 +218,11 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
   }
 
   private IOException closedException() {
-    return newException("expected a filter that is in use, found it closed");
+    return newException("the filter is closed");
   }
 
   private IOException newException(String reason) {
-    return new IOException("filter '" + filter.name() + "' asks the Kafka cluster: " + reason);
+    return new IOException("Kafka request from filter '" + filter.name() + "' failed: " + reason);
   }
 
   /** Fails all outstanding calls and closes the connection. Thread-safe. */

@@ -97,7 +97,7 @@ public final class FilterChain {
           .addKeyValue("filter", config.name())
           .addKeyValue("type", config.factory().type())
           .setCause(e)
-          .log("A filter failed to close");
+          .log("Failed to close filter");
     } finally {
       kafkaClient.close();
     }

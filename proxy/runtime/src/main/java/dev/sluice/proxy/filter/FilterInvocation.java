@@ -10,6 +10,7 @@ import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.RequestHeader;
 import dev.sluice.filter.ResponseFilterResult;
 import dev.sluice.filter.ShortCircuit;
+import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.DecodedResponse;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.proxy.config.FilterConfig;
@@ -136,7 +137,7 @@ public final class FilterInvocation {
   }
 
   private static FilterException closedBy(FilterConfig filter, String reason) {
-    return new FilterException(filter, "closes it: " + reason, null);
+    return new FilterException(filter, "requested a disconnect: " + reason, null);
   }
 
   /**
@@ -243,7 +244,7 @@ public final class FilterInvocation {
     }
 
     private void timeOut() {
-      fail("took longer than its timeout of " + filter.timeout().toMillis() + " ms", null);
+      fail("timed out after " + DurationFormat.format(filter.timeout()), null);
     }
 
     private void fail(String problem, @Nullable Throwable cause) {

@@ -106,7 +106,7 @@ final class AcceptController extends ChannelDuplexHandler {
               suppressed ->
                   LogRateLimiter.withSuppressed(suppressed, LOG.atInfo())
                       .addKeyValue("address", socket.localAddress())
-                      .log("Accepts connections again"));
+                      .log("Resumed accepting connections"));
     }
     onAccepted.accept(client);
     ctx.fireChannelRead(client);
@@ -125,8 +125,7 @@ final class AcceptController extends ChannelDuplexHandler {
                 LogRateLimiter.withSuppressed(suppressed, LOG.atError())
                     .addKeyValue("address", socket.localAddress())
                     .log(
-                        "Cannot accept connections: {}; tries again every {} ms, and clients wait"
-                            + " meanwhile; is the limit of open files (ulimit -n), or memory, too low?",
+                        "Cannot accept connections: {}. Retrying every {}ms. Check the open file limit (ulimit -n) and available memory.",
                         failure.getMessage(),
                         PAUSE_MS));
   }

@@ -91,11 +91,7 @@ public final class GatewayEndpoints {
       NodeAddressMapping gateway, String bindAddress) {
     return new InitializationException(
         "bind_failed",
-        "expected an address of this machine as bindAddress of "
-            + gateway
-            + ", found "
-            + bindAddress
-            + ", which does not resolve; correct it, then try again");
+        "Cannot resolve bindAddress " + bindAddress + " of " + gateway + ". Use a local address.");
   }
 
   public Collection<GatewayEndpoint> all() {

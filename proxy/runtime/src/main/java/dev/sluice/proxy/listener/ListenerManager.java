@@ -196,9 +196,9 @@ public final class ListenerManager {
       closeFuture = finish(closing);
     }
     listeners.forEach((key, listener) -> listener.setRetired(listenerSet.isLingering(key)));
-    logPorts("Still listens, for clients that know no other address yet", transition.toLinger());
+    logPorts("Keeping old ports open for clients with stale metadata", transition.toLinger());
     logPorts(
-        "Listens no more, even for clients that know no other address",
+        "Stopped listening on old ports that were kept open for clients with stale metadata",
         transition.toClose().stream().filter(previouslyRetired::contains).toList());
     var nextExpiry = listenerSet.nextExpiry();
     context.retiredListeners().update(this, nextExpiry.isPresent());

@@ -32,9 +32,9 @@ public final class PortBindException extends Exception {
       var reason =
           isAddressInUse()
               ? Optional.ofNullable(owners.get(port))
-                  .map(owner -> "taken by " + owner)
-                  .orElse("already in use")
-              : "refused: " + cause.getMessage();
+                  .map(owner -> "is already in use by " + owner)
+                  .orElse("is already in use")
+              : "cannot be bound: " + cause.getMessage();
       return "port " + port + " (" + description + ") " + reason;
     }
   }
@@ -42,7 +42,7 @@ public final class PortBindException extends Exception {
   private final transient List<Failure> failures;
 
   PortBindException(List<Failure> failures) {
-    super("could not listen on " + failures);
+    super("Cannot bind " + failures);
     this.failures = List.copyOf(failures);
   }
 
@@ -60,13 +60,11 @@ public final class PortBindException extends Exception {
     return failures.stream().allMatch(Failure::isAddressInUse)
         ? new InitializationException(
             "port_busy",
-            "expected free ports to listen on, found "
-                + ports
-                + "; free them or choose others, then try again")
+            "Cannot listen: " + ports + ". Free the ports or configure different ones.")
         : new InitializationException(
             "bind_failed",
-            "expected ports that this process may listen on, at an address of this machine, found "
+            "Cannot listen: "
                 + ports
-                + "; correct bindAddress or the ports, then try again");
+                + ". Check that bindAddress is a local address and that this process may bind the ports.");
   }
 }

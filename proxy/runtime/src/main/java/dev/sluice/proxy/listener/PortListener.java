@@ -141,7 +141,7 @@ final class PortListener {
       socket.setOption(reusePort, enabled);
     } catch (ChannelException | UnsupportedOperationException e) {
       // SO_REUSEPORT is unsupported; the other socket's bind will report the error.
-      LOG.atDebug().setCause(e).log("A port cannot be shared");
+      LOG.atDebug().setCause(e).log("Cannot set SO_REUSEPORT");
     }
   }
 

@@ -181,7 +181,7 @@ final class SniPort {
                 .addKeyValue("port", localAddress.getPort())
                 .addKeyValue("reason", reason.label())
                 .addKeyValue("suppressed", count)
-                .log("Refused more clients"));
+                .log("Rejected additional connections that were not logged individually"));
   }
 
   private void initClientChannel(SocketChannel client) {

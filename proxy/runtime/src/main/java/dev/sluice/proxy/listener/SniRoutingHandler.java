@@ -1,5 +1,6 @@
 package dev.sluice.proxy.listener;
 
+import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
 import dev.sluice.proxy.config.ListFormat;
 import dev.sluice.proxy.metrics.LogRateLimiter;
@@ -76,8 +77,8 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
       decided = true;
       recordRejection(
           SniRejectReason.HANDSHAKE_TIMEOUT,
-          "it did not say within tlsHandshakeTimeout of %d ms for which host it came"
-              .formatted(timeout.toMillis()));
+          "no TLS ClientHello received within tlsHandshakeTimeout of "
+              + DurationFormat.format(timeout));
       client.close();
     }
   }
@@ -139,8 +140,10 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
                     .addKeyValue("client", remoteAddress)
                     .addKeyValue("port", port.localAddress().getPort())
                     .log(
-                        "Refused a client that asked for {}; known there are {}",
-                        hostName == null ? "no host name" : "host '" + sanitize(hostName) + "'",
+                        "Rejected connection with {}. Known host names: {}",
+                        hostName == null
+                            ? "no SNI host name"
+                            : "unknown SNI host name '" + sanitize(hostName) + "'",
                         ListFormat.format(port.hostPatterns())));
     client.writeAndFlush(Unpooled.wrappedBuffer(UNRECOGNIZED_NAME));
     DiscardAndCloseHandler.reject(client);
@@ -168,7 +171,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
                 LogRateLimiter.withSuppressed(suppressed, LOG.atWarn())
                     .addKeyValue("client", remoteAddress)
                     .addKeyValue("port", port.localAddress().getPort())
-                    .log("Closed a connection: {}", message));
+                    .log("Closed connection: {}", message));
   }
 
   /** Handles errors and EOF before the ClientHello is complete. */

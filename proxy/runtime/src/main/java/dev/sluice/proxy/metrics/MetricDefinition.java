@@ -154,7 +154,7 @@ public record MetricDefinition(
   private Tags tags(String... labelValues) {
     if (labelValues.length != labels.size()) {
       throw new IllegalArgumentException(
-          "Expected a value for each label of %s (%s), found %s; give one for each, in this order"
+          "Metric %s needs one value for each of the labels %s, but got %s"
               .formatted(
                   name, labels.stream().map(Label::name).toList(), Arrays.toString(labelValues)));
     }

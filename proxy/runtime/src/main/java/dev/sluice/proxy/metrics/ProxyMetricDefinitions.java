@@ -11,24 +11,24 @@ import java.util.stream.Stream;
 public final class ProxyMetricDefinitions {
 
   /** The label that identifies the virtual cluster. */
-  public static final Label CLUSTER_LABEL = Label.dynamic("virtual_cluster", "the name of one");
+  public static final Label CLUSTER_LABEL =
+      Label.dynamic("virtual_cluster", "the virtual cluster name");
 
-  private static final Label API_LABEL =
-      Label.dynamic("api", "a request of Kafka's protocol, such as `Produce`");
+  private static final Label API_LABEL = Label.dynamic("api", "the Kafka API, such as `Produce`");
   private static final Label CAUSE_LABEL =
       Label.of(
           "cause",
-          "what ended the connection",
+          "why the connection was closed",
           Arrays.stream(DisconnectCause.values()).map(DisconnectCause::label));
   private static final Label LIMIT_TYPE_LABEL =
       Label.of(
           "limit",
-          "as it is called in the configuration",
+          "the configuration key of the limit",
           Arrays.stream(LimitType.values()).map(LimitType::label));
   private static final Label LIMIT_LABEL =
       Label.of(
           "limit",
-          "as it is called in `limits`",
+          "the key under `limits`",
           Stream.of(
                   LimitType.MAX_FRAME_SIZE,
                   LimitType.MAX_CONNECTIONS,
@@ -37,162 +37,152 @@ public final class ProxyMetricDefinitions {
   private static final Label TIMEOUT_LABEL =
       Label.of(
           "limit",
-          "as it is called in `network.proxy`",
+          "the key under `network.proxy`",
           ProxyMetrics.TIMEOUTS.keySet().stream().map(LimitType::label));
   private static final Label REASON_LABEL =
       Label.of(
           "reason",
-          "why it was led nowhere",
+          "why the connection was rejected",
           Arrays.stream(SniRejectReason.values()).map(SniRejectReason::label));
   private static final Label OUTCOME_LABEL =
       Label.of(
           "outcome",
-          "how it ended for the connection",
+          "the result of draining the connection",
           Arrays.stream(QuiesceOutcome.values()).map(ProxyMetricDefinitions::outcomeLabel));
 
   static final MetricDefinition CONNECTIONS =
       MetricDefinition.gauge(
           "sluice.client.connections",
-          "Connections of clients that are open.",
-          "Clients cannot connect (is it at `limits.maxConnections`?), or a drain does not end.",
+          "Open client connections.",
+          "Clients cannot connect (compare with `limits.maxConnections`), or a drain is slow.",
           CLUSTER_LABEL);
   static final MetricDefinition IN_FLIGHT =
       MetricDefinition.gauge(
           "sluice.requests.in.flight",
           "Requests read from clients whose responses have not been written.",
-          "Latency grows: requests pile up here when a broker or a client is slow.",
+          "Latency is rising. Requests accumulate when a broker or client is slow.",
           CLUSTER_LABEL);
   static final MetricDefinition REQUEST_BYTES =
       MetricDefinition.counter(
               "sluice.request.bytes",
-              "Bytes of requests read from clients.",
-              "Which virtual cluster produces how much.",
+              "Request bytes received from clients.",
+              "Comparing inbound traffic across virtual clusters.",
               CLUSTER_LABEL)
           .withUnit("bytes");
   static final MetricDefinition RESPONSE_BYTES =
       MetricDefinition.counter(
               "sluice.response.bytes",
-              "Bytes of responses handed to clients.",
-              "Which virtual cluster consumes how much.",
+              "Response bytes sent to clients.",
+              "Comparing outbound traffic across virtual clusters.",
               CLUSTER_LABEL)
           .withUnit("bytes");
   static final MetricDefinition DISCONNECTS =
       MetricDefinition.counter(
           "sluice.disconnects",
-          "Connections of clients that have ended, by cause.",
-          "Clients reconnect often: `upstream_…` points to Kafka, `filtered` to a filter,"
-              + " `bad_request` to a client that does not speak Kafka.",
+          "Closed client connections, by cause.",
+          "Clients reconnect often. `upstream_…` indicates a broker problem, `filtered` a filter, and `bad_request` a non-Kafka client.",
           CLUSTER_LABEL,
           CAUSE_LABEL);
   static final MetricDefinition LIMIT =
       MetricDefinition.gauge(
           "sluice.limit",
-          "The bounds of `limits`: bytes of a frame, connections, requests in flight of one"
-              + " connection.",
-          "`sluice_client_connections` comes close to it.",
+          "Configured `limits`: frame size in bytes, connections, and in-flight requests per connection.",
+          "Checking how close `sluice_client_connections` is to its limit.",
           CLUSTER_LABEL,
           LIMIT_LABEL);
   static final MetricDefinition LIMIT_REACHED =
       MetricDefinition.counter(
           "sluice.limit.reached",
-          "How often somebody ran into a limit. At `maxInFlightRequests` a client is not read for a while, at"
-              + " all others a connection is refused or ends.",
-          "Connections end, or clients are slow, and neither Kafka nor the network is the reason.",
+          "Times a limit was reached. `maxInFlightRequests` pauses reads from the client; other limits reject or close the connection.",
+          "Clients are disconnected or slow although Kafka and the network are healthy.",
           CLUSTER_LABEL,
           LIMIT_TYPE_LABEL);
   static final MetricDefinition TIMEOUT =
       MetricDefinition.gauge(
               "sluice.timeout",
-              "The time-outs of `network.proxy`.",
-              "A limit is reached often: how long was waited.",
+              "Timeouts configured in `network.proxy`.",
+              "A timeout expires often and you need its configured value.",
               TIMEOUT_LABEL)
           .withUnit("seconds");
   static final MetricDefinition SNI_REJECTED_CONNECTIONS =
       MetricDefinition.counter(
           "sluice.sni.rejected.connections",
-          "Clients at a port that gateways share that were led to no virtual cluster.",
-          "Clients cannot connect and no virtual cluster has seen them: of `unknown_host` and"
-              + " `missing_sni` the log tells what they asked for; `cluster_unavailable` passes when their"
-              + " virtual cluster serves again.",
+          "Connections to a shared SNI port that could not be routed to a virtual cluster.",
+          "Clients cannot connect. For `unknown_host` and `missing_sni`, the log shows the client and any requested host name. `cluster_unavailable` means that the virtual cluster is not serving.",
           REASON_LABEL);
   static final MetricDefinition ACCEPT_PAUSES =
       MetricDefinition.counter(
           "sluice.accept.pauses",
-          "How often accepting paused since no connection could be taken, as when the process has"
-              + " no file descriptor left.",
-          "Clients wait to be connected: raise the limit of open files, or lower"
-              + " `limits.maxConnections`.");
+          "Times a listener paused after failing to accept a connection, for example because file descriptors ran out.",
+          "Connection attempts hang. Increase the open file limit or reduce `limits.maxConnections`.");
   static final MetricDefinition BUFFER_MEMORY =
       MetricDefinition.gauge(
               "sluice.buffer.memory",
-              "Memory outside the heap that is held for bytes on their way, in use or to be used again: hardly less than ever was in use.",
-              "Memory of the process grows: slow readers hold up to 1.25 MiB for each connection.")
+              "Direct memory reserved for network buffers, including unused pooled buffers. Usually stays near its peak.",
+              "Process memory is growing. Each slow reader can hold up to 1.25 MiB.")
           .withUnit("bytes");
   static final MetricDefinition BUFFER_MEMORY_LIMIT =
       MetricDefinition.gauge(
               "sluice.buffer.memory.limit",
-              "The most that there may be of it: `-XX:MaxDirectMemorySize`, or as much as the heap.",
-              "Connections end as `out_of_memory`: `sluice_buffer_memory_bytes` has come up to it.")
+              "The direct memory limit: `-XX:MaxDirectMemorySize`, or the maximum heap size by default.",
+              "Connections close with cause `out_of_memory`. Compare with `sluice_buffer_memory_bytes`.")
           .withUnit("bytes");
   static final MetricDefinition REQUESTS =
       MetricDefinition.counter(
           "sluice.requests",
-          "Requests read from clients.",
-          "What clients do, and whether they do anything.",
+          "Requests received from clients.",
+          "Checking the request rate and which APIs clients use.",
           CLUSTER_LABEL,
           API_LABEL);
   static final MetricDefinition LATENCY =
       MetricDefinition.histogram(
           "sluice.request.latency",
-          "From reading a request to handing its response to the client's channel. Kafka's part is"
-              + " in it: a Fetch waits at the broker for as long as its client asked it to.",
-          "Clients are slow: compare `Produce` with what brokers measure by themselves.",
+          "Time from reading a request to passing its response to the client channel. Includes time on the broker, such as the wait of a Fetch request.",
+          "Clients are slow. Compare `Produce` latency with the brokers' request metrics.",
           CLUSTER_LABEL,
           API_LABEL);
   static final MetricDefinition DRAIN_CONNECTIONS =
       MetricDefinition.counter(
           "sluice.drain.connections",
-          "Connections that were asked to go quiet, by how it ended.",
-          "After a drain, a restart or a reload: `force_closed` and `closed_unread` were noticed"
-              + " by clients.",
+          "Connections drained or switched to a new configuration, by outcome.",
+          "After a drain, restart or reload. `force_closed` and `closed_unread` are visible to clients.",
           CLUSTER_LABEL,
           OUTCOME_LABEL);
   static final MetricDefinition DRAIN_REJECTED_REQUESTS =
       MetricDefinition.counter(
           "sluice.drain.rejected.requests",
-          "Requests that a drain answered with a refusal, which clients try again by themselves.",
-          "A drain took long: which requests came on and on.",
+          "Requests rejected with a retriable error during a drain.",
+          "A drain was slow. Shows which requests clients kept sending.",
           CLUSTER_LABEL,
           API_LABEL);
   static final MetricDefinition DRAIN_UNANSWERED_REQUESTS =
       MetricDefinition.counter(
           "sluice.drain.unanswered.requests",
-          "Requests in flight on connections that a drain closed at its deadline.",
-          "After a drain: each may have been seen by an application as an error.",
+          "Requests in flight on connections that were force-closed when a drain timed out.",
+          "After a drain. Each request may have caused an application error.",
           CLUSTER_LABEL,
           API_LABEL);
   static final MetricDefinition DRAIN_EARLY_RESPONSES =
       MetricDefinition.counter(
           "sluice.drain.early.responses",
-          "Polls that a drain answered early, and empty, because a broker sat on them.",
-          "Consumers poll more often than expected after a restart.",
+          "Long-polling fetch requests that received an early, empty response during a drain.",
+          "The fetch rate rises during a restart.",
           CLUSTER_LABEL,
           API_LABEL);
   static final MetricDefinition DRAIN_DURATION =
       MetricDefinition.summary(
           "sluice.drain.duration",
-          "How long drains lasted until no connection was left.",
-          "`drainTimeout` is chosen: it should be well above the maximum.",
+          "Time taken to drain all connections.",
+          "Choosing `drainTimeout`, which should be well above the maximum.",
           CLUSTER_LABEL);
 
   static final MetricDefinition CERTIFICATE_EXPIRATION =
       MetricDefinition.gauge(
               "sluice.gateway.certificate.expiration.timestamp",
-              "Until when the certificate is good that clients of a gateway are shown, in seconds"
-                  + " since 1970; only of gateways that speak TLS.",
-              "Before it passes: `SluiceCertificateExpiring` fires a week earlier.",
+              "Expiration time of a TLS gateway's certificate, in seconds since the Unix epoch.",
+              "Planning certificate rotation. `SluiceCertificateExpiring` fires a week before expiration.",
               CLUSTER_LABEL,
-              Label.dynamic("gateway", "the name of one of the virtual cluster"))
+              Label.dynamic("gateway", "the gateway name"))
           .withUnit("seconds");
 
   /** The metrics reported for each virtual cluster. */

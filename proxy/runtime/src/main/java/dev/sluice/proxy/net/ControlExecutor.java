@@ -30,7 +30,7 @@ public final class ControlExecutor extends SingleThreadEventExecutor {
       return CompletableFuture.supplyAsync(task, this);
     } catch (RejectedExecutionException e) {
       return CompletableFuture.failedFuture(
-          new IllegalStateException("expected a running proxy, found it ended; start it again", e));
+          new IllegalStateException("The proxy has shut down", e));
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.sluice.proxy.net;
 
+import dev.sluice.lifecycle.DurationFormat;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -43,7 +44,7 @@ public final class HostResolver {
 
   private static UnknownHostException timeoutException(String host) {
     return new UnknownHostException(
-        host + ": expected an answer within " + LOOKUP_TIMEOUT.toSeconds() + " s, found none");
+        host + ": DNS lookup timed out after " + DurationFormat.format(LOOKUP_TIMEOUT));
   }
 
   private static void lookUp(
@@ -52,7 +53,9 @@ public final class HostResolver {
       var completion = resolveBlocking(host, promise);
       executor.execute(completion);
     } catch (RejectedExecutionException e) {
-      LOG.atDebug().addKeyValue("host", host).log("A look-up outlasted who asked for it");
+      LOG.atDebug()
+          .addKeyValue("host", host)
+          .log("Discarding DNS result because the executor has shut down");
     }
   }
 

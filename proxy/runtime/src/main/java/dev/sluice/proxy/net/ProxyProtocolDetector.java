@@ -68,8 +68,7 @@ public final class ProxyProtocolDetector extends ByteToMessageDecoder {
       } else {
         in.skipBytes(in.readableBytes());
         onRejected.accept(
-            "expected a header of the PROXY protocol, found other bytes; only a load balancer that"
-                + " sends one may connect here (proxyProtocol is required)");
+            "missing PROXY protocol header. The gateway has 'proxyProtocol: required', so clients must connect through a load balancer that sends the header.");
       }
     }
   }
@@ -102,7 +101,7 @@ public final class ProxyProtocolDetector extends ByteToMessageDecoder {
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
       if (failure instanceof HAProxyProtocolException) {
-        onRejected.accept("expected a header of the PROXY protocol, found a broken one");
+        onRejected.accept("malformed PROXY protocol header");
       } else {
         ctx.fireExceptionCaught(failure);
       }

@@ -77,9 +77,9 @@ public final class TlsChannels {
   public static String describe(Throwable failure) {
     return switch (failure) {
       case NotSslRecordException _ ->
-          "expected a TLS handshake, found other bytes; does one side speak plain text?";
+          "received non-TLS data instead of a TLS handshake; the peer may be using plaintext";
       case ClosedChannelException _ ->
-          "the connection was closed in the TLS handshake; does the other side speak plain text?";
+          "the connection closed during the TLS handshake; the peer may be using plaintext";
       default -> "the TLS handshake failed: " + failure.getMessage();
     };
   }

@@ -157,7 +157,11 @@ final class ReloadOperation {
           .addKeyValue("change", change.kind())
           .addKeyValue("outcome", outcome.label())
           .addKeyValue("durationMs", duration(name).toMillis())
-          .log("{}: {}", outcome.succeeded() ? "Reloaded" : "Not reloaded", outcome.message());
+          .log(
+              "{} virtual cluster {}: {}",
+              outcome.succeeded() ? "Reloaded" : "Failed to reload",
+              name,
+              outcome.message());
     }
   }
 

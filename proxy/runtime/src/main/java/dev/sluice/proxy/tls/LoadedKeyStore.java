@@ -47,9 +47,10 @@ record LoadedKeyStore(String configKey, StoreConfig config, KeyStore store) {
   private static TlsMaterialException wrongPassword(String configKey, StoreConfig config) {
     return TlsMaterialException.of(
         configKey + ".storePassword",
-        "the password of " + config.file().path(),
-        config.password().isPresent() ? "that it does not open it" : "none",
-        "correct it");
+        (config.password().isPresent() ? "Incorrect" : "Missing")
+            + " password for "
+            + config.file().path()
+            + ".");
   }
 
   private static TlsMaterialException invalidStore(String configKey, StoreConfig config) {
@@ -59,12 +60,8 @@ record LoadedKeyStore(String configKey, StoreConfig config, KeyStore store) {
     }
     return TlsMaterialException.of(
         configKey + ".storeFile",
-        "a key store of type " + config.type(),
-        "something else in " + path,
-        "correct "
-            + configKey
-            + ".storeType, which is one of "
-            + Arrays.toString(StoreConfig.Type.values()));
+        "%s is not a valid %s key store. Check %s.storeType, which must be one of %s."
+            .formatted(path, config.type(), configKey, Arrays.toString(StoreConfig.Type.values())));
   }
 
   /** Returns the trusted certificates, and fails if there are none. */
@@ -78,16 +75,16 @@ record LoadedKeyStore(String configKey, StoreConfig config, KeyStore store) {
         }
       }
     } catch (KeyStoreException e) {
-      throw new IllegalStateException("the store was loaded", e);
+      throw new IllegalStateException("The key store is not loaded", e);
     }
     if (certificates.isEmpty()) {
       throw TlsMaterialException.of(
           configKey + ".storeFile",
-          "a store with trusted certificates",
-          "none in " + config.file().path(),
-          config.password().isEmpty()
-              ? "add storePassword, without which they cannot be read"
-              : "import them with keytool, which marks them as trusted");
+          "No trusted certificates in "
+              + config.file().path()
+              + (config.password().isEmpty()
+                  ? ". Set storePassword, which is needed to read them."
+                  : ". Import them with keytool to mark them as trusted."));
     }
     return certificates;
   }
@@ -110,13 +107,10 @@ record LoadedKeyStore(String configKey, StoreConfig config, KeyStore store) {
         }
       }
     } catch (KeyStoreException e) {
-      throw new IllegalStateException("the store was loaded", e);
+      throw new IllegalStateException("The key store is not loaded", e);
     }
     throw TlsMaterialException.of(
-        configKey + ".storeFile",
-        "a store with a private key",
-        "none in " + config.file().path(),
-        "put it in, or name another store");
+        configKey + ".storeFile", "No private key in " + config.file().path() + ".");
   }
 
   private Key readKey(String alias, char[] password) throws TlsMaterialException {
@@ -125,9 +119,7 @@ record LoadedKeyStore(String configKey, StoreConfig config, KeyStore store) {
     } catch (GeneralSecurityException _) {
       throw TlsMaterialException.of(
           configKey + ".keyPassword",
-          "the password of the key '" + alias + "' in " + config.file().path(),
-          "that it does not open it",
-          "correct it");
+          "Incorrect password for key '" + alias + "' in " + config.file().path() + ".");
     }
   }
 }

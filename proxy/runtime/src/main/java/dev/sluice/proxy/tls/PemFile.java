@@ -69,8 +69,7 @@ record PemFile(String configKey, Path path, List<Block> blocks) {
     } catch (IOException _) {
       throw TlsMaterialException.unreadable(configKey, path);
     } catch (IllegalArgumentException _) {
-      throw TlsMaterialException.of(
-          configKey, "a PEM file", "a block that is no Base64 in " + path, "make it anew");
+      throw TlsMaterialException.of(configKey, "Invalid Base64 in PEM file " + path + ".");
     }
   }
 
@@ -86,18 +85,12 @@ record PemFile(String configKey, Path path, List<Block> blocks) {
         }
       }
     } catch (CertificateException _) {
-      throw TlsMaterialException.of(
-          configKey,
-          "a PEM file with certificates",
-          "one that is broken in " + path,
-          "make it anew");
+      throw TlsMaterialException.of(configKey, "Malformed certificate in " + path + ".");
     }
     if (certificates.isEmpty()) {
       throw TlsMaterialException.of(
           configKey,
-          "a PEM file with certificates",
-          "no block 'BEGIN CERTIFICATE' in " + path,
-          "check that it is the right file, and no key store");
+          "No 'BEGIN CERTIFICATE' block in " + path + ". Check that it is a PEM certificate file.");
     }
     return certificates;
   }

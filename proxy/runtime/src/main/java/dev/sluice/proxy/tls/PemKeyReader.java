@@ -44,15 +44,16 @@ final class PemKeyReader {
   }
 
   PrivateKey read() throws TlsMaterialException {
-    var block = file.privateKey().orElseThrow(() -> unsupportedKey("no block 'BEGIN PRIVATE KEY'"));
+    var block =
+        file.privateKey().orElseThrow(() -> unsupportedKey("it has no 'BEGIN PRIVATE KEY' block"));
     if (block.isLegacyEncrypted()) {
-      throw unsupportedKey("one that is encrypted in the old way of OpenSSL");
+      throw unsupportedKey("legacy OpenSSL encryption is not supported");
     }
     return switch (block.label()) {
       case "PRIVATE KEY" -> parsePkcs8(block.content());
       case "ENCRYPTED PRIVATE KEY" -> decrypt(block.content());
       case "RSA PRIVATE KEY" -> parsePkcs8(wrapInPkcs8(block.content()));
-      default -> throw unsupportedKey("a block '" + block.label() + "'");
+      default -> throw unsupportedKey("'" + block.label() + "' blocks are not supported");
     };
   }
 
@@ -67,16 +68,18 @@ final class PemKeyReader {
       } catch (InvalidKeySpecException _) {
         // Try the next algorithm.
       } catch (GeneralSecurityException e) {
-        throw new IllegalStateException("every JDK has " + algorithm, e);
+        throw new IllegalStateException(algorithm + " is not available", e);
       }
     }
-    throw unsupportedKey("a key of none of " + ALGORITHMS);
+    throw unsupportedKey("it is not a valid key for any of " + ALGORITHMS);
   }
 
   private PrivateKey decrypt(byte[] content) throws TlsMaterialException {
     if (password == null) {
       throw new TlsMaterialException(
-          "expected tls.key.keyPassword beside a private key that is encrypted, found none; add it");
+          "tls.key.keyPassword is required because the private key in "
+              + file.path()
+              + " is encrypted.");
     }
     var keyInfo = parseEncryptedKeyInfo(content);
     var passwordSpec = new PBEKeySpec(password.read("tls.key.keyPassword"));
@@ -92,10 +95,7 @@ final class PemKeyReader {
       return toPrivateKey(keyInfo.getKeySpec(cipher));
     } catch (GeneralSecurityException _) {
       throw TlsMaterialException.of(
-          "tls.key.keyPassword",
-          "the password of " + file.path(),
-          "that it does not open it",
-          "correct it");
+          "tls.key.keyPassword", "Incorrect password for " + file.path() + ".");
     } finally {
       passwordSpec.clearPassword();
     }
@@ -112,18 +112,16 @@ final class PemKeyReader {
     } catch (IOException _) {
       throw TlsMaterialException.of(
           file.configKey(),
-          "a private key that is encrypted by AES",
-          "another encryption in " + file.path(),
-          "convert it with '" + CONVERT_TO_AES_COMMAND + "'");
+          "The private key in %s uses unsupported encryption. Convert it to AES with '%s'."
+              .formatted(file.path(), CONVERT_TO_AES_COMMAND));
     }
   }
 
-  private TlsMaterialException unsupportedKey(String actual) {
+  private TlsMaterialException unsupportedKey(String reason) {
     return TlsMaterialException.of(
         file.configKey(),
-        "a PEM file with a private key in PKCS#8",
-        actual + " in " + file.path(),
-        "convert it with '" + CONVERT_TO_PKCS8_COMMAND + "'");
+        "Cannot load a private key from %s: %s. Convert the key to PKCS#8 with '%s'."
+            .formatted(file.path(), reason, CONVERT_TO_PKCS8_COMMAND));
   }
 
   private static byte[] wrapInPkcs8(byte[] pkcs1) {

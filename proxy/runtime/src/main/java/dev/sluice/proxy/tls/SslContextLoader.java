@@ -32,7 +32,7 @@ public final class SslContextLoader {
     try {
       this.supported = SSLContext.getDefault().getSupportedSSLParameters();
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("expected this JDK to speak TLS", e);
+      throw new IllegalStateException("The default TLS context is not available", e);
     }
   }
 
@@ -106,8 +106,7 @@ public final class SslContextLoader {
       // The JDK provider always builds this type.
       return (JdkSslContext) builder.build();
     } catch (SSLException | IllegalArgumentException e) {
-      throw new TlsMaterialException(
-          "expected tls to make a TLS context, found: " + e.getMessage() + "; correct it");
+      throw new TlsMaterialException("tls: Cannot create the TLS context: " + e.getMessage());
     }
   }
 
@@ -129,9 +128,9 @@ public final class SslContextLoader {
         };
     if (!keyAndChain.keyMatchesCertificate()) {
       throw new TlsMaterialException(
-          "expected tls.key to have the private key of its first certificate, which is for '"
+          "tls.key: The private key does not match the first certificate ('"
               + keyAndChain.chain().getFirst().getSubjectX500Principal().getName()
-              + "', found another key; see that both files are of one pair");
+              + "'). Check that both belong to the same key pair.");
     }
     return keyAndChain;
   }
@@ -162,7 +161,7 @@ public final class SslContextLoader {
           Arrays.asList(SSLContext.getDefault().getDefaultSSLParameters().getCipherSuites());
       return select("tls.cipherSuites", config.cipherSuites(), available, defaults);
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("expected this JDK to speak TLS", e);
+      throw new IllegalStateException("The default TLS context is not available", e);
     }
   }
 
@@ -173,18 +172,12 @@ public final class SslContextLoader {
       if (!available.contains(name)) {
         throw TlsMaterialException.of(
             configKey + ".allow",
-            "names that this JDK knows",
-            "'" + name + "'",
-            "choose among " + available);
+            "This JDK does not support '" + name + "'. Supported values: " + available);
       }
     }
     var selected = selection.resolve(defaults);
     if (selected.isEmpty()) {
-      throw TlsMaterialException.of(
-          configKey,
-          "something that is left to choose from",
-          "that deny leaves nothing",
-          "allow more");
+      throw TlsMaterialException.of(configKey, "The deny list excludes every allowed value.");
     }
     return selected;
   }

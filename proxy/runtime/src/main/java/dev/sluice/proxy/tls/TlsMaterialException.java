@@ -24,17 +24,14 @@ public final class TlsMaterialException extends Exception {
   }
 
   static TlsMaterialException unreadable(String configKey, Path file) {
-    var actual =
+    var reason =
         Files.isDirectory(file)
-            ? "a directory"
-            : Files.exists(file) ? "one that this process may not read" : "none";
-    return new TlsMaterialException(
-        "expected %s to be a file that can be read, found %s at %s; correct the path, or put it there"
-            .formatted(configKey, actual, file));
+            ? "is a directory"
+            : Files.exists(file) ? "permission denied" : "no such file";
+    return of(configKey, "Cannot read " + file + " (" + reason + ").");
   }
 
-  static TlsMaterialException of(String configKey, String expected, String actual, String remedy) {
-    return new TlsMaterialException(
-        "expected %s to be %s, found %s; %s".formatted(configKey, expected, actual, remedy));
+  static TlsMaterialException of(String configKey, String problem) {
+    return new TlsMaterialException(configKey + ": " + problem);
   }
 }

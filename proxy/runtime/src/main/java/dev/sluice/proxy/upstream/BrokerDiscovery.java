@@ -98,7 +98,7 @@ final class BrokerDiscovery {
       LOG.atWarn()
           .addKeyValue("virtualCluster", virtualCluster)
           .addKeyValue("cause", connectFuture.cause().getMessage())
-          .log("No bootstrap server of the Kafka cluster can be reached now; clients will retry");
+          .log("Cannot connect to any bootstrap server of the target cluster; clients will retry");
       promise.trySuccess(null);
       return;
     }
@@ -129,7 +129,7 @@ final class BrokerDiscovery {
     LOG.atDebug()
         .addKeyValue("virtualCluster", virtualCluster)
         .setCause(response.cause())
-        .log("Discovery failed");
+        .log("Broker discovery failed");
   }
 
   /**

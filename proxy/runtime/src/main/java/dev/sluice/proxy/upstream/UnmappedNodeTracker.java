@@ -39,10 +39,10 @@ final class UnmappedNodeTracker {
       return Optional.empty();
     }
     return Optional.of(
-        "Clients wait in vain for what broker "
+        "Clients cannot reach partitions led by broker "
             + nodeId
-            + " leads: expected its id within nodeIdRanges, found it in none of "
+            + ". Add its ID to nodeIdRanges of "
             + ListFormat.format(affectedGateways)
-            + "; take it in");
+            + ".");
   }
 }

@@ -72,9 +72,10 @@ public final class UpstreamCluster {
   private static InitializationException unresolvable(List<Endpoint> servers) {
     return new InitializationException(
         "bootstrap_unresolvable",
-        "expected at least one of targetCluster.bootstrapServers to resolve, found no such host: "
+        "Cannot resolve bootstrap "
+            + (servers.size() == 1 ? "server " : "servers ")
             + ListFormat.format(servers)
-            + "; correct the names, or see that they can be looked up from here, then try again");
+            + ". Check targetCluster.bootstrapServers.");
   }
 
   /**
