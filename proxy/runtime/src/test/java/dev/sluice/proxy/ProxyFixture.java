@@ -38,6 +38,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -320,7 +321,11 @@ public final class ProxyFixture implements AutoCloseable {
   }
 
   public void awaitNoConnections() {
-    await()
+    awaitNoConnections(await());
+  }
+
+  private void awaitNoConnections(ConditionFactory polling) {
+    polling
         .atMost(TIMEOUT)
         .untilAsserted(
             () ->
@@ -351,7 +356,7 @@ public final class ProxyFixture implements AutoCloseable {
   public void close() {
     try {
       if (!proxy.isStopping()) {
-        awaitNoConnections();
+        awaitNoConnections(await().pollInterval(Duration.ofMillis(10)));
       }
     } finally {
       stop();
