@@ -81,7 +81,11 @@
     <format>check</format>
     <!-- Long-running tests run only in the acceptance profile. -->
     <tests.excluded>acceptance</tests.excluded>
-    <tests.jvm>-Xmx1g -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</tests.jvm>
+    <!-- Modules that start many short-lived JVMs set tests.jit to this value, because C2 would compete with the tests
+         for CPU time. Fuzz tests, simulations and benchmarks keep C2. -->
+    <tests.jit.fastStartup>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -Dsluice.localcluster.fastStartup=true</tests.jit.fastStartup>
+    <tests.jit></tests.jit>
+    <tests.jvm>-Xmx1g ${tests.jit} -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</tests.jvm>
   </properties>
 
   <dependencyManagement>
@@ -599,6 +603,8 @@
       <id>acceptance</id>
       <properties>
         <tests.excluded>none</tests.excluded>
+        <!-- Acceptance tests measure latency, so they use the JVM's default compilers. -->
+        <tests.jit.fastStartup>-Dsluice.localcluster.fastStartup=false</tests.jit.fastStartup>
       </properties>
     </profile>
   </profiles>

@@ -13,6 +13,10 @@
 
   <description>Roller support for Kafka nodes that run in Kubernetes pods.</description>
 
+  <properties>
+    <tests.jit>${tests.jit.fastStartup}</tests.jit>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.jspecify</groupId>

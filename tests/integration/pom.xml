@@ -13,6 +13,10 @@
 
   <description>Integration tests with real Kafka clusters and clients.</description>
 
+  <properties>
+    <tests.jit>${tests.jit.fastStartup}</tests.jit>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.sluice</groupId>
@@ -245,6 +249,12 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <environmentVariables>
+            <!-- Applies to the sluice processes that the tests start. -->
+            <JAVA_OPTS>${tests.jit}</JAVA_OPTS>
+          </environmentVariables>
+        </configuration>
       </plugin>
     </plugins>
   </build>

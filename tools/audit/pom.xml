@@ -13,6 +13,10 @@
 
   <description>Runs Kafka clients against a bootstrap address and reports lost, duplicated and reordered records and client errors.</description>
 
+  <properties>
+    <tests.jit>${tests.jit.fastStartup}</tests.jit>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.jspecify</groupId>

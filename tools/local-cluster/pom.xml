@@ -13,6 +13,10 @@
 
   <description>Runs a local KRaft cluster from Maven artifacts, with one JVM per node.</description>
 
+  <properties>
+    <tests.jit>${tests.jit.fastStartup}</tests.jit>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.jspecify</groupId>

@@ -11,6 +11,9 @@ import java.util.stream.Stream;
 /** Builds the command lines of the node and supervisor JVMs. */
 final class JavaArguments {
 
+  /** Disables the C2 compiler in nodes, which saves CPU time in short tests. Not for benchmarks. */
+  private static final String FAST_STARTUP_PROPERTY = "sluice.localcluster.fastStartup";
+
   private JavaArguments() {}
 
   /** Returns the launcher of the current JVM. */
@@ -37,6 +40,10 @@ final class JavaArguments {
             "-Dslf4j.provider=ch.qos.logback.classic.spi.LogbackServiceProvider",
             "-Dlogback.configurationFile=dev/sluice/localcluster/server-logback.xml",
             "-Dlogback.statusListenerClass=ch.qos.logback.core.status.NopStatusListener"));
+    if (Boolean.getBoolean(FAST_STARTUP_PROPERTY)) {
+      // Without C2, the default code cache shrinks to 48 MiB.
+      arguments.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=128m"));
+    }
     arguments.add("-Dsluice.server.log=" + dir.logFile());
     arguments.add("--class-path");
     arguments.add(
