@@ -532,6 +532,8 @@
               <skip>${checks.skip}</skip>
               <executable>java</executable>
               <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument>
+                <argument>-XX:+UseSerialGC</argument>
                 <argument>--class-path</argument>
                 <argument>${project.build.directory}/formatter/google-java-format.jar</argument>
                 <argument>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</argument>
