@@ -1,0 +1,47 @@
+package dev.sluice.integration.roller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.integration.fixture.EmbeddedProxy;
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.RollTestHarness;
+import dev.sluice.localcluster.LocalClusterConfig;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Rolls an idle cluster behind the proxy. {@link RollUnderLoadIT} is more thorough but slower. */
+class RollSmokeIT {
+
+  private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(5);
+  private static final int RECORDS = 100;
+
+  @Test
+  void shouldRestartEachNodeOnceAndKeepRecords(@TempDir Path dir) throws Exception {
+    try (var harness = RollTestHarness.start(LocalClusterConfig.combined(3), dir);
+        var proxy = EmbeddedProxy.startFor(harness.kafka(), "orders")) {
+      var clients = new JavaClients(proxy.bootstrapServers("orders"));
+      var topic = clients.createTopic();
+      try (var producer = clients.producer(Map.of())) {
+        JavaClients.produce(producer, topic, RECORDS);
+      }
+
+      try (var roll = harness.startRoll("--reason", "smoke test")) {
+        assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
+        var result = RollTestHarness.result(roll);
+        assertThat(RollTestHarness.batches(result))
+            .containsExactlyInAnyOrder(List.of(1), List.of(2), List.of(3));
+        assertThat(result.required("report").required("underMinIsr")).isEmpty();
+      }
+
+      assertThat(harness.startCounts().values()).containsOnly(2);
+      try (var consumer = clients.consumer(topic, Map.of())) {
+        consumer.subscribe(List.of(topic));
+        assertThat(JavaClients.consume(consumer, RECORDS)).hasSize(RECORDS).doesNotHaveDuplicates();
+      }
+    }
+  }
+}
