@@ -79,8 +79,8 @@
     <checks.errorprone></checks.errorprone>
     <!-- "check" fails the build on unformatted files; "apply" formats them. -->
     <format>check</format>
-    <!-- Long-running tests run only in the acceptance profile. -->
-    <tests.excluded>acceptance</tests.excluded>
+    <!-- Tests with these tags run in the profiles of the same names. -->
+    <tests.excluded>integration,acceptance</tests.excluded>
     <!-- Modules that start many short-lived JVMs set tests.jit to this value, because C2 would compete with the tests
          for CPU time. Fuzz tests, simulations and benchmarks keep C2. -->
     <tests.jit.fastStartup>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -Dsluice.localcluster.fastStartup=true</tests.jit.fastStartup>
@@ -601,6 +601,13 @@
         <checks.errorprone>-XepDisableAllChecks</checks.errorprone>
       </properties>
     </profile>
+    <profile>
+      <id>integration</id>
+      <properties>
+        <tests.excluded>acceptance</tests.excluded>
+      </properties>
+    </profile>
+    <!-- Runs every test. Declared last so that it overrides the integration profile. -->
     <profile>
       <id>acceptance</id>
       <properties>

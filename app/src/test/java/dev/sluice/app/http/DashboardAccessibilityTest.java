@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the dashboard's keyboard and screen reader support. */
+@Tag("integration")
 class DashboardAccessibilityTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

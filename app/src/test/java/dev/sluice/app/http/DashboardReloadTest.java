@@ -7,10 +7,12 @@ import dev.sluice.app.LoopbackPorts;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests reloads from the dashboard. Saves screenshots in {@code target/screenshots}. */
+@Tag("integration")
 class DashboardReloadTest {
 
   private static final Path SCREENSHOT_DIR = Path.of("target", "screenshots");

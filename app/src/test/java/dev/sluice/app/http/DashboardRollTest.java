@@ -35,6 +35,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the dashboard's roll view with the real planner and simulated nodes. Saves screenshots in
  * {@code target/screenshots}.
  */
+@Tag("integration")
 class DashboardRollTest {
 
   private static final Path SCREENSHOT_DIR = Path.of("target", "screenshots");

@@ -32,10 +32,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the dashboard in a real browser. Saves screenshots in {@code target/screenshots}. */
+@Tag("integration")
 class DashboardTest {
 
   /** Reserved for documentation by RFC 5737. */

@@ -35,6 +35,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -102,6 +103,7 @@ class ManagementAuthorizerTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldKeepDashboardLiveWithToken() throws Exception {
     try (var browser = HeadlessBrowser.startFor(getClass(), directory)) {
       browser.open(url() + "/");

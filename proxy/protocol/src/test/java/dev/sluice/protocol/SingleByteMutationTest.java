@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
  * Verifies, for every API version, that changing one byte of a valid frame never causes a hang,
  * leak or unexpected exception.
  */
+@Tag("integration")
 class SingleByteMutationTest {
 
   private static final long SEED = Long.getLong("seed", 20_261_129);

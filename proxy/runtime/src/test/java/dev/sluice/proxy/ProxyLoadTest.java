@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a forked proxy with limited memory, many connections or a full log disk. */
+@Tag("integration")
 class ProxyLoadTest {
 
   private static final int LARGE_RESPONSE_BYTES = 32 << 20;

@@ -30,9 +30,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the platform against a simulated API server and kubelet. */
+@Tag("integration")
 class KubernetesPlatformTest {
 
   private static final NodeConfig FIRST_NODE = node(0);

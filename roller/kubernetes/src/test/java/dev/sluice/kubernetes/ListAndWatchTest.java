@@ -24,11 +24,13 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests list and watch requests under disconnects, expiry, throttling and authorization failures.
  */
+@Tag("integration")
 class ListAndWatchTest {
 
   /** Exceeds the 35 seconds needed to detect a stalled watch. */

@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests complete pod rolls with simulated Kafka nodes. {@code PodRollIT} uses real ones. */
+@Tag("integration")
 class PodRollTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(90);

@@ -29,9 +29,11 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the Role in the manifests grants exactly the permissions that the roller uses. */
+@Tag("integration")
 class RbacRoleTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(90);

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Validates the manifests against a real API server. */
 @ExtendWith(RealKubernetesExtension.class)
 @ResourceLock(RealKubernetesFixture.RESOURCE_LOCK)
+@Tag("integration")
 class RealManifestsTest {
 
   @TempDir private Path dir;

@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.parallel.Resources;
 @ExtendWith(RealKubernetesExtension.class)
 @ResourceLock(RealKubernetesFixture.RESOURCE_LOCK)
 @ResourceLock(Resources.SYSTEM_PROPERTIES)
+@Tag("integration")
 class RealPodRollTest {
 
   @TempDir private Path dir;

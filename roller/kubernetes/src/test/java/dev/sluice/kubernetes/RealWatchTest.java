@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /** Tests pod watches against a real API server over connections that close or stall. */
 @ExtendWith(RealKubernetesExtension.class)
 @ResourceLock(RealKubernetesFixture.RESOURCE_LOCK)
+@Tag("integration")
 class RealWatchTest {
 
   private static final PodWatcher.Timing FAST_CHECKS =

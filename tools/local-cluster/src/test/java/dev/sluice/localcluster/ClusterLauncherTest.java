@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
+@Tag("integration")
 class ClusterLauncherTest {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests that replaced generations release their sockets, threads and meters. */
+@Tag("integration")
 class GenerationLeakTest {
 
   private static final Path OPEN_FILES = Path.of("/proc/self/fd");

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests closes, half-closes and resets by the client and the broker. */
@@ -116,6 +117,7 @@ class ConnectionCloseTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldDeliverLateResponseAfterClientHalfClose() throws Exception {
     try (var broker =
             new StubBroker(

@@ -11,9 +11,11 @@ import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a forked proxy with little direct memory. */
+@Tag("integration")
 class DirectMemoryExhaustionTest {
 
   private static final int LARGE_RESPONSE_BYTES = 32 << 20;

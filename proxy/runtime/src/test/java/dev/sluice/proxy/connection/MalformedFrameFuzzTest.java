@@ -80,6 +80,7 @@ class MalformedFrameFuzzTest {
 
   @Test
   @Timeout(value = 2, unit = TimeUnit.HOURS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  @Tag("integration")
   void shouldIsolateRandomlyMutatedFrames() throws Exception {
     long deadlineNanos = System.nanoTime() + DURATION.toNanos();
     try (var harness = new Harness()) {

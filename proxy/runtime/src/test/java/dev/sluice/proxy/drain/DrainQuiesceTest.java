@@ -24,6 +24,7 @@ import java.util.concurrent.CountDownLatch;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests throttling and local responses during a drain. */
@@ -59,6 +60,7 @@ class DrainQuiesceTest {
 
   /** The fetch is the only in-flight request, and reads on the connection are suspended. */
   @Test
+  @Tag("integration")
   void shouldRespondToFetchSentWhileThrottled() throws Exception {
     int attempts = 1;
     while (!tryFetchWhileThrottled()) {

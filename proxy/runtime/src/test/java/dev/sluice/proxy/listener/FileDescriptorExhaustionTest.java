@@ -10,9 +10,11 @@ import dev.sluice.proxy.TestSocket;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a forked proxy with a low limit on open files. */
+@Tag("integration")
 class FileDescriptorExhaustionTest {
 
   /** Enough for the JVM and a few dozen connections. */

@@ -28,8 +28,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("integration")
 class ConfigMapJournalTest {
 
   private static final Instant NOW = Instant.parse("2026-01-01T10:00:00Z");

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Verifies that abuse of one virtual cluster does not affect the clients of another. */
 @ExtendWith(SharedClusterExtension.class)
+@Tag("integration")
 class AbuseIsolationIT {
 
   /** A broken client, a broken broker and a slow reader. */

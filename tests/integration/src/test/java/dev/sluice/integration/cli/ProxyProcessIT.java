@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the signal handling and exit status of {@code sluice proxy}, with a broker that never
  * responds.
  */
+@Tag("integration")
 class ProxyProcessIT {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

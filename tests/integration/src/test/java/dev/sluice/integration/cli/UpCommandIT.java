@@ -11,9 +11,11 @@ import dev.sluice.localcluster.FreePorts;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@code sluice up} from the distribution. */
+@Tag("integration")
 class UpCommandIT {
 
   private static final int PORTS = 104;

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>Only the ports are replaced.
  */
+@Tag("integration")
 class GuideCommandsIT {
 
   private static final int UP_PORTS = 104;

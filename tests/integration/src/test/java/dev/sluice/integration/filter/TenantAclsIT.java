@@ -22,9 +22,11 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourcePatternFilter;
 import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests ACL operations through the topic prefix filter on a cluster with an authorizer. */
+@Tag("integration")
 class TenantAclsIT {
 
   private static final AclBinding ORDERS =

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Runs the delivery audit through the topic prefix filter. */
 @ExtendWith(SharedClusterExtension.class)
+@Tag("integration")
 class TenantAuditIT {
 
   private static final int SECONDS = 60;

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Verifies that no record is lost, duplicated or reordered and that applications see no errors. */
 @ExtendWith(SharedClusterExtension.class)
+@Tag("integration")
 class DeliveryAuditIT {
 
   private static final int EXTERNAL_PRODUCERS = 3;

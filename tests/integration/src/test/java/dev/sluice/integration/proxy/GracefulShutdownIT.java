@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Drains one of two virtual clusters under load and then shuts down the proxy process with SIGTERM.
  */
 @ExtendWith(SharedClusterExtension.class)
+@Tag("integration")
 class GracefulShutdownIT {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -39,6 +39,7 @@ import org.apache.kafka.streams.kstream.Produced;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -186,6 +187,7 @@ class JavaClientIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
+  @Tag("integration")
   void shouldBalancePartitionsAndResumeFromCommittedOffsets(String protocol) throws Exception {
     var topic = clients.createTopic();
     var config = Map.<String, Object>of(ConsumerConfig.GROUP_PROTOCOL_CONFIG, protocol);
@@ -227,6 +229,7 @@ class JavaClientIT {
   }
 
   @Test
+  @Tag("integration")
   void shouldConsumeAllRecordsWithShareGroup() throws Exception {
     var topic = clients.createTopic();
     try (var admin = clients.admin()) {
@@ -297,6 +300,7 @@ class JavaClientIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"classic", "streams"})
+  @Tag("integration")
   void shouldRunStreamsApplicationWithExactlyOnce(String protocol) throws Exception {
     var inputTopic = clients.createTopic();
     var outputTopic = clients.createTopic();

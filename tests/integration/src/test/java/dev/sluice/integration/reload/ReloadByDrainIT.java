@@ -15,6 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Moves a virtual cluster back and forth between two Kafka clusters while a producer is running.
  */
 @ExtendWith(SharedClusterExtension.class)
+@Tag("integration")
 class ReloadByDrainIT {
 
   private static final String NAME = "migrating";

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests reloads with many virtual clusters, and resource usage after many reloads. */
 @ExtendWith(SharedClusterExtension.class)
+@Tag("integration")
 class ReloadScalabilityIT {
 
   private static final int RELOADS = 20;

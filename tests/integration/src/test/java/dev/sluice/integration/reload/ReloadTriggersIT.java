@@ -19,10 +19,12 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests each way of triggering a reload in a running {@code sluice proxy}. */
+@Tag("integration")
 class ReloadTriggersIT {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

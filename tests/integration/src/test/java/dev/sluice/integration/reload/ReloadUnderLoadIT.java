@@ -39,6 +39,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * resource usage.
  */
 @ExtendWith(SharedClusterExtension.class)
+@Tag("integration")
 class ReloadUnderLoadIT {
 
   private static final ClientSelection ALL_CLIENTS =

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * cluster.
  */
 @ExtendWith(SharedClusterExtension.class)
+@Tag("integration")
 class VirtualClusterRestartIT {
 
   private static final ClientSelection CLIENTS =

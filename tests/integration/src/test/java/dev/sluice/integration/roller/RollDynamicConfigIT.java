@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rolls a secured cluster that has dynamic configs, through the {@code command} platform. */
+@Tag("integration")
 class RollDynamicConfigIT {
   private static final String RETENTION = "log.retention.ms";
   private static final String THREADS = "num.io.threads";

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rolls real clusters under load and verifies that no record is lost, duplicated or rejected. */
+@Tag("integration")
 class RollUnderLoadIT {
 
   private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(8);

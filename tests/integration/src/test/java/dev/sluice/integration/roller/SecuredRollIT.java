@@ -30,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Rolls the secured cluster with least-privilege principals. */
+@Tag("integration")
 class SecuredRollIT {
 
   private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(4);

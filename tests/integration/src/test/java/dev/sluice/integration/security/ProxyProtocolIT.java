@@ -58,6 +58,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * the client's address only from the header.
  */
 @ExtendWith(SharedClusterExtension.class)
+@Tag("integration")
 class ProxyProtocolIT {
 
   private static final int NODES = 3;

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Java 3.9 and 4.4 clients keep working while the proxy and the secured cluster are maintained. */
+@Tag("integration")
 class SecuredMaintenanceIT {
 
   @TempDir private Path directory;

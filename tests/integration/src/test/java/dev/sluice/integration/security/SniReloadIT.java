@@ -27,11 +27,13 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Reloads one of two virtual clusters that share an SNI port while both are under load. */
 @ExtendWith(TlsTestBroker.Extension.class)
+@Tag("integration")
 class SniReloadIT {
 
   private static final ClientSelection CLIENTS =

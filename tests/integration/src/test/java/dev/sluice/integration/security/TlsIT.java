@@ -21,11 +21,13 @@ import javax.net.ssl.SSLException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.errors.SslAuthenticationException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests TLS between real clients, the proxy and a real broker. */
 @ExtendWith(TlsTestBroker.Extension.class)
+@Tag("integration")
 class TlsIT {
 
   private static final int RECORDS = 300;

@@ -31,12 +31,14 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Replaces the certificate and trust store of a running {@code sluice proxy} under load. */
 @ExtendWith(TlsTestBroker.Extension.class)
+@Tag("integration")
 class TlsRotationIT {
 
   private static final Duration START_TIMEOUT = Duration.ofSeconds(60);

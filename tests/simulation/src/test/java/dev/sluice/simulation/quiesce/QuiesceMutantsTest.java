@@ -11,11 +11,13 @@ import dev.sluice.simulation.Mutant;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Verifies that the simulation detects deliberately injected bugs. */
+@Tag("integration")
 class QuiesceMutantsTest {
 
   @ParameterizedTest

@@ -46,6 +46,7 @@ class RollSimulationTest {
       new SeedRunner<>(seed -> new RollSimulation(seed, PlannerUnderTest.REAL));
 
   @Test
+  @Tag("integration")
   void shouldPreserveInvariantsAndCoverAllOutcomes() {
     System.out.println("rolls: seeds 0 to " + (DEFAULT_SEED_COUNT - 1));
     Set<String> covered = new ConcurrentSkipListSet<>();
@@ -66,6 +67,11 @@ class RollSimulationTest {
             });
     System.out.printf("in %d s%n", (System.nanoTime() - startNanos) / 1_000_000_000);
     assertThat(covered).containsAll(expectedCoverage()).contains("dropped");
+  }
+
+  @Test
+  void shouldPreserveInvariantsForSampleOfSeeds() {
+    runner.runAll(LongStream.range(0, 1_000));
   }
 
   @Test
