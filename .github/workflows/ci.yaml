@@ -1,0 +1,48 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "25"
+          cache: maven
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: roller/kubernetes/control-plane/go.mod
+          cache-dependency-path: "**/go.sum"
+      - name: Install test tools
+        run: |
+          sudo apt-get update
+          sudo apt-get install --yes --no-install-recommends kcat haproxy
+      # Without this step, .ci/run would skip the tests that need the control plane if its build is slow.
+      - name: Build the Kubernetes control plane
+        run: roller/kubernetes/control-plane/build
+      - name: Build and test
+        run: .ci/run
+      - name: Upload test reports
+        if: failure()
+        uses: actions/upload-artifact@v6
+        with:
+          name: test-reports
+          path: |
+            **/target/*-reports/
+            **/target/screenshots/
