@@ -78,7 +78,7 @@ class DashboardRollTest {
           .contains("3 · broker", "to come", "about");
       assertThat(browser.text("#roll-body")).contains("What waits on what", "are steady again");
       assertThat(browser.text("[aria-label='partitions that keep batches small']"))
-          .contains("cannot join because of", "orders");
+          .contains("cannot join this batch because of", "orders");
       assertThat(browser.text(".progress")).contains("2 of 9 servers are steady");
       browser.resize(1280, 1250);
       browser.screenshot(SCREENSHOT_DIR.resolve("roll.png"));

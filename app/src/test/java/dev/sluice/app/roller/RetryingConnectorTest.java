@@ -34,19 +34,18 @@ class RetryingConnectorTest {
             """);
     var thread = Thread.ofVirtual().start(() -> connectUntilInterrupted(connector));
     try {
-      await("it says what it waits for").atMost(TIMEOUT).until(() -> !messages.isEmpty());
+      await("the wait reason is reported").atMost(TIMEOUT).until(() -> !messages.isEmpty());
 
       assertThat(messages)
           .containsExactly(
-              "Waits for the cluster: Expected addresses and properties that a client of Kafka"
-                  + " takes, found: No resolvable bootstrap urls given in bootstrap.servers");
+              "Waiting for the cluster: Cannot create the Kafka Admin client: No resolvable bootstrap urls given in bootstrap.servers");
       assertThat(health.isAlive()).isTrue();
       assertThat(health.status().healthy()).isFalse();
       assertThat(health.status().message()).isEqualTo(messages.getFirst().replaceFirst("W", "w"));
       assertThat(thread.isAlive()).isTrue();
     } finally {
       thread.interrupt();
-      assertThat(thread.join(TIMEOUT)).as("it ended").isTrue();
+      assertThat(thread.join(TIMEOUT)).as("the thread terminated").isTrue();
     }
   }
 
@@ -62,13 +61,12 @@ class RetryingConnectorTest {
     assertThatThrownBy(connector::connect)
         .isInstanceOf(IOException.class)
         .hasMessage(
-            "Expected platform.kubernetes, whose lease says who acts, found servers that are no"
-                + " pods; use 'roll run'.");
+            "'roll serve' requires platform.kubernetes. Use 'roll run' on other platforms.");
   }
 
   private static void connectUntilInterrupted(RetryingConnector connector) {
     try (var _ = connector.connect()) {
-      throw new AssertionError("expected nobody at kafka.invalid");
+      throw new AssertionError("Unexpectedly connected to kafka.invalid");
     } catch (IOException e) {
       throw new AssertionError(e);
     } catch (InterruptedException _) {

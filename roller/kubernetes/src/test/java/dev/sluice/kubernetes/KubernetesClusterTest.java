@@ -50,7 +50,7 @@ class KubernetesClusterTest {
   @BeforeEach
   void setUp() {
     kubelet.createStatefulSet("kafka", 2, "broker");
-    await("both are ready")
+    await("all pods are ready")
         .atMost(TIMEOUT)
         .ignoreExceptions()
         .until(() -> isReady(0) && isReady(1));
@@ -75,7 +75,8 @@ class KubernetesClusterTest {
     assertThat(events())
         .allSatisfy(
             event -> {
-              assertThat(event.getMessage()).startsWith("server 0: restart: runs revision 'a'");
+              assertThat(event.getMessage())
+                  .startsWith("Kafka node 0: restart: revision changed from 'a'");
               assertThat(event.getMessage().getBytes(StandardCharsets.UTF_8).length)
                   .isBetween(
                       RestartEventPublisher.MAX_MESSAGE_BYTES - 8,
@@ -90,7 +91,7 @@ class KubernetesClusterTest {
 
     cluster.eventPublisher().onBatchStarted(restartBatch("b"));
 
-    await("was asked for")
+    await("the event requests are sent")
         .atMost(TIMEOUT)
         .until(() -> apiServer.requests().stream().filter(e -> e.contains("/events")).count() == 2);
   }
@@ -118,12 +119,13 @@ class KubernetesClusterTest {
   @Test
   void shouldReadConfigLocationFromOwnerAnnotation() throws Exception {
     annotate(Map.of(Annotations.CONFIGURATION, "configmap/kafka-{role}/server.properties"));
-    await("it is heard")
+    await("the annotation is observed")
         .atMost(TIMEOUT)
         .untilAsserted(
             () ->
                 assertThatThrownBy(() -> cluster.desiredConfigSource(Set.of()).load(FIRST_NODE))
-                    .hasMessageContaining("expected ConfigMap kafka-broker in namespace kafka"));
+                    .hasMessageContaining(
+                        "ConfigMap kafka/kafka-broker with the desired configuration does not exist"));
 
     createConfigMap();
     assertThat(cluster.desiredConfigSource(Set.of()).load(FIRST_NODE).orElseThrow().values())

@@ -73,7 +73,7 @@ class KubernetesPlatformTest {
         .containsExactly(0, 1, 2);
     PlatformStatus status = platform(RestartMethod.EVICT).status(node(1));
     assertThat(status.processState()).isEqualTo(ProcessState.ABSENT);
-    assertThat(status.reason()).isEqualTo("StatefulSet kafka has not made its pod");
+    assertThat(status.reason()).isEqualTo("StatefulSet kafka has not created the pod");
   }
 
   @Test
@@ -118,7 +118,7 @@ class KubernetesPlatformTest {
     var retryPolicy = new PodEvictor.RetryPolicy(Duration.ofSeconds(1), Duration.ofMillis(100));
 
     assertThatThrownBy(() -> new PodEvictor(api(), () -> held, retryPolicy).evict(pod))
-        .hasMessageContaining("no eviction of pod kafka-0 was allowed for 1s")
+        .hasMessageContaining("Eviction of pod kafka-0 was still rejected after 1s")
         .hasMessageContaining("disruption budget");
     assertThat(
             apiServer.requests().stream().filter(request -> request.endsWith("/eviction")).count())
@@ -170,7 +170,7 @@ class KubernetesPlatformTest {
         .create();
 
     assertThat(platform(RestartMethod.EVICT).status(FIRST_NODE).forbiddenReason().orElse(""))
-        .contains("kafka-budget allows no eviction now");
+        .contains("kafka-budget allows no evictions");
     assertThat(platform(RestartMethod.DELETE).status(FIRST_NODE).forbiddenReason()).isEmpty();
   }
 
@@ -179,18 +179,18 @@ class KubernetesPlatformTest {
     held = false;
 
     assertThatThrownBy(() -> platform(RestartMethod.DELETE).restart(FIRST_NODE, Optional.empty()))
-        .hasMessageContaining("found that it is lost; nothing was done");
+        .hasMessageContaining("Did not restart pod kafka-0 because the lease was lost");
     assertThat(kubelet.creationCount("kafka-0")).isEqualTo(1);
   }
 
   @Test
   void shouldReportMissingPermission() {
     apiServer.reject(
-        "GET /api/v1/namespaces/kafka/pods", KubernetesApiException.FORBIDDEN, "no list for you");
+        "GET /api/v1/namespaces/kafka/pods", KubernetesApiException.FORBIDDEN, "pods is forbidden");
 
     assertThatThrownBy(() -> platform(RestartMethod.EVICT).status(FIRST_NODE))
         .hasMessage(
-            "expected the permission to list pods in namespace kafka, found that it is missing; grant it in a Role (no list for you)");
+            "Missing permission to list pods in namespace kafka; grant it in a Role (pods is forbidden)");
   }
 
   @Test
@@ -201,7 +201,7 @@ class KubernetesPlatformTest {
         "too many requests");
 
     assertThatThrownBy(() -> platform(RestartMethod.EVICT).status(FIRST_NODE))
-        .hasMessageContaining("did not list pods in namespace kafka: too many requests");
+        .hasMessageContaining("Failed to list pods in namespace kafka: too many requests");
   }
 
   @Test
@@ -223,7 +223,7 @@ class KubernetesPlatformTest {
     awaitStatus(FIRST_NODE, status -> status.processState() == ProcessState.CANNOT_START);
 
     assertThat(platform(RestartMethod.EVICT).logTail(FIRST_NODE, 10))
-        .anyMatch(line -> line.contains("status 1 (Error): log.dirs is not writable"))
+        .anyMatch(line -> line.contains("exit code 1 (Error): log.dirs is not writable"))
         .endsWith("one", "two");
     assertThat(apiServer.requests()).anyMatch(request -> request.contains("previous=true"));
   }
@@ -231,13 +231,9 @@ class KubernetesPlatformTest {
   @Test
   void shouldRecreatePodAfterFailedStatusUpdate() throws Exception {
     apiServer.reject(
-        "GET /api/v1/namespaces/kafka/pods/kafka-0",
-        KubernetesApiException.NOT_FOUND,
-        "gone meanwhile");
+        "GET /api/v1/namespaces/kafka/pods/kafka-0", KubernetesApiException.NOT_FOUND, "not found");
     kubelet.setBehavior("kafka-0", new PodBehavior.NeverReady());
-    await("its state was about to be written")
-        .atMost(TIMEOUT)
-        .until(() -> kubelet.lastFailure().isPresent());
+    await("the status update fails").atMost(TIMEOUT).until(() -> kubelet.lastFailure().isPresent());
     apiServer.allow("GET /api/v1/namespaces/kafka/pods/kafka-0");
 
     platform(RestartMethod.DELETE).restart(FIRST_NODE, Optional.empty());
@@ -264,7 +260,7 @@ class KubernetesPlatformTest {
     assertThat(
             apiServer.requests().subList(before, apiServer.requests().size()).stream()
                 .filter(request -> request.contains("labelSelector")))
-        .as("lists of pods in %d moments", cachePeriods)
+        .as("pod list requests in %d cache periods", cachePeriods)
         .hasSizeBetween(1, Math.toIntExact(cachePeriods) + 1);
   }
 
@@ -275,7 +271,7 @@ class KubernetesPlatformTest {
   }
 
   private PlatformStatus awaitStatus(NodeConfig node, Predicate<PlatformStatus> condition) {
-    return await("server " + node.id())
+    return await("status of node " + node.id())
         .atMost(TIMEOUT)
         .ignoreExceptions()
         .until(() -> platform(RestartMethod.EVICT).status(node), condition);

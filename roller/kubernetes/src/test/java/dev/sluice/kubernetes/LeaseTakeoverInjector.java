@@ -95,7 +95,7 @@ public final class LeaseTakeoverInjector implements PodRollHarness.StepListener 
     takeOver(admin);
     try {
       if (!lossDetected.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
-        throw new AssertionError("expected the roll to notice that its lease is taken");
+        throw new AssertionError("The roll did not detect the lease takeover");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -110,6 +110,6 @@ public final class LeaseTakeoverInjector implements PodRollHarness.StepListener 
 
   @Override
   public String toString() {
-    return "the lease is taken at %s, time %d".formatted(step, occurrence);
+    return "lease takeover at %s, occurrence %d".formatted(step, occurrence);
   }
 }

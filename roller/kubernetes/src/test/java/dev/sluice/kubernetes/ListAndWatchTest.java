@@ -103,7 +103,7 @@ class ListAndWatchTest {
 
       createPod("kafka-2");
 
-      await("it is begun again").atMost(TIMEOUT).until(() -> watchCount() > before);
+      await("the watch is restarted").atMost(TIMEOUT).until(() -> watchCount() > before);
       awaitNotifications(3);
     }
   }
@@ -113,9 +113,9 @@ class ListAndWatchTest {
     var timing = new PodWatcher.Timing(FAST_CHECKS.checkInterval(), Duration.ofSeconds(10));
     try (var _ = cluster.watch(notifications::incrementAndGet, timing)) {
       awaitNotifications(1);
-      await("it watches").atMost(TIMEOUT).until(() -> watchCount() == 1);
+      await("the watch is established").atMost(TIMEOUT).until(() -> watchCount() == 1);
       int lists = requestCount(LISTS);
-      await("it is held against lists")
+      await("the watch is compared with list results")
           .atMost(TIMEOUT)
           .until(() -> requestCount(LISTS) > lists + 3);
 
@@ -132,7 +132,7 @@ class ListAndWatchTest {
         SimApiServer.failureBody(410, "too old resource version"));
     try (var _ = cluster.watch(notifications::incrementAndGet)) {
       awaitNotifications(1);
-      await("lists anew, and watches").atMost(TIMEOUT).until(() -> watchCount() > 1);
+      await("the watch is restarted").atMost(TIMEOUT).until(() -> watchCount() > 1);
 
       createPod("kafka-1");
 
@@ -144,7 +144,7 @@ class ListAndWatchTest {
   void shouldRecoverWhenWatchIsTemporarilyForbidden() throws Exception {
     apiServer.reject(PODS, KubernetesApiException.FORBIDDEN, "no");
     try (var _ = cluster.watch(notifications::incrementAndGet)) {
-      await("it asked").atMost(TIMEOUT).until(() -> requestCount(PODS) > 0);
+      await("a pod request is sent").atMost(TIMEOUT).until(() -> requestCount(PODS) > 0);
       assertThat(notifications).hasValue(0);
       apiServer.allow(PODS);
 

@@ -44,7 +44,7 @@ class PodRollTest {
   @BeforeEach
   void setUp() {
     kubelet.createStatefulSet("kafka", PODS.size(), "broker");
-    await("they are made, and ready")
+    await("all pods are ready")
         .atMost(TIMEOUT)
         .untilAsserted(() -> assertThat(readyPods()).containsExactlyElementsOf(PODS));
   }
@@ -65,7 +65,9 @@ class PodRollTest {
     assertThat(outcome).as(outcome.message()).isInstanceOf(RollOutcome.Finished.class);
     assertThat(PODS).allSatisfy(pod -> assertThat(kubelet.creationCount(pod)).isEqualTo(2));
     assertThat(readyPods()).containsExactlyElementsOf(PODS);
-    assertThat(eventMessages("RollRestart")).as("one at each pod, one at its owner").hasSize(6);
+    assertThat(eventMessages("RollRestart"))
+        .as("one event on the pod and one on its owner per restart")
+        .hasSize(6);
   }
 
   @Test
@@ -86,7 +88,7 @@ class PodRollTest {
   void shouldSurviveLeaseTakeoverAtRandomStep() throws Exception {
     long seed = System.nanoTime();
     var takeover = LeaseTakeoverInjector.random(client, seed);
-    System.out.println(takeover + ", by seed " + seed);
+    System.out.println(takeover + ", seed " + seed);
     assertNewHolderFinishesRoll(takeover);
   }
 
@@ -154,7 +156,7 @@ class PodRollTest {
     var outcome = PodRollHarness.runWithLease("first", api(), settings(), takeover);
 
     assertThat(outcome).as(outcome.message()).isInstanceOf(RollOutcome.Stopped.class);
-    assertThat(outcome.message()).contains("the lease of this cluster was lost: thief took it");
+    assertThat(outcome.message()).contains("lost the lease: taken over by thief");
     assertThat(PODS.stream().filter(pod -> kubelet.creationCount(pod) > 1))
         .as("%s", takeover)
         .hasSize(takeover.expectedRestarts());

@@ -59,7 +59,7 @@ class RbacRoleTest {
   @BeforeEach
   void setUp() {
     kubelet.createStatefulSet("kafka", 2, "broker");
-    await("both are ready")
+    await("all pods are ready")
         .atMost(TIMEOUT)
         .ignoreExceptions()
         .until(
@@ -93,7 +93,7 @@ class RbacRoleTest {
       kubelet.setUpdateRevision("kafka", "two");
       PodRollHarness.runWithLease("first", api, settings(RestartMethod.EVICT), _ -> {});
       platform(RestartMethod.DELETE).restart(FIRST_NODE, Optional.empty());
-      await("it runs, and may have said something")
+      await("the pod is ready")
           .atMost(TIMEOUT)
           .until(() -> platform(RestartMethod.DELETE).status(FIRST_NODE).ready());
       platform(RestartMethod.DELETE).logTail(FIRST_NODE, 10);

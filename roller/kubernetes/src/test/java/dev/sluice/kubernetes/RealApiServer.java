@@ -247,7 +247,7 @@ public final class RealApiServer implements AutoCloseable {
 
   private void awaitReady() throws Exception {
     long deadline = System.nanoTime() + STARTUP_TIMEOUT.toNanos();
-    String lastError = "nothing yet";
+    String lastError = "no response";
     try (KubernetesClient admin = client("admin")) {
       while (System.nanoTime() < deadline && processes.stream().allMatch(Process::isAlive)) {
         try {
@@ -270,7 +270,7 @@ public final class RealApiServer implements AutoCloseable {
       }
     }
     throw new AssertionError(
-        "Expected kube-apiserver to be ready, found " + lastError + "; see the logs in " + dir);
+        "kube-apiserver did not become ready: " + lastError + "; see the logs in " + dir);
   }
 
   @Override

@@ -16,14 +16,14 @@ final class RealKubernetesExtension implements ExecutionCondition, ParameterReso
   @Override
   public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
     if (RealApiServer.isAvailable()) {
-      return ConditionEvaluationResult.enabled("there is a kube-apiserver");
+      return ConditionEvaluationResult.enabled("kube-apiserver is installed");
     }
     if (context.getTestMethod().isEmpty()) {
       System.out.printf(
           "SKIPPED: %s, no kube-apiserver in %s; see control-plane/build%n",
           context.getDisplayName(), RealApiServer.binariesDir());
     }
-    return ConditionEvaluationResult.disabled("there is no kube-apiserver");
+    return ConditionEvaluationResult.disabled("kube-apiserver is not installed");
   }
 
   @Override
@@ -43,7 +43,7 @@ final class RealKubernetesExtension implements ExecutionCondition, ParameterReso
     try {
       return RealKubernetesFixture.start();
     } catch (Exception e) {
-      throw new IllegalStateException("expected a kube-apiserver that starts", e);
+      throw new IllegalStateException("Failed to start kube-apiserver", e);
     }
   }
 }

@@ -107,7 +107,7 @@ final class RealKubernetesFixture implements AutoCloseable {
     admin.policy().v1().podDisruptionBudget().inNamespace(SimKubelet.NAMESPACE).delete();
     var pods = admin.pods().inNamespace(SimKubelet.NAMESPACE);
     pods.withGracePeriod(0).delete();
-    await("all is gone")
+    await("all resources are deleted")
         .atMost(TIMEOUT)
         .until(() -> pods.list().getItems().isEmpty() && statefulSets.list().getItems().isEmpty());
   }
@@ -128,7 +128,7 @@ final class RealKubernetesFixture implements AutoCloseable {
   }
 
   PlatformStatus awaitStatus(NodeConfig node, Predicate<PlatformStatus> condition) {
-    return await("server " + node.id())
+    return await("status of node " + node.id())
         .atMost(TIMEOUT)
         .ignoreExceptions()
         .until(() -> platform(RestartMethod.EVICT).status(node), condition);

@@ -86,7 +86,7 @@ class RealManifestsTest {
                       cluster.parseResource(definition)))
           .contains("PodMonitor");
     }
-    await("it is served")
+    await("the CRD is served")
         .atMost(TIMEOUT)
         .until(
             () ->

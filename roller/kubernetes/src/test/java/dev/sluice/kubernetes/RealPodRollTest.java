@@ -94,12 +94,12 @@ class RealPodRollTest {
 
     assertThat(
             cluster.platform(RestartMethod.EVICT).status(FIRST_NODE).forbiddenReason().orElse(""))
-        .contains("the disruption budget kafka allows no eviction now");
+        .contains("PodDisruptionBudget kafka allows no evictions");
     var pod = cluster.reader(RestartMethod.EVICT).read().podOf(0).orElseThrow();
     var retryPolicy = new PodEvictor.RetryPolicy(Duration.ofSeconds(1), Duration.ofMillis(100));
     assertThatThrownBy(
             () -> new PodEvictor(cluster.api(), LeaseGuard.ALWAYS_HELD, retryPolicy).evict(pod))
-        .hasMessageContaining("no eviction of pod kafka-0 was allowed for 1s");
+        .hasMessageContaining("Eviction of pod kafka-0 was still rejected after 1s");
     assertThat(cluster.kubelet().creationCount("kafka-0")).isEqualTo(1);
   }
 
@@ -130,7 +130,9 @@ class RealPodRollTest {
             });
     new RestartAnnotationCleaner(cluster.api(), cluster.reader(RestartMethod.EVICT))
         .removeCompleted();
-    assertThat(cluster.annotations()).as("not met yet").containsKey(Annotations.RESTART);
+    assertThat(cluster.annotations())
+        .as("the restart is still pending")
+        .containsKey(Annotations.RESTART);
     cluster.annotate(Map.of(Annotations.RESTART, "2020-01-01T00:00:00Z"));
     new RestartAnnotationCleaner(cluster.api(), cluster.reader(RestartMethod.EVICT))
         .removeCompleted();
@@ -169,13 +171,13 @@ class RealPodRollTest {
         .withName("sluice-roll")
         .edit(role -> new RoleBuilder(role).editRule(0).withVerbs("get").endRule().build());
     try {
-      await("it is taken away")
+      await("the permission is revoked")
           .atMost(TIMEOUT)
           .untilAsserted(
               () ->
                   assertThatThrownBy(() -> cluster.platform(RestartMethod.EVICT).status(FIRST_NODE))
                       .hasMessageStartingWith(
-                          "expected the permission to list pods in namespace kafka, found that it is missing"));
+                          "Missing permission to list pods in namespace kafka"));
     } finally {
       cluster.apply("base/role", "");
       cluster.awaitStatus(FIRST_NODE, PlatformStatus::ready);
@@ -192,7 +194,7 @@ class RealPodRollTest {
             "first", cluster.api(), RealKubernetesFixture.settings(RestartMethod.EVICT), takeover);
 
     assertThat(outcome).as(outcome.message()).isInstanceOf(RollOutcome.Stopped.class);
-    assertThat(outcome.message()).contains("thief took it");
+    assertThat(outcome.message()).contains("taken over by thief");
     assertThat(
             cluster.kubelet().creationCount("kafka-0") + cluster.kubelet().creationCount("kafka-1"))
         .isEqualTo(2);
@@ -229,7 +231,7 @@ class RealPodRollTest {
       assertThat(cluster.kubelet().creationCount("kafka-0")).isEqualTo(2);
       assertThat(cluster.kubelet().creationCount("kafka-1")).isEqualTo(2);
       assertThatThrownBy(() -> inCluster.api().list(Secret.class, ""))
-          .hasMessageContaining("expected the permission to list secrets in namespace kafka");
+          .hasMessageContaining("Missing permission to list secrets in namespace kafka");
     }
   }
 }

@@ -53,7 +53,9 @@ class RealWatchTest {
       await("both pods are seen").atMost(TIMEOUT).until(() -> notifications.get() >= 2);
       int initialCount = notifications.get();
       cluster.kubelet().setBehavior("kafka-1", new SimKubelet.PodBehavior.NeverReady());
-      await("the watch stands").atMost(TIMEOUT).until(() -> notifications.get() > initialCount);
+      await("the watch is established")
+          .atMost(TIMEOUT)
+          .until(() -> notifications.get() > initialCount);
       int before = proxy.acceptedCount();
       proxy.disconnectClients();
       await("another connection").atMost(TIMEOUT).until(() -> proxy.acceptedCount() > before);
@@ -61,7 +63,9 @@ class RealWatchTest {
 
       cluster.kubelet().setBehavior("kafka-0", new SimKubelet.PodBehavior.NeverReady());
 
-      await("its change is seen").atMost(TIMEOUT).until(() -> notifications.get() > previousCount);
+      await("the pod update is observed")
+          .atMost(TIMEOUT)
+          .until(() -> notifications.get() > previousCount);
     }
   }
 
@@ -78,14 +82,16 @@ class RealWatchTest {
                   cluster.apiServer().client("roller", proxy.port()),
                   RealKubernetesFixture.settings(RestartMethod.EVICT));
           var _ = watchedCluster.watch(notifications::incrementAndGet, FAST_CHECKS)) {
-        await("a list, and a watch").atMost(TIMEOUT).until(() -> proxy.acceptedCount() >= 2);
+        await("the list and watch connections are open")
+            .atMost(TIMEOUT)
+            .until(() -> proxy.acceptedCount() >= 2);
         proxy.disconnectClients();
         await("both pods are seen").atMost(TIMEOUT).until(() -> notifications.get() >= 2);
         int previousCount = notifications.get();
 
         cluster.kubelet().setBehavior(pod, behaviors.get(round / 2 % behaviors.size()));
 
-        await("its change is seen")
+        await("the pod update is observed")
             .atMost(TIMEOUT)
             .until(() -> notifications.get() > previousCount);
       }
@@ -107,7 +113,9 @@ class RealWatchTest {
 
       cluster.kubelet().setBehavior("kafka-0", new SimKubelet.PodBehavior.NeverReady());
 
-      await("its change is seen").atMost(TIMEOUT).until(() -> notifications.get() > previousCount);
+      await("the pod update is observed")
+          .atMost(TIMEOUT)
+          .until(() -> notifications.get() > previousCount);
       assertThat(watchedCluster.listNodes()).hasSize(2);
     }
   }

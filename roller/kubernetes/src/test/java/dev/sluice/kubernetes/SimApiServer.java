@@ -164,7 +164,7 @@ public final class SimApiServer implements AutoCloseable {
     try {
       mockServer.destroy();
     } catch (IllegalStateException e) {
-      System.err.println("A mock of an API server is still closing: " + e.getMessage());
+      System.err.println("The mock API server is still closing: " + e.getMessage());
     }
   }
 

@@ -51,10 +51,9 @@ class StrimziPodsTest {
 
   static Stream<Arguments> selections() {
     return Stream.of(
-        Arguments.of("as a cluster of Strimzi's", PodSelection.strimzi(SimStrimzi.CLUSTER)),
-        Arguments.of(
-            "as pods with labels", selectByLabel("strimzi.io/cluster", SimStrimzi.CLUSTER)),
-        Arguments.of("as pods with other labels", selectByLabel("strimzi.io/broker-role", "true")));
+        Arguments.of("by Strimzi cluster name", PodSelection.strimzi(SimStrimzi.CLUSTER)),
+        Arguments.of("by cluster label", selectByLabel("strimzi.io/cluster", SimStrimzi.CLUSTER)),
+        Arguments.of("by another label", selectByLabel("strimzi.io/broker-role", "true")));
   }
 
   @ParameterizedTest(name = "{0}")
@@ -100,7 +99,7 @@ class StrimziPodsTest {
         .delete();
 
     assertThat(platform(selection, RestartMethod.EVICT).status(NODE).forbiddenReason().orElse(""))
-        .startsWith("expected the StrimziPodSet of pod mine-broker-7");
+        .startsWith("cannot find the StrimziPodSet of pod mine-broker-7");
   }
 
   @ParameterizedTest

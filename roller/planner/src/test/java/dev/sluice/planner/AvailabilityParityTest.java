@@ -46,7 +46,8 @@ class AvailabilityParityTest {
     MockCluster cluster = brokers().topic("a", 2, replicas(0, 1), 0, 1);
     assertThat(restartableNodes(cluster)).containsExactly(0, 1, 2, 3, 4);
     assertThat(Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT).message())
-        .contains("1 partition with no replica to spare will be unavailable for about 2m10s");
+        .contains(
+            "1 partition with replication factor <= min ISR will be unavailable for about 2m10s");
   }
 
   @Test
@@ -89,7 +90,8 @@ class AvailabilityParityTest {
   @Test
   @StrimziParity(
       value = "A8",
-      difference = "A topic without a minimum of its own has Kafka's: one must stay in sync.")
+      difference =
+          "A topic without `min.insync.replicas` uses Kafka's default, so one replica must stay in sync.")
   void shouldKeepOneReplicaInSyncWithDefaultMinIsr() {
     assertThat(restartableNodes(brokers().topic("a", 1, replicas(0, 1), 0, 1)))
         .containsExactly(0, 1, 2, 3, 4);
@@ -100,7 +102,8 @@ class AvailabilityParityTest {
   @Test
   @StrimziParity(
       value = {"A9", "A10", "A11"},
-      difference = "A look that fails holds what depends on it, says why, and is made again.")
+      difference =
+          "A failed request blocks the actions that depend on it. Sluice reports the error and retries.")
   void shouldWaitWhenPartitionsCannotBeDescribed() {
     RollDecision decision =
         Planner.decide(
@@ -109,7 +112,7 @@ class AvailabilityParityTest {
             RollPolicy.DEFAULT);
     assertThat(decision).isInstanceOf(RollDecision.Wait.class);
     assertThat(decision.message())
-        .contains("waits until its partitions can be seen: the listing of topics failed");
+        .contains("is blocked until its partitions can be described: ListTopics failed");
   }
 
   @Test
@@ -120,7 +123,7 @@ class AvailabilityParityTest {
     MockCluster threeReplicas = brokers().topic("a", 2, replicas(0, 1, 2), 0, 1, 2);
     assertThat(restartableNodes(threeReplicas, policy)).containsExactly(0, 1, 2, 3, 4);
     assertThat(Planner.decide(threeReplicas.snapshot(), RollHistory.EMPTY, policy).message())
-        .contains("a margin of 1 does not fit the replication factor of 1 partition");
+        .contains("minIsrMargin 1 is reduced for 1 partition");
   }
 
   @Test
@@ -155,7 +158,8 @@ class AvailabilityParityTest {
   void shouldBlockBrokerDuringReassignment() {
     RollTestDriver roll = RollTestDriver.run(brokers().reassigning(1, "orders-3"));
     assertThat(roll.restartOrder()).containsExactly(0, 2, 3, 4);
-    assertThat(roll.lastMessage()).contains("server 1 waits for reassignments: orders-3");
+    assertThat(roll.lastMessage())
+        .contains("node 1 is blocked by the partition reassignment check: orders-3");
   }
 
   @Test

@@ -103,7 +103,7 @@ class ConfigParityTest {
   @Test
   @StrimziParity(
       value = "3.4 changed present value",
-      difference = "Each node gets the value of its own file.")
+      difference = "The value is set per broker, from each node's own properties file.")
   void shouldSetChangedValuePerBroker() {
     assertThat(
             withDesired("min.insync.replicas", "1")
@@ -126,7 +126,7 @@ class ConfigParityTest {
   }
 
   @Test
-  @StrimziParity("3.4 controller configuration on a combined server")
+  @StrimziParity("3.4 controller configuration on a combined node")
   void shouldCompareControllerConfigOnCombinedNode() {
     assertThat(withChangedQuorumConfig().combinedDiff().restartKeys())
         .containsExactly("controller.quorum.fetch.timeout.ms");
@@ -145,7 +145,7 @@ class ConfigParityTest {
   }
 
   @Test
-  @StrimziParity("3.4 broker configuration on a combined server")
+  @StrimziParity("3.4 broker configuration on a combined node")
   void shouldCompareBrokerConfigOnCombinedNode() {
     assertThat(withDesired("log.retention.hours", "72").combinedDiff().restartKeys())
         .containsExactly("log.retention.hours");
@@ -171,7 +171,7 @@ class ConfigParityTest {
   @StrimziParity({
     "3.4 advertised listener on a broker",
     "3.4 advertised listener on a controller",
-    "3.4 advertised listener on a combined server",
+    "3.4 advertised listener on a combined node",
     "3.4 advertised listener from nothing to default",
     "3.4 advertised listener from non-default to default"
   })
@@ -256,7 +256,7 @@ class ConfigParityTest {
   @Test
   @StrimziParity(
       value = "3.4 cluster-wide changed",
-      difference = "Each node gets the value of its own file.")
+      difference = "The value is set per broker, from each node's own properties file.")
   void shouldSetClusterWideKeysPerBroker() {
     assertThat(
             withDesired("min.insync.replicas", "1")

@@ -28,7 +28,7 @@ class FieldReportsTest {
         Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
 
     assertThat(decision).isInstanceOf(RollDecision.Wait.class);
-    assertThat(decision.message()).contains("server 0 is starting");
+    assertThat(decision.message()).contains("node 0 is starting");
   }
 
   @Test

@@ -17,15 +17,15 @@ import org.junit.jupiter.api.Test;
 /** Tests planning when the platform forbids a restart. */
 class ForbiddenByPlatformTest {
 
-  private static final String REASON = "the disruption budget allows nothing now";
+  private static final String REASON = "the disruption budget allows no evictions";
 
   @Test
   void shouldWaitWithReasonWhenPlatformForbidsAllRestarts() {
     ClusterSnapshot snapshot = withRestartForbidden(outdatedCluster(), 0, 1);
 
     assertThat(Planner.decide(snapshot, RollHistory.EMPTY, RollPolicy.DEFAULT).message())
-        .startsWith("hold: nothing may be done now")
-        .contains("server 0 may not be restarted: " + REASON);
+        .startsWith("waiting: all remaining actions are blocked")
+        .contains("node 0 cannot be restarted: " + REASON);
   }
 
   @Test

@@ -338,10 +338,10 @@ public final class MockCluster {
         now,
         statuses,
         quorumUnavailable
-            ? Observed.missing("no controller answered within 10s")
+            ? Observed.missing("DescribeQuorum timed out")
             : Observed.known(quorumStatus(), now),
         partitionsUnavailable
-            ? Observed.missing("the listing of topics failed")
+            ? Observed.missing("ListTopics failed")
             : Observed.known(partitions(), now),
         Observed.known(new Reassignments(reassignments), now),
         concurrentRoll);
@@ -378,7 +378,7 @@ public final class MockCluster {
         node.id,
         node.roles,
         node.platformUnavailable
-            ? Observed.missing("no answer within 10s")
+            ? Observed.missing("timed out after 10s")
             : Observed.known(
                 new PlatformStatus(
                     node.processState,
@@ -391,11 +391,11 @@ public final class MockCluster {
                 now),
         node.recovery
             .map(status -> Observed.known(status, now))
-            .orElseGet(() -> Observed.missing("the agent is silent")),
+            .orElseGet(() -> Observed.missing("the agent is unreachable")),
         Observed.known(node.responsive, now),
         Observed.known(node.fenced, now),
         node.configUnreadable
-            ? Observed.missing("describing it failed")
+            ? Observed.missing("DescribeConfigs failed")
             : Observed.known(
                 configDiffs.getOrDefault(node.id, ConfigDiff.of(node.operations, node.restartKeys)),
                 now));
@@ -441,7 +441,8 @@ public final class MockCluster {
   private MockNode node(int id) {
     MockNode node = nodes.get(id);
     if (node == null) {
-      throw new IllegalArgumentException("expected one of " + nodes.keySet() + ", found " + id);
+      throw new IllegalArgumentException(
+          "Unknown node ID " + id + ". Known nodes: " + nodes.keySet());
     }
     return node;
   }

@@ -35,45 +35,46 @@ class NodeStateDocsTest {
   private static final Map<String, UnaryOperator<MockCluster>> SCENARIOS = new LinkedHashMap<>();
 
   static {
-    SCENARIOS.put("its platform is silent", cluster -> cluster.platformUnavailable(0));
+    SCENARIOS.put("The platform does not respond", cluster -> cluster.platformUnavailable(0));
     SCENARIOS.put(
-        "its platform says that it cannot start",
+        "The platform reports that the process cannot start",
         cluster -> cluster.notRunning("CrashLoopBackOff", 0));
-    SCENARIOS.put("no process for longer than the grace", cluster -> cluster.notRunning("", 0));
+    SCENARIOS.put("No process after `startupTimeout`", cluster -> cluster.notRunning("", 0));
     SCENARIOS.put(
-        "no process, within the grace", cluster -> cluster.notRunning("", 0).startedNow(0));
+        "No process, within `startupTimeout`", cluster -> cluster.notRunning("", 0).startedNow(0));
     SCENARIOS.put(
-        "a process, not ready, within the grace", cluster -> cluster.notReady(0).startedNow(0));
-    SCENARIOS.put("its probe says that it recovers", cluster -> cluster.recovering(0, 3, 120));
+        "Running but not ready, within `startupTimeout`",
+        cluster -> cluster.notReady(0).startedNow(0));
     SCENARIOS.put(
-        "a process, not ready, its probe denies a recovery", cluster -> cluster.notReady(0));
+        "The recovery probe reports log recovery", cluster -> cluster.recovering(0, 3, 120));
+    SCENARIOS.put("Running but not ready, and not in log recovery", cluster -> cluster.notReady(0));
     SCENARIOS.put(
-        "a process, not ready, its probe is silent",
+        "Running but not ready, and the recovery probe fails",
         cluster -> cluster.notReady(0).agentUnavailable(0));
     SCENARIOS.put(
-        "ready, does not answer, its probe denies a recovery", cluster -> cluster.unresponsive(0));
+        "Ready but unresponsive, and not in log recovery", cluster -> cluster.unresponsive(0));
     SCENARIOS.put(
-        "ready, does not answer, its probe is silent",
+        "Ready but unresponsive, and the recovery probe fails",
         cluster -> cluster.unresponsive(0).agentUnavailable(0));
-    SCENARIOS.put("ready, fenced", cluster -> cluster.fenced(true, 0));
-    SCENARIOS.put("ready, started this moment", cluster -> cluster.startedNow(0));
-    SCENARIOS.put("ready", cluster -> cluster);
-    SCENARIOS.put("ready, its probe is silent", cluster -> cluster.agentUnavailable(0));
-    SCENARIOS.put("ready, another revision is desired", cluster -> cluster.outdated(0));
+    SCENARIOS.put("Ready but fenced", cluster -> cluster.fenced(true, 0));
+    SCENARIOS.put("Ready, just started", cluster -> cluster.startedNow(0));
+    SCENARIOS.put("Ready", cluster -> cluster);
+    SCENARIOS.put("Ready, and the recovery probe fails", cluster -> cluster.agentUnavailable(0));
+    SCENARIOS.put("Ready, with an outdated revision", cluster -> cluster.outdated(0));
     SCENARIOS.put(
-        "ready, a key differs that only a start changes",
-        cluster -> cluster.readOnlyKeys(0, "log.dirs"));
+        "Ready, with a static config change", cluster -> cluster.readOnlyKeys(0, "log.dirs"));
     SCENARIOS.put(
-        "ready, a key differs that it takes while running",
+        "Ready, with a dynamic config change",
         cluster ->
             cluster.pendingUpdates(
                 0,
                 new ConfigOperation.Set(
                     "compression.type", ConfigUpdateMode.PER_BROKER, "gzip", false)));
     SCENARIOS.put(
-        "ready, a restart is asked for", cluster -> cluster.requestRestart("a new disk", 0));
+        "Ready, with a restart request", cluster -> cluster.requestRestart("a new disk", 0));
     SCENARIOS.put(
-        "ready, its configuration cannot be read", cluster -> cluster.configUnreadable(true, 0));
+        "Ready, but its configuration cannot be read",
+        cluster -> cluster.configUnreadable(true, 0));
   }
 
   @Test
@@ -83,7 +84,9 @@ class NodeStateDocsTest {
       Files.createDirectories(PAGE.getParent());
       Files.write(PAGE, expected);
     }
-    assertThat(Files.readAllLines(PAGE)).as("written with -Dgenerate=true").isEqualTo(expected);
+    assertThat(Files.readAllLines(PAGE))
+        .as("generated page; update it with -Dgenerate=true")
+        .isEqualTo(expected);
   }
 
   @Test
@@ -100,41 +103,49 @@ class NodeStateDocsTest {
 
   private static List<String> renderPage() {
     List<String> lines = new ArrayList<>();
-    lines.add("# Conditions of servers, and the order of a roll");
+    lines.add("# Node states and restart order");
     lines.add("");
-    lines.add(
-        "Written by `NodeStateDocsTest` from the classifier itself; `-Dgenerate=true` writes it anew.");
+    lines.addAll(
+        """
+        The roller assigns each node a state and a required action, which `sluice roll plan` shows.
+        The table gives examples for a broker. In the first column, "ready" is what the platform
+        reports, such as a pod's Ready condition.
+
+        <!-- Generated by NodeStateDocsTest. Run it with -Dgenerate=true to update this page. -->
+        """
+            .lines()
+            .toList());
     lines.add("");
-    lines.add("| seen of a broker | condition | need | said |");
+    lines.add("| Observation | State | Action | Example message |");
     lines.add("| --- | --- | --- | --- |");
     SCENARIOS.forEach(
         (description, scenario) -> {
           MockCluster cluster = scenario.apply(MockCluster.create().brokers(0, 1));
           lines.add(renderRow(description, cluster, RollHistory.EMPTY));
         });
+    lines.add(renderRow("Restarted, but not yet back in the ISR", afterRestart(false)));
     lines.add(
-        renderRow(
-            "ready, out of an in-sync set that it was in before our restart", afterRestart(false)));
-    lines.add(
-        renderRow("ready again, and in all its sets, for less than the hold", afterRestart(true)));
+        renderRow("Restarted and in the ISR for less than `minReadyTime`", afterRestart(true)));
     lines.add("");
-    lines.add("## Order");
+    lines.add("## Restart order");
     lines.add("");
     lines.add(
-        "The first stage in which anything is safe is acted on. One server at a time, but for brokers that are");
+        "The roller picks the first stage that has a safe action. It handles one node at a time, except that it");
     lines.add(
-        "steady, for brokers that do not run, and for the voters of a lost quorum that do not run.");
+        "can batch ready brokers, stopped brokers, or the stopped controllers of a quorum that has no leader.");
     lines.add("");
     int position = 1;
     for (RollStage stage : RollStage.values()) {
       lines.add("%d. %s".formatted(position++, stage.description()));
     }
     lines.add("");
-    lines.add("## What an exemption can skip");
+    lines.add("## Safety rules");
+    lines.add("");
+    lines.add("An entry in `policy.exemptions` bypasses one of these rules for one node:");
     lines.add("");
     for (SafetyRule rule : SafetyRule.values()) {
       if (rule != SafetyRule.SKIPPED && rule != SafetyRule.PLATFORM) {
-        lines.add("* `" + rule + "`");
+        lines.add("* `" + rule.name().toLowerCase(Locale.ROOT) + "`");
       }
     }
     return lines;

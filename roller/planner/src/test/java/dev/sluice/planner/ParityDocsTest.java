@@ -45,33 +45,33 @@ class ParityDocsTest {
               "PodStateMapperTest.shouldMapPodToProcessState"),
           new PodRow(
               "P42 a pod stuck in ContainerCreating",
-              "It is on its way until `startupTimeout` is over: time decides, not a list of reasons.",
+              "The pod counts as starting until `startupTimeout` expires.",
               KUBERNETES_TEST_DIR,
               "PodStateMapperTest.shouldMapPodToProcessState"),
           sameBehavior(
-              "P43, 3.5 a revision differs, of a set or of each pod",
+              "P43, 3.5 StatefulSet revision changed",
               KUBERNETES_TEST_DIR,
               "PodStateMapperTest.shouldReadStatefulSetRevisionFromLabel"),
           sameBehavior(
-              "P43, 3.5 another revision of Strimzi's pod set",
+              "P43, 3.5 StrimziPodSet revision changed",
               KUBERNETES_TEST_DIR,
               "PodStateMapperTest.shouldReadStrimziRevisionFromAnnotation"),
           sameBehavior(
-              "3.5 manual roll: without an annotation nobody rolls",
+              "3.5 manual roll: no restart without an annotation",
               KUBERNETES_TEST_DIR,
               "PodStateMapperTest.shouldIgnoreAnnotationsSetToFalse"),
           sameBehavior(
-              "3.5 manual roll: an annotation of a pod",
+              "3.5 manual roll: annotation on a pod",
               KUBERNETES_TEST_DIR,
               "PodStateMapperTest.shouldKeepRequestPendingWhilePodIsAnnotated"),
           new PodRow(
-              "3.5 manual roll: an annotation of the set",
-              "Each pod that was started since is done, also after a crash of the roller.",
+              "3.5 manual roll: annotation on the pod's owner",
+              "Pods that started after the request are not restarted again, even if the roller crashes.",
               KUBERNETES_TEST_DIR,
               "PodStateMapperTest.shouldUseBestAvailableTimeForOwnerAnnotation"),
           new PodRow(
               "3.5 partially rolled after a crash",
-              "Another replica goes on, and restarts nothing twice.",
+              "Another roller replica resumes the roll without restarting any pod twice.",
               INTEGRATION_TEST_DIR,
               "PodRollIT.shouldFailOverWithoutRestartingPodTwiceWhenLeaderIsKilled"),
           sameBehavior(
@@ -79,19 +79,19 @@ class ParityDocsTest {
               KUBERNETES_TEST_DIR,
               "KubernetesClusterTest.shouldPublishRestartEventsOnPodAndOwner"),
           sameBehavior(
-              "S3 a crash loop, S4 an image that cannot be fetched, S5 no node: one pod is down",
+              "S3 crash loop, S4 image pull failure, S5 unschedulable: only one pod goes down",
               INTEGRATION_TEST_DIR,
               "PodRollIT.shouldHaltWithOneNodeDownWhenPodFailsToStart"),
           sameBehavior(
-              "S3, S4, S5 once that is mended: that pod goes first, and the roll comes to its end",
+              "S3, S4, S5 after the fix: the failed pod restarts first and the roll completes",
               KUBERNETES_TEST_DIR,
               "PodRollTest.shouldHaltOnFailedPodAndRestartItFirstAfterFix"),
           sameBehavior(
-              "S5 pending or unschedulable, in the words of the API server",
+              "S5 pending or unschedulable: the scheduler's message is reported",
               KUBERNETES_TEST_DIR,
               "KubernetesPlatformTest.shouldReportSchedulerMessageForUnschedulablePod"),
           sameBehavior(
-              "a disruption budget that allows nothing is waited for",
+              "the roll waits while a PodDisruptionBudget allows no evictions",
               INTEGRATION_TEST_DIR,
               "PodRollIT.shouldRecreateOutdatedPodsOneByOneWhenBudgetAllows"));
 
@@ -137,22 +137,39 @@ class ParityDocsTest {
     if (Boolean.getBoolean("generate")) {
       Files.write(TABLE, expected);
     }
-    assertThat(Files.readAllLines(TABLE)).as("written with -Dgenerate=true").isEqualTo(expected);
+    assertThat(Files.readAllLines(TABLE))
+        .as("generated page; update it with -Dgenerate=true")
+        .isEqualTo(expected);
   }
 
   private static List<String> renderTable() {
     List<String> lines = new ArrayList<>();
-    lines.add("# Parity of the roller");
+    lines.add("# Strimzi parity");
     lines.add("");
-    lines.add(
-        "Written by `ParityDocsTest` from the tests themselves; `-Dgenerate=true` writes it anew.");
-    lines.add(
-        "Behaviours of the roller that people run today (Strimzi's `KafkaRoller`): P is the roller,");
-    lines.add(
-        "A availability, Q the quorum, 3.4 configuration, 3.5 small ones, 3.7 the public draft of a new roller,");
-    lines.add("S its tests of whole systems.");
+    lines.addAll(
+        """
+        This page maps behaviors of Strimzi's `KafkaRoller` to the Sluice tests that cover them, and
+        notes where Sluice intentionally differs. The IDs are Sluice's own. Where a row has only an ID,
+        the test name describes the scenario.
+
+        | ID | Area |
+        | --- | --- |
+        | P | Restart order and failure handling |
+        | A | Partition availability checks |
+        | Q | Controller quorum checks |
+        | 3.4 | Config comparison |
+        | 3.5 | Revisions, manual rolls and events |
+        | 3.7 | Strimzi's public draft of a new roller |
+        | S | System test scenarios |
+
+        <!-- Generated by ParityDocsTest. Run it with -Dgenerate=true to update this page. -->
+
+        ## Planner
+        """
+            .lines()
+            .toList());
     lines.add("");
-    lines.add("| behaviour | here | test |");
+    lines.add("| Strimzi behavior | Sluice | Test |");
     lines.add("| --- | --- | --- |");
     testsByItem()
         .forEach(
@@ -162,9 +179,9 @@ class ParityDocsTest {
               lines.add(renderRow(item, difference, name));
             });
     lines.add("");
-    lines.add("## Of pods");
+    lines.add("## Kubernetes");
     lines.add("");
-    lines.add("| behaviour | here | test |");
+    lines.add("| Strimzi behavior | Sluice | Test |");
     lines.add("| --- | --- | --- |");
     POD_ROWS.forEach(row -> lines.add(renderRow(row.behavior(), row.difference(), row.test())));
     return lines;
@@ -172,8 +189,7 @@ class ParityDocsTest {
 
   private static String renderRow(String behavior, String difference, String test) {
     return "| %s | %s | `%s` |"
-        .formatted(
-            behavior, difference.isEmpty() ? "same" : "on purpose, better: " + difference, test);
+        .formatted(behavior, difference.isEmpty() ? "Same" : "**Differs.** " + difference, test);
   }
 
   private static PodRow sameBehavior(String behavior, String dir, String test) {

@@ -77,7 +77,8 @@ class PlannerOracleTest {
       }
     }
     System.out.println(
-        "batches more than are possible, from 0: " + Arrays.toString(extraBatchCounts));
+        "Clusters by number of batches above the optimum, from 0: "
+            + Arrays.toString(extraBatchCounts));
     counterexamples.forEach(System.out::println);
     int moreThanOne = Arrays.stream(extraBatchCounts).skip(2).sum();
     assertThat(moreThanOne).isLessThanOrEqualTo(clusters / 1_000);
@@ -100,7 +101,7 @@ class PlannerOracleTest {
       assertThat(restarted & batch).as("restarted twice, seed %d", seed).isZero();
       restarted |= batch;
     }
-    assertThat(restarted).as("servers that may be restarted, seed %d", seed).isEqualTo(candidates);
+    assertThat(restarted).as("restartable nodes, seed %d", seed).isEqualTo(candidates);
     if (plan.nextDecision() instanceof RollDecision.Execute action) {
       int batch = action.targets().keySet().stream().mapToInt(id -> 1 << id).sum();
       assertThat(model.isSafe(batch)).as("next batch, seed %d", seed).isTrue();

@@ -43,7 +43,7 @@ class PlannerScaleTest {
   void shouldUseAtMost24BatchesForRandomPlacementWithSlack() {
     ReplicaPlacementGenerator generator = new ReplicaPlacementGenerator(BROKERS, 1);
     RollPlan plan = plan(generator, generator.random(PARTITIONS, 3, 1));
-    System.out.println("random, RF 3, minimum 1: " + plan.steps().size() + " batches");
+    System.out.println("random, RF 3, min ISR 1: " + plan.steps().size() + " batches");
     assertThat(plan.steps().size()).isLessThanOrEqualTo(24);
     assertThat(restartedNodes(plan)).hasSize(BROKERS);
   }
@@ -58,7 +58,7 @@ class PlannerScaleTest {
     RollPlan plan = plan(generator, partitions);
     int optimal = optimalBatchCount(partitions);
     System.out.printf(
-        "3 racks, 0.01 %% by hand: %d batches, %d are possible%n", plan.steps().size(), optimal);
+        "3 racks, 0.01%% not rack-aware: %d batches, optimum %d%n", plan.steps().size(), optimal);
     assertThat(plan.steps().size()).isEqualTo(optimal).isLessThanOrEqualTo(8);
     List<BatchConflict> conflicts =
         plan.steps().stream()
@@ -91,7 +91,7 @@ class PlannerScaleTest {
     RollPlan plan = Planner.plan(snapshot, RollHistory.EMPTY, policy);
     long plannedNanos = System.nanoTime();
     System.out.printf(
-        "1,000 servers, 1,000,000 partitions: %d bytes (%d retained), next batch of %d in %d ms, forecast of %d batches in %d ms%n",
+        "1,000 nodes, 1,000,000 partitions: %d bytes (%d retained), next batch of %d in %d ms, plan of %d batches in %d ms%n",
         partitions.sizeInBytes(),
         retainedBytes,
         ((RollDecision.Execute) decision).targets().size(),

@@ -75,11 +75,13 @@ class QuorumParityTest {
   @Test
   @StrimziParity(
       value = "Q8",
-      difference = "The look failed, which holds the controllers and says why.")
+      difference =
+          "Controller restarts wait until the quorum can be described, and the error is reported.")
   void shouldBlockWhenQuorumCannotBeDescribed() {
     MockCluster cluster = quorum(3).quorumUnavailable(true).outdated(2);
     assertThat(Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT).message())
-        .contains("server 2 waits until the metadata quorum can be seen: no controller answered");
+        .contains(
+            "node 2 is blocked until the metadata quorum can be described: DescribeQuorum timed out");
   }
 
   @Test
@@ -87,7 +89,7 @@ class QuorumParityTest {
   void shouldWarnWhenRestartingOnlyVoter() {
     MockCluster cluster = quorum(1).outdated(1);
     assertThat(Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT).message())
-        .contains("no quorum for about 40s");
+        .contains("the metadata quorum will be unavailable for about 40s");
   }
 
   @Test

@@ -79,7 +79,7 @@ class RollOrderParityTest {
     RollTestDriver roll = RollTestDriver.run(brokers().neverReadyAgain(0));
     assertThat(roll.restartOrder()).containsExactly(0);
     assertThat(roll.haltReason()).isInstanceOf(HaltReason.RestartTimedOut.class);
-    assertThat(roll.lastMessage()).contains("server 0 did not come back after its restart");
+    assertThat(roll.lastMessage()).contains("node 0 did not become ready after its restart");
   }
 
   @ParameterizedTest
@@ -99,8 +99,7 @@ class RollOrderParityTest {
   @StrimziParity(
       value = "P07",
       difference =
-          "A controller that does not serve goes first also when it is the active one; healthy ones"
-              + " are not restarted on the way to a failure that is there already.")
+          "An unready controller restarts first, even if it is the active one, so an existing failure halts the roll before healthy nodes are restarted.")
   void shouldRestartUnreadyActiveControllerFirst() {
     RollTestDriver roll = RollTestDriver.run(controllers().notReady(2).neverReadyAgain(2));
     assertThat(roll.restartOrder()).containsExactly(2);
@@ -112,7 +111,7 @@ class RollOrderParityTest {
   }
 
   @Test
-  @StrimziParity(value = "P08", difference = "As P07.")
+  @StrimziParity(value = "P08", difference = "See P07.")
   void shouldRestartUnreadyActiveCombinedNodeFirst() {
     RollTestDriver roll = RollTestDriver.run(combined().notReady(2).neverReadyAgain(2));
     assertThat(roll.restartOrder()).containsExactly(2);
@@ -130,19 +129,20 @@ class RollOrderParityTest {
   @Test
   @StrimziParity(
       value = "P10",
-      difference = "What cannot be asked is unknown, and unknown is no reason to restart by force.")
+      difference =
+          "A node that cannot be observed is in the unknown state and is not force-restarted.")
   void shouldNotRestartBrokerInUnknownState() {
     assertUnknownNodeIsNotRestarted(brokers());
   }
 
   @Test
-  @StrimziParity(value = "P11", difference = "As P10.")
+  @StrimziParity(value = "P11", difference = "See P10.")
   void shouldNotRestartCombinedNodeInUnknownState() {
     assertUnknownNodeIsNotRestarted(combined());
   }
 
   @Test
-  @StrimziParity(value = "P12", difference = "As P10.")
+  @StrimziParity(value = "P12", difference = "See P10.")
   void shouldNotRestartControllerInUnknownState() {
     assertUnknownNodeIsNotRestarted(controllers());
   }
@@ -150,17 +150,20 @@ class RollOrderParityTest {
   private static void assertUnknownNodeIsNotRestarted(MockCluster cluster) {
     RollTestDriver roll = RollTestDriver.run(cluster.platformUnavailable(1));
     assertThat(roll.restartOrder()).doesNotContain(1).contains(0, 3, 4);
-    assertThat(roll.lastMessage()).contains("server 1 may need something: its platform");
+    assertThat(roll.lastMessage())
+        .contains(
+            "node 1 could not be checked for pending changes: cannot read the process status");
   }
 
   @Test
   @StrimziParity(
       value = "P13",
-      difference = "One look at the quorum serves all: while it fails nobody is restarted.")
+      difference =
+          "The quorum is described once for all nodes. Restarts wait while that request fails.")
   void shouldWaitWhileQuorumIsUnknown() {
     RollTestDriver roll = rollWithTransientQuorumFailure(brokersAndControllers());
     assertThat(roll.decisions.getFirst().message())
-        .contains("waits until the metadata quorum can be seen");
+        .contains("is blocked until the metadata quorum can be described");
     assertThat(roll.restartOrder()).containsExactly(4, 5, 3, 0, 1, 2);
   }
 
@@ -180,13 +183,16 @@ class RollOrderParityTest {
   }
 
   @Test
-  @StrimziParity(value = "P15", difference = "Closing is the shell's; no decision depends on it.")
+  @StrimziParity(
+      value = "P15",
+      difference =
+          "The runtime closes the Admin clients, so a failure to close one does not affect planning.")
   void shouldRestartResponsiveBrokersInOrder() {
     assertThat(RollTestDriver.run(brokers()).restartOrder()).containsExactly(0, 1, 2, 3, 4);
   }
 
   @Test
-  @StrimziParity(value = "P16", difference = "As P15.")
+  @StrimziParity(value = "P16", difference = "See P15.")
   void shouldRestartResponsiveControllersInOrder() {
     assertThat(RollTestDriver.run(controllers().activeController(3)).restartOrder())
         .containsExactly(0, 1, 2, 4, 3);
@@ -264,8 +270,7 @@ class RollOrderParityTest {
     assertThat(roll.haltReason()).isInstanceOf(HaltReason.BlockedTimeout.class);
     assertThat(roll.lastMessage())
         .contains(
-            "server 1 is needed by orders-0 (in sync {1} of {1, 9}, minimum 1; missing: 9, which"
-                + " nobody looks at)");
+            "node 1 is needed to maintain min ISR for orders-0 (ISR {1}, replicas {1, 9}, min ISR 1; node 9 is not managed by this roller)");
     assertThat(
             RollTestDriver.run(cluster, RollPolicy.DEFAULT, roll.history, (_, _) -> {})
                 .restartOrder())
@@ -284,7 +289,7 @@ class RollOrderParityTest {
     RollTestDriver roll = RollTestDriver.run(cluster.voterLag(4, 9_000));
     assertThat(roll.restartOrder()).isEmpty();
     assertThat(roll.lastMessage())
-        .contains("server 2 is needed by the quorum: of 5 voters only {0, 1, 2} are caught up");
+        .contains("node 2 is needed by the quorum: of 5 voters only {0, 1, 2} are caught up");
   }
 
   @Test
@@ -308,14 +313,15 @@ class RollOrderParityTest {
   @Test
   @StrimziParity(
       value = "P26",
-      difference =
-          "A configuration that cannot be read is no reason to restart: it is asked again.")
+      difference = "Sluice retries reading the configuration instead of restarting the node.")
   void shouldNotRestartBecauseConfigIsUnreadable() {
     MockCluster cluster =
         MockCluster.create().controllers(0, 1, 2).activeController(2).configUnreadable(true, 2);
     RollTestDriver roll = RollTestDriver.run(cluster);
     assertThat(roll.restartOrder()).isEmpty();
-    assertThat(roll.lastMessage()).contains("server 2 may need something: its configuration");
+    assertThat(roll.lastMessage())
+        .contains(
+            "node 2 could not be checked for pending changes: cannot compare the configuration");
   }
 
   @Test
@@ -348,8 +354,7 @@ class RollOrderParityTest {
   @StrimziParity(
       value = "P30",
       difference =
-          "A change that does not show when it is read back is made again, three times; then a"
-              + " restart is needed, with that as its reason; if that does not help, it is a loop.")
+          "An update that does not take effect is attempted three times, and then the node is restarted. If the config still differs, the roll halts.")
   void shouldRestartThenHaltWhenReconfigurationHasNoEffect() {
     RollTestDriver roll =
         RollTestDriver.run(
@@ -367,13 +372,13 @@ class RollOrderParityTest {
   @StrimziParity(
       value = "P31",
       difference =
-          "Without an active controller nobody is restarted: what would register it again?")
+          "Running nodes are not restarted without an active controller, because brokers could not register again.")
   void shouldNotRestartWhenAllControllersReportNoLeader() {
     RollTestDriver roll =
         RollTestDriver.run(
             MockCluster.create().combined(0, 1, 2).controllers(3, 4, 5).noLeader().allOutdated());
     assertThat(roll.restartOrder()).isEmpty();
-    assertThat(roll.lastMessage()).contains("every controller says that there is none");
+    assertThat(roll.lastMessage()).contains("the metadata quorum has no leader");
   }
 
   @Test
@@ -390,13 +395,14 @@ class RollOrderParityTest {
   @Test
   @StrimziParity(
       value = "P33",
-      difference = "The reason that is told is the partition or the quorum, not the order.")
+      difference =
+          "Sluice reports the partition or quorum that blocks the roll, as well as the restart order.")
   void shouldReportRootCauseWhenActiveControllerWaitsForBlockedNode() {
     RollTestDriver roll = RollTestDriver.run(combined().topic("orders", 1, replicas(3, 9), 3));
     assertThat(roll.restartOrder()).containsExactly(0, 1, 4);
     assertThat(roll.lastMessage())
-        .contains("server 3 is needed by orders-0")
-        .contains("server 2 is the active controller and goes after {3}");
+        .contains("node 3 is needed to maintain min ISR for orders-0")
+        .contains("node 2 is the active controller and must restart after controllers {3}");
   }
 
   @Test
@@ -404,8 +410,7 @@ class RollOrderParityTest {
   void shouldRollOtherNodesWhileBrokerRecovers() {
     RollTestDriver roll = RollTestDriver.run(brokersAndControllers().recovering(0, 10, 100));
     assertThat(roll.restartOrder()).containsExactly(4, 5, 3, 1, 2);
-    assertThat(roll.lastMessage())
-        .contains("server 0 is recovering: 10 logs and 100 segments left");
+    assertThat(roll.lastMessage()).contains("node 0 is recovering: 10 logs and 100 segments left");
   }
 
   @Test
@@ -415,13 +420,14 @@ class RollOrderParityTest {
         MockCluster.create().controllers(0, 1, 2).activeController(2).allOutdated();
     RollTestDriver roll = RollTestDriver.run(cluster.recovering(0, 1, 5));
     assertThat(roll.restartOrder()).containsExactly(1, 2);
-    assertThat(roll.lastMessage()).contains("server 0 is recovering");
+    assertThat(roll.lastMessage()).contains("node 0 is recovering");
   }
 
   @Test
   @StrimziParity(
       value = "P36",
-      difference = "Brokers go on: what is safe is decided by safety, not by phase.")
+      difference =
+          "Brokers that pass the safety checks are restarted while a combined node recovers.")
   void shouldRollBrokersWhileCombinedNodeRecovers() {
     MockCluster cluster =
         MockCluster.create().brokers(0, 1, 2).combined(3, 4, 5).activeController(3).allOutdated();
@@ -442,28 +448,25 @@ class RollOrderParityTest {
   @StrimziParity(
       value = "P38",
       difference =
-          "A silent agent is not a denial: what may recover is never restarted, or the work of hours"
-              + " is thrown away again and again.")
+          "If the agent is unreachable, an unready node may be in log recovery. It is not restarted, because that could discard hours of recovery work.")
   void shouldNotRestartUnreadyNodeWhenAgentIsUnreachable() {
     RollTestDriver roll = RollTestDriver.run(brokers().notReady(0).agentUnavailable(0));
     assertThat(roll.restartOrder()).containsExactly(1, 2, 3, 4);
     assertThat(roll.lastMessage())
-        .contains("whether it recovers is not known: the agent is silent");
+        .contains("log recovery cannot be ruled out: the agent is unreachable");
   }
 
   @Test
   @StrimziParity(
       value = "P39",
-      difference = "Readiness that cannot be read makes one server unknown, and ends nothing.")
+      difference = "A failure to read readiness blocks only that node, and the roll continues.")
   void shouldBlockOnlyNodeWithUnknownReadiness() {
     assertThat(RollTestDriver.run(brokers().platformUnavailable(4)).restartOrder())
         .containsExactly(0, 1, 2, 3);
   }
 
   @Test
-  @StrimziParity(
-      value = "P40",
-      difference = "Pure controllers go before combined servers; ADR 0050 says why.")
+  @StrimziParity(value = "P40", difference = "Dedicated controllers restart before combined nodes.")
   void shouldRestartControllersThenCombinedNodesThenBrokers() {
     assertThat(RollTestDriver.run(allRoles()).restartOrder())
         .containsExactly(7, 8, 3, 4, 5, 6, 0, 1, 2);
@@ -472,7 +475,7 @@ class RollOrderParityTest {
   @Test
   @StrimziParity(
       value = "P41",
-      difference = "As P40; what does not serve goes first in the same order.")
+      difference = "See P40. Unready nodes restart first, in the same role order.")
   void shouldRestartUnreadyNodesFirstRegardlessOfRole() {
     assertThat(RollTestDriver.run(allRoles().notReady(1, 4, 7)).restartOrder())
         .containsExactly(7, 4, 1, 8, 3, 5, 6, 0, 2);
@@ -497,7 +500,7 @@ class RollOrderParityTest {
   @StrimziParity(
       value = "P43",
       difference =
-          "What is down goes first, so that a bad revision is found where it breaks nothing.")
+          "Nodes that are down restart first, so a bad revision is detected before it affects a healthy node.")
   void shouldRestartOutdatedNodeFirstWhenItCannotStart(String reason) {
     RollTestDriver roll = RollTestDriver.run(brokers().notRunning(reason, 3));
     assertThat(roll.restartOrder()).containsExactly(3, 0, 1, 2, 4);

@@ -86,10 +86,9 @@ class RollPlanTest {
     assertThat(plan.blocked())
         .extracting(BlockedNode::message)
         .containsExactlyInAnyOrder(
-            "server 1 is frozen by policy",
-            "server 2 is recovering: 4 logs and 40 segments left",
-            "server 0 is needed by a-0 (in sync {0, 1} of {0, 1, 9}, minimum 2; missing: 9, which"
-                + " nobody looks at)");
+            "node 1 is excluded from the roll",
+            "node 2 is recovering: 4 logs and 40 segments left",
+            "node 0 is needed to maintain min ISR for a-0 (ISR {0, 1}, replicas {0, 1, 9}, min ISR 2; node 9 is not managed by this roller)");
   }
 
   @Test
@@ -113,7 +112,7 @@ class RollPlanTest {
             Planner.recheck(
                 action, cluster.shrinkIsr("a", 3).snapshot(), RollHistory.EMPTY, PARALLEL))
         .extracting(BlockedNode::message)
-        .containsExactly("server 0 may no longer go together with the others of its batch");
+        .containsExactly("node 0 can no longer restart safely with the rest of its batch");
     assertThat(
             Planner.recheck(
                 action, cluster.shrinkIsr("a", 2).snapshot(), RollHistory.EMPTY, PARALLEL))
@@ -121,6 +120,6 @@ class RollPlanTest {
         .allMatch(blocked -> blocked.reason() instanceof BlockReason.InsufficientIsr);
     assertThat(Planner.recheck(action, cluster.notReady(0).snapshot(), RollHistory.EMPTY, PARALLEL))
         .extracting(BlockedNode::message)
-        .containsExactly("server 0 has changed since it was planned to restart brokers");
+        .containsExactly("node 0 changed state after the decision to restart brokers");
   }
 }

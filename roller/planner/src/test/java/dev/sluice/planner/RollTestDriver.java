@@ -66,7 +66,7 @@ final class RollTestDriver {
       cluster.advanceTime(Duration.ofSeconds(6));
     }
     throw new AssertionError(
-        "the roll did not end; its last plan: " + roll.decisions.getLast().message());
+        "The roll did not finish; last decision: " + roll.decisions.getLast().message());
   }
 
   RollDecision lastDecision() {

@@ -41,19 +41,19 @@ class RollerProposalParityTest {
     assertThat(roll.restartOrder()).containsExactly(4, 5, 3, 0, 1, 2);
     assertThat(roll.isDone()).isTrue();
     assertThat(roll.actions.getFirst().message())
-        .contains("asked for by hand")
+        .contains("requested manually")
         .contains("a new disk");
   }
 
   @Test
-  @StrimziParity("3.7 restart: manual roll of combined servers")
+  @StrimziParity("3.7 restart: manual roll of combined nodes")
   void shouldRestartCombinedNodesSinglyWithActiveControllerLast() {
     RollTestDriver roll =
         RollTestDriver.run(
             MockCluster.create()
                 .combined(0, 1, 2)
                 .activeController(0)
-                .requestRestart("why not", 0, 1, 2));
+                .requestRestart("OS patch", 0, 1, 2));
     assertThat(roll.batches).containsExactly(List.of(1), List.of(2), List.of(0));
   }
 
@@ -66,7 +66,7 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 restart: unready one first with manual reason")
+  @StrimziParity("3.7 restart: unready node first in a manual roll")
   void shouldRestartUnreadyNodeFirstOnRequest() {
     RollTestDriver roll =
         RollTestDriver.run(
@@ -75,7 +75,7 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 restart: not-running servers with an old revision")
+  @StrimziParity("3.7 restart: stopped nodes with an old revision")
   void shouldStartStoppedControllersTogetherBeforeOtherNodes() {
     MockCluster cluster =
         MockCluster.create()
@@ -98,13 +98,14 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 restart: unresponsive servers in order of roles")
+  @StrimziParity("3.7 restart: unresponsive nodes in role order")
   void shouldRestartUnresponsiveNodesInRoleOrder() {
     MockCluster cluster =
         MockCluster.create().brokers(0).combined(1).controllers(2, 3, 4, 5).activeController(3);
     RollTestDriver roll = RollTestDriver.run(cluster.unresponsive(0, 1, 2));
     assertThat(roll.restartOrder()).containsExactly(2, 1, 0);
-    assertThat(roll.actions.getFirst().message()).contains("does not serve: it does not answer");
+    assertThat(roll.actions.getFirst().message())
+        .contains("not ready: no response to Kafka requests");
   }
 
   @Test
@@ -113,7 +114,7 @@ class RollerProposalParityTest {
     RollTestDriver roll =
         RollTestDriver.run(MockCluster.create().brokers(0, 1).readOnlyKeys(1, "log.dirs"));
     assertThat(roll.restartOrder()).containsExactly(1);
-    assertThat(roll.actions.getFirst().message()).contains("only a start changes: log.dirs");
+    assertThat(roll.actions.getFirst().message()).contains("static config changed: log.dirs");
   }
 
   @Test
@@ -132,8 +133,7 @@ class RollerProposalParityTest {
   @Test
   @StrimziParity(
       value = "3.7 restart: describing the configuration failing, then restart",
-      difference =
-          "A configuration that cannot be read is asked again; it is no reason to restart.")
+      difference = "Sluice retries reading the configuration instead of restarting the node.")
   void shouldNotRestartWhenConfigCannotBeDescribed() {
     assertThat(
             RollTestDriver.run(MockCluster.create().brokers(0).configUnreadable(true, 0))
@@ -144,15 +144,15 @@ class RollerProposalParityTest {
   @Test
   @StrimziParity(
       value = "3.7 restart: more than three restarts end the roll",
-      difference =
-          "The same reason right after its restart is a loop, and ends the roll at the first.")
+      difference = "The roll halts after one restart if the same reason persists.")
   void shouldHaltWhenReasonPersistsAfterRestart() {
     RollTestDriver roll =
         RollTestDriver.run(MockCluster.create().brokers(0, 1).allOutdated().keepsRevision(0));
     assertThat(roll.restartOrder()).containsExactly(0);
     assertThat(roll.haltReason()).isInstanceOf(HaltReason.RestartLoop.class);
     assertThat(roll.lastMessage())
-        .contains("restarting server 0 did not change it: it still runs revision '1', desired is");
+        .contains(
+            "node 0 was restarted but still needs a restart for the same reason: revision changed from '1' to");
   }
 
   @Test
@@ -168,7 +168,7 @@ class RollerProposalParityTest {
                 liveCluster.desiredRevision("r" + ++revision[0]);
               }
             });
-    assertThat(roll.isDone()).as("nothing was needed at first").isTrue();
+    assertThat(roll.isDone()).as("no action is required initially").isTrue();
     RollTestDriver secondRoll =
         RollTestDriver.run(
             MockCluster.create().brokers(0).desiredRevision("2"),
@@ -187,7 +187,7 @@ class RollerProposalParityTest {
   @StrimziParity(
       value = "3.7 restart: agent unreachable still rolls",
       difference =
-          "A server that is ready rolls; one that is not ready may be recovering, and waits.")
+          "A ready node is restarted. An unready node is not, because it may be in log recovery.")
   void shouldRestartReadyNodeWhenAgentIsUnreachable() {
     assertThat(
             RollTestDriver.run(dedicatedControllerCluster().allOutdated().agentUnavailable(0, 1, 2))
@@ -208,7 +208,8 @@ class RollerProposalParityTest {
   @Test
   @StrimziParity(
       value = "3.7 restart: two-node quorum with one behind",
-      difference = "The one that is behind may go: the other holds all that was committed.")
+      difference =
+          "The lagging voter may restart, because the other voter has all committed records.")
   void shouldRestartOnlyLaggingVoterOfTwo() {
     RollTestDriver roll =
         RollTestDriver.run(
@@ -218,7 +219,7 @@ class RollerProposalParityTest {
                 .voterLag(2, 9_000)
                 .allOutdated());
     assertThat(roll.restartOrder()).containsExactly(2);
-    assertThat(roll.lastMessage()).contains("server 1 is needed by the quorum");
+    assertThat(roll.lastMessage()).contains("node 1 is needed by the quorum");
   }
 
   @Test
@@ -248,7 +249,7 @@ class RollerProposalParityTest {
   @Test
   @StrimziParity(
       value = "3.7 no restart: not ready without reason",
-      difference = "Not serving, and positively not recovering, is a reason itself, once.")
+      difference = "An unready node that is known not to be in log recovery is restarted once.")
   void shouldRestartUnreadyNodeOnce() {
     assertThat(RollTestDriver.run(dedicatedControllerCluster().notReady(0)).restartOrder())
         .containsExactly(0);
@@ -339,7 +340,7 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 no restart: the Admin client cannot be made")
+  @StrimziParity("3.7 no restart: the Admin client cannot be created")
   void shouldNotRestartWhenClusterIsUnreachable() {
     MockCluster cluster =
         dedicatedControllerCluster()
@@ -352,7 +353,8 @@ class RollerProposalParityTest {
   @Test
   @StrimziParity(
       value = "3.7 no restart: reconfiguration disallowed",
-      difference = "There is no such switch; a server is frozen as a whole, and that is told.")
+      difference =
+          "Sluice has no such option. A node can be excluded from the roll entirely, which is reported.")
   void shouldReportSkippedNodeWithoutChangingIt() {
     RollTestDriver roll =
         RollTestDriver.run(
@@ -360,7 +362,7 @@ class RollerProposalParityTest {
             RollPolicy.DEFAULT.withSkippedNodes(Set.of(0)));
     assertThat(roll.reconfigurations).isEmpty();
     assertThat(roll.restartOrder()).containsExactly(4, 5, 3, 1, 2);
-    assertThat(roll.lastMessage()).isEqualTo("done: server 0 is frozen by policy");
+    assertThat(roll.lastMessage()).isEqualTo("done: node 0 is excluded from the roll");
   }
 
   @Test
@@ -375,7 +377,7 @@ class RollerProposalParityTest {
   @Test
   @StrimziParity(
       value = "3.7 batches: three racks of two brokers",
-      difference = "Batches of one size go in order of their lowest id.")
+      difference = "Batches of equal size are ordered by their lowest node ID.")
   void shouldBatchBrokersOfSameRack() {
     MockCluster cluster =
         MockCluster.create()
@@ -390,7 +392,7 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 batches: combined servers always singly")
+  @StrimziParity("3.7 batches: combined nodes one at a time")
   void shouldNotBatchCombinedNodes() {
     MockCluster cluster =
         MockCluster.create().combined(3, 4, 5, 6, 7, 8).activeController(3).allOutdated();
@@ -400,7 +402,7 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 batches: one partition at its minimum")
+  @StrimziParity("3.7 batches: one partition at min ISR")
   void shouldReportBrokersBlockedByPartitionAtMinIsr() {
     MockCluster cluster = MockCluster.create().brokers(3, 4, 5, 6, 7, 8).allOutdated();
     addRackAwareTopics(cluster);
@@ -409,14 +411,15 @@ class RollerProposalParityTest {
     assertThat(roll.restartOrder()).containsExactlyInAnyOrder(5, 6, 7, 8);
     assertThat(roll.batches.getFirst()).containsExactly(5, 8);
     assertThat(roll.lastMessage())
-        .contains("server 3 is needed by thin-0")
-        .contains("server 4 is needed");
+        .contains("node 3 is needed to maintain min ISR for thin-0")
+        .contains("node 4 is needed");
   }
 
   @Test
   @StrimziParity(
-      value = "3.7 cells: no two servers of one partition",
-      difference = "Sharing a partition is no obstacle as long as its minimum and slack allow it.")
+      value = "3.7 cells: no two replicas of one partition",
+      difference =
+          "Brokers that share a partition can restart together if min ISR and `minIsrMargin` allow it.")
   void shouldBatchReplicasOfOnePartitionOnlyWithSlack() {
     MockCluster withoutSlack = MockCluster.create().brokers(0, 1, 2).allOutdated();
     assertThat(
@@ -460,7 +463,8 @@ class RollerProposalParityTest {
         (RollDecision.Execute) Planner.decide(cluster.snapshot(), RollHistory.EMPTY, policy);
     assertThat(action.targets()).containsOnlyKeys(0);
     assertThat(action.exempted()).hasSize(1);
-    assertThat(action.message()).contains("against the rule, because told so: server 0 is needed");
+    assertThat(action.message())
+        .contains("safety check bypassed by an exemption: node 0 is needed");
   }
 
   @Test
@@ -503,10 +507,14 @@ class RollerProposalParityTest {
   void shouldWaitForConcurrentRoll() {
     RollDecision decision =
         Planner.decide(
-            dedicatedControllerCluster().allOutdated().concurrentRoll("the other shift").snapshot(),
+            dedicatedControllerCluster()
+                .allOutdated()
+                .concurrentRoll("another operator")
+                .snapshot(),
             RollHistory.EMPTY,
             RollPolicy.DEFAULT);
-    assertThat(decision.message()).isEqualTo("hold: another roll is under way: the other shift");
+    assertThat(decision.message())
+        .isEqualTo("waiting: another roll may be in progress: another operator");
   }
 
   @Test
@@ -527,7 +535,7 @@ class RollerProposalParityTest {
             snapshot.reassignments(),
             snapshot.concurrentRoll());
     assertThat(Planner.decide(stale, RollHistory.EMPTY, RollPolicy.DEFAULT).message())
-        .contains("is too old to decide on");
+        .contains("is older than maxObservationAge");
   }
 
   @Test
@@ -567,12 +575,12 @@ class RollerProposalParityTest {
     cluster.execute(action);
     cluster.shrinkIsr("a", 0).advanceTime(Duration.ofSeconds(60));
     RollDecision awaitingIsr = Planner.decide(cluster.snapshot(), history, RollPolicy.DEFAULT);
-    assertThat(awaitingIsr.message()).contains("not yet back in the in-sync sets of 1 partition");
+    assertThat(awaitingIsr.message()).contains("not yet in the ISR of 1 partition");
     history = history.after(awaitingIsr);
     cluster.expandIsr("a", 0).advanceTime(Duration.ofSeconds(6));
     RollDecision awaitingMinReadyTime =
         Planner.decide(cluster.snapshot(), history, RollPolicy.DEFAULT);
-    assertThat(awaitingMinReadyTime.message()).contains("being watched");
+    assertThat(awaitingMinReadyTime.message()).contains("waiting for minReadyTime");
     history = history.after(awaitingMinReadyTime);
     cluster.advanceTime(Duration.ofSeconds(10));
     assertThat(Planner.decide(cluster.snapshot(), history, RollPolicy.DEFAULT))
@@ -648,7 +656,7 @@ class RollerProposalParityTest {
     RollTestDriver roll =
         RollTestDriver.run(MockCluster.create().brokers(0).allOutdated().configUnreadable(true, 0));
     assertThat(roll.batches).isEmpty();
-    assertThat(roll.lastMessage()).contains("describing it failed");
+    assertThat(roll.lastMessage()).contains("DescribeConfigs failed");
   }
 
   @Test

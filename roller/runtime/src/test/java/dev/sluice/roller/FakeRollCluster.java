@@ -146,6 +146,6 @@ final class FakeRollCluster implements RollObserver, RollExecutor {
 
   @Override
   public List<String> logTail(int nodeId) {
-    return List.of("the last words of " + nodeId);
+    return List.of("log tail of node " + nodeId);
   }
 }

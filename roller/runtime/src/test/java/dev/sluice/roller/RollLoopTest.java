@@ -94,8 +94,9 @@ class RollLoopTest {
         };
     roll();
     assertThat(journaled).hasSize(3);
-    assertThat(journaled.get(0)).contains("\"kind\":\"acts\"", "\"2\":\"restart: asked for");
-    assertThat(journaled.get(2)).contains("\"1\":\"restart: asked for");
+    assertThat(journaled.get(0))
+        .contains("\"kind\":\"acts\"", "\"2\":\"restart: requested manually");
+    assertThat(journaled.get(2)).contains("\"1\":\"restart: requested manually");
   }
 
   @Test
@@ -113,13 +114,13 @@ class RollLoopTest {
     fixture.cluster.afterObserve =
         () -> {
           if (++calls[0] == step) {
-            throw new IllegalStateException("the roller dies");
+            throw new IllegalStateException("Simulated roller crash");
           }
         };
     fixture.cluster.beforeExecute =
         () -> {
           if (++calls[0] == step) {
-            throw new IllegalStateException("the roller dies");
+            throw new IllegalStateException("Simulated roller crash");
           }
         };
     try {
@@ -128,7 +129,7 @@ class RollLoopTest {
       assertThat(fixture.roll()).isInstanceOf(RollOutcome.Finished.class);
     }
     assertThat(fixture.cluster.actions.stream().filter(action -> action.startsWith("restart")))
-        .as("died at step " + step)
+        .as("crash at step " + step)
         .containsExactlyInAnyOrder("restart 1", "restart 2", "restart 3");
   }
 
@@ -245,7 +246,7 @@ class RollLoopTest {
   @Test
   void shouldNotRestartWhenNodeClocksAreAhead() throws Exception {
     cluster.clockLag = Duration.ofHours(-2);
-    cluster.beforeExecute = () -> fail("expected nothing to be done");
+    cluster.beforeExecute = () -> fail("No action should be executed");
     try (var journal = FileJournal.open(file())) {
       var loop = loop(journal);
       cluster.afterObserve = () -> loop.stopAfterBatch("a test");
@@ -253,7 +254,7 @@ class RollLoopTest {
       assertThat(loop.run(RollHistory.EMPTY, RollPolicy.DEFAULT))
           .isInstanceOf(RollOutcome.Stopped.class);
     }
-    assertThat(decisions.getLast().message()).contains("so the clocks differ");
+    assertThat(decisions.getLast().message()).contains("clock skew detected");
   }
 
   @Test

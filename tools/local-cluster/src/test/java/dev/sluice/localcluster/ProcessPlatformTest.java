@@ -125,13 +125,13 @@ class ProcessPlatformTest {
   void shouldReportLastErrorOfCrashedNode() throws IOException {
     statusLine = FAILED;
     write("server.out", "Exception in main: no such thing\n\tat somewhere\n");
-    write("server.log", "INFO all is well\n");
+    write("server.log", "INFO started\n");
     var status = platform().status(NODE);
 
     assertThat(status.processState()).isEqualTo(ProcessState.CANNOT_START);
     assertThat(status.since()).isEqualTo(STARTED.plusSeconds(5));
     assertThat(status.reason())
-        .isEqualTo("it ended with status 1: Exception in main: no such thing");
+        .isEqualTo("the process exited with status 1: Exception in main: no such thing");
   }
 
   @Test
@@ -151,6 +151,6 @@ class ProcessPlatformTest {
     Files.delete(dir.resolve("supervisor.properties"));
     assertThatThrownBy(() -> platform().status(NODE))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("has its cluster ended?");
+        .hasMessageContaining("Check that the local cluster is running");
   }
 }

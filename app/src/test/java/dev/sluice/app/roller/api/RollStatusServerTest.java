@@ -145,7 +145,7 @@ class RollStatusServerTest {
       assertThat(get(server, "/api/v1/rolls/current").body())
           .contains("\"state\":\"rolling\"")
           .contains("\"state\":\"ready\"")
-          .contains("runs revision 'a', desired is 'b'")
+          .contains("revision changed from 'a' to 'b'")
           .contains("\"failure\":\"refused\"");
     }
   }
@@ -169,7 +169,7 @@ class RollStatusServerTest {
   void shouldWriteOutcomeToMetricsFile(@TempDir Path directory) throws Exception {
     var file = directory.resolve("roll.prom");
     var writer = new MetricsFileWriter(file, registry::scrape);
-    var stopped = new RollOutcome.Stopped("time is up");
+    var stopped = new RollOutcome.Stopped("reached the deadline");
     simulateFailedRestart();
     for (var listener : List.of(metrics, writer)) {
       listener.onRollEnded(stopped);

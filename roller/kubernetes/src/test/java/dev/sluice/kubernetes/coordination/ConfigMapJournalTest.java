@@ -91,7 +91,7 @@ class ConfigMapJournalTest {
 
     assertThatThrownBy(() -> second.appendBatch(restartBatch(1), RollHistory.EMPTY, history(1)))
         .isInstanceOf(UncheckedIOException.class)
-        .hasMessageContaining("nothing is done that is not in it");
+        .hasMessageContaining("the roll cannot continue without it");
   }
 
   @Test

@@ -82,7 +82,7 @@ class RollLeaseTest {
               () ->
                   assertThatThrownBy(() -> second.tryAcquire(lossReasons::add))
                       .isInstanceOf(LeaseAcquirer.LeaseHeldException.class)
-                      .hasMessageContaining("found that first holds the lease"));
+                      .hasMessageContaining("Another roller (first) holds the lease"));
     }
   }
 
@@ -92,12 +92,12 @@ class RollLeaseTest {
         acquirer("first", Duration.ofSeconds(3)).tryAcquire(lossReasons::add).orElseThrow()) {
       apiServer.reject("PUT /apis/coordination", KubernetesApiException.FORBIDDEN, "no");
 
-      await("is told").atMost(TIMEOUT).until(() -> !lossReasons.isEmpty());
+      await("the lease loss is reported").atMost(TIMEOUT).until(() -> !lossReasons.isEmpty());
       assertThat(lease.isHeld()).isFalse();
       assertThat(lossReasons)
           .singleElement()
           .asString()
-          .contains("the permission to update leases");
+          .contains("Missing permission to update leases");
     }
   }
 
@@ -107,23 +107,23 @@ class RollLeaseTest {
         acquirer("first", Duration.ofSeconds(5)).tryAcquire(lossReasons::add).orElseThrow()) {
       LeaseTakeoverInjector.takeOver(client);
 
-      await("is told").atMost(TIMEOUT).until(() -> !lossReasons.isEmpty());
+      await("the lease loss is reported").atMost(TIMEOUT).until(() -> !lossReasons.isEmpty());
       assertThat(lease.isHeld()).isFalse();
-      assertThat(lossReasons).containsExactly("the lease of this cluster was lost: thief took it");
+      assertThat(lossReasons).containsExactly("lost the lease: taken over by thief");
     }
   }
 
   @Test
   void shouldAcquireExpiredLease() throws Exception {
     var dead = acquirer("dead", Duration.ofSeconds(1)).tryAcquire(lossReasons::add).orElseThrow();
-    apiServer.reject("PUT /apis/coordination", KubernetesApiException.FORBIDDEN, "it is dead");
-    await("it has given up").atMost(TIMEOUT).until(() -> !dead.isHeld());
+    apiServer.reject("PUT /apis/coordination", KubernetesApiException.FORBIDDEN, "forbidden");
+    await("the lease expires").atMost(TIMEOUT).until(() -> !dead.isHeld());
     var second = acquirer("second", LONG_DURATION);
     assertThat(second.tryAcquire(lossReasons::add)).isEmpty();
     apiServer.allow("PUT /apis/coordination");
     dead.close();
 
-    await("the second has it")
+    await("the second roller acquires the lease")
         .atMost(TIMEOUT)
         .until(() -> second.tryAcquire(lossReasons::add), Optional::isPresent)
         .orElseThrow()

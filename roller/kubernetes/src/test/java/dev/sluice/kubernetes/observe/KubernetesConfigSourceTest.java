@@ -69,7 +69,7 @@ class KubernetesConfigSourceTest {
                 values(
                     location(false, "kafka-{role}", "server-{id}"), node(7, NodeRole.CONTROLLER)))
         .hasMessage(
-            "expected ConfigMap kafka-controller in namespace kafka with the desired configuration, found none");
+            "ConfigMap kafka/kafka-controller with the desired configuration does not exist");
   }
 
   @Test
@@ -82,9 +82,10 @@ class KubernetesConfigSourceTest {
         .containsExactly(Map.entry("ssl.key.password", PASSWORD));
     assertThatThrownBy(() -> values(location(true, "kafka-broker", "other"), COMBINED))
         .hasMessage(
-            "expected key other in Secret kafka-broker of namespace kafka, found [server.properties]");
+            "Key other not found in Secret kafka/kafka-broker; available keys: [server.properties]");
     assertThatThrownBy(() -> values(location(true, "broken", "server.properties"), COMBINED))
-        .hasMessageContaining("expected properties at server.properties in Secret broken")
+        .hasMessageContaining(
+            "Key server.properties in Secret kafka/broken is not a valid properties file")
         .hasStackTraceContaining("Malformed")
         .satisfies(e -> assertThat(e.toString()).doesNotContain(PASSWORD));
   }
@@ -95,8 +96,7 @@ class KubernetesConfigSourceTest {
         "GET /api/v1/namespaces/kafka/secrets/", KubernetesApiException.FORBIDDEN, "no");
 
     assertThatThrownBy(() -> values(location(true, "kafka-broker", "any"), COMBINED))
-        .hasMessageStartingWith(
-            "expected the permission to get secrets in namespace kafka, found that it is missing");
+        .hasMessageStartingWith("Missing permission to get secrets in namespace kafka");
   }
 
   @Test
@@ -117,7 +117,7 @@ class KubernetesConfigSourceTest {
       assertThatThrownBy(() -> configSource(Optional.empty()).load(COMBINED))
           .isInstanceOf(IOException.class)
           .hasMessage(
-              "expected configmap/NAME/KEY or secret/NAME/KEY in annotation sluice.dev/configuration, found '%s'"
+              "Invalid value '%s' in annotation sluice.dev/configuration: use configmap/NAME/KEY or secret/NAME/KEY"
                   .formatted(invalid));
     }
   }

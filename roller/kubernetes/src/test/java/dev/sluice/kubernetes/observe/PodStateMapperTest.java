@@ -64,7 +64,7 @@ class PodStateMapperTest {
             false,
             "not ready"),
         row(
-            "runs beside a container that is not ready",
+            "has an unready sidecar",
             pod().unready("ContainersNotReady", "containers with unready status: [exporter]"),
             ProcessState.RUNNING,
             STARTED,
@@ -76,7 +76,7 @@ class PodStateMapperTest {
             ProcessState.RUNNING,
             STARTED,
             false,
-            "status 137 (OOMKilled)"),
+            "exit code 137 (OOMKilled)"),
         row(
             "is being deleted",
             pod().deletion(LATER),
@@ -92,7 +92,7 @@ class PodStateMapperTest {
             false,
             "ContainerCreating"),
         row(
-            "was just made",
+            "was just created",
             pod().phase("Pending").state(new State.Unknown()),
             ProcessState.PENDING,
             CREATED,
@@ -109,40 +109,40 @@ class PodStateMapperTest {
             false,
             "0/3 nodes are available"),
         row(
-            "cannot fetch its image",
+            "cannot pull its image",
             pod().phase("Pending").state(new State.Waiting("ImagePullBackOff", "no such image")),
             ProcessState.CANNOT_START,
             CREATED,
             false,
             "(ImagePullBackOff): no such image"),
         row(
-            "has a name of an image that is none",
+            "has an invalid image name",
             pod().phase("Pending").state(new State.Waiting("InvalidImageName", "")),
             ProcessState.CANNOT_START,
             CREATED,
             false,
             "InvalidImageName"),
         row(
-            "waits for a reason that nobody has heard of",
+            "has an unrecognized waiting reason",
             pod().phase("Pending").state(new State.Waiting("SomethingOfALaterVersion", "")),
             ProcessState.CANNOT_START,
             CREATED,
             false,
             "SomethingOfALaterVersion"),
         row(
-            "crashes over and over",
+            "is in a crash loop",
             pod().state(new State.Waiting("CrashLoopBackOff", "back-off")).lastTermination(KILLED),
             ProcessState.CANNOT_START,
             CREATED,
             false,
-            "before that it ended at " + LATER + " with status 137"),
+            "last terminated at " + LATER + " with exit code 137"),
         row(
-            "ended and is not yet started again",
+            "terminated and has not restarted yet",
             pod().state(new State.Terminated(KILLED)),
             ProcessState.PENDING,
             LATER,
             false,
-            "status 137"),
+            "exit code 137"),
         row(
             "has an init container that fails",
             pod()
@@ -152,7 +152,7 @@ class PodStateMapperTest {
             ProcessState.CANNOT_START,
             CREATED,
             false,
-            "container init waits (CrashLoopBackOff)"),
+            "container init is waiting (CrashLoopBackOff)"),
         row(
             "was evicted by its node",
             pod().phase("Failed").reason("Evicted").state(new State.Terminated(KILLED)),
@@ -173,7 +173,7 @@ class PodStateMapperTest {
             Optional.of(node),
             FIRST_SEEN_LOOKUP);
 
-    assertThat(status.reason()).contains("its node n1 is not ready since " + LATER);
+    assertThat(status.reason()).contains("Kubernetes node n1 has not been ready since " + LATER);
   }
 
   @Test
@@ -211,7 +211,7 @@ class PodStateMapperTest {
     assertThat(status.restartRequests()).hasSize(1);
     assertThat(status.restartRequests().getFirst().requestedAt()).isEqualTo(STARTED);
     assertThat(status.restartRequests().getFirst().detail())
-        .contains("manual-rolling-update of pod kafka-0");
+        .contains("manual-rolling-update on pod kafka-0");
   }
 
   @ParameterizedTest(name = "{0}")
@@ -254,10 +254,9 @@ class PodStateMapperTest {
             "kafka", new DisruptionBudgetInfo.Selector(Map.of("app", "kafka"), List.of()), 0, 2, 2);
 
     assertThat(forbiddenReason(pod().build(), List.of(budget)))
-        .hasValue(
-            "the disruption budget kafka allows no eviction now: 2 of its pods are well and 2 have to be");
+        .hasValue("PodDisruptionBudget kafka allows no evictions (healthy pods: 2, required: 2)");
     assertThat(forbiddenReason(pod().ready(false).build(), List.of(budget)))
-        .as("a pod that is not ready disrupts nothing")
+        .as("the budget does not block an unready pod")
         .isEmpty();
   }
 
@@ -288,7 +287,7 @@ class PodStateMapperTest {
   void shouldForbidRestartOfPodWithoutOwner() {
     assertThat(
             toStatus(pod().orphan().build(), ownerWithoutRevision()).forbiddenReason().orElse(""))
-        .contains("no controller that would make it again");
+        .contains("no owner to recreate it");
   }
 
   @Test
@@ -296,11 +295,11 @@ class PodStateMapperTest {
     assertThat(
             forbiddenReasonWithoutOwnerInfo(
                 new PodInfo.Owner("apps/v1", OwnerKinds.STATEFUL_SET, "kafka", "old")))
-        .hasValueSatisfying(reason -> assertThat(reason).contains("gone or was made anew"));
+        .hasValueSatisfying(reason -> assertThat(reason).contains("was deleted or recreated"));
     assertThat(
             forbiddenReasonWithoutOwnerInfo(
                 new PodInfo.Owner("core.strimzi.io/v1", OwnerKinds.STRIMZI_POD_SET, "k", "o")))
-        .hasValueSatisfying(reason -> assertThat(reason).contains("expected the StrimziPodSet"));
+        .hasValueSatisfying(reason -> assertThat(reason).contains("cannot find the StrimziPodSet"));
   }
 
   @ParameterizedTest

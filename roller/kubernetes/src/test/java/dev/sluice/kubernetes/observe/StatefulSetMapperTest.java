@@ -24,9 +24,9 @@ class StatefulSetMapperTest {
   @Test
   void shouldForbidRestartDuringRollingUpdate() {
     assertThat(owner(ROLLING, "two").forbiddenReason().orElse(""))
-        .startsWith("StatefulSet kafka rolls its pods itself");
+        .startsWith("StatefulSet kafka is running its own rolling update");
     assertThat(owner(partition(2), "two").forbiddenReason()).isPresent();
-    assertThat(owner(ROLLING, "one").forbiddenReason()).as("nothing is rolled out").isEmpty();
+    assertThat(owner(ROLLING, "one").forbiddenReason()).as("no update is pending").isEmpty();
   }
 
   @Test
@@ -50,7 +50,7 @@ class StatefulSetMapperTest {
 
     assertThat(owner.desiredRevision("kafka-4", "one")).isEmpty();
     assertThat(owner.forbiddenReason().orElse(""))
-        .contains("has not seen its latest definition yet");
+        .contains("has not yet observed the latest generation");
   }
 
   private static String partition(int partition) {

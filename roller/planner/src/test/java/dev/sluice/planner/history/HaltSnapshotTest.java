@@ -36,7 +36,7 @@ class HaltSnapshotTest {
     var reason = new HaltReason.RestartTimedOut(0, new NodeState.Ready(), Duration.ofMinutes(1));
     HaltSnapshot haltSnapshot = HaltSnapshot.of(reason, decide(healthy));
 
-    assertThat(haltSnapshot.isResolved(decide(healthy))).as("it is steady again").isTrue();
+    assertThat(haltSnapshot.isResolved(decide(healthy))).as("the node is ready again").isTrue();
   }
 
   @Test

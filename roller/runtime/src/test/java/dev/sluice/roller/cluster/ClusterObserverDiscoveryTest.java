@@ -62,7 +62,7 @@ class ClusterObserverDiscoveryTest {
 
     @Override
     public String name() {
-      return "one that says that all is well";
+      return "always ready";
     }
 
     @Override

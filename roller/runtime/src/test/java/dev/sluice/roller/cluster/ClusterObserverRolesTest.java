@@ -60,7 +60,7 @@ class ClusterObserverRolesTest {
   void shouldUseConfiguredRolesWhenActualRolesAreUnknown() {
     assertThat(ClusterObserver.actualRoles(COMBINED, brokers(1), voters(1)))
         .isEqualTo(COMBINED.roles());
-    assertThat(ClusterObserver.actualRoles(COMBINED, Observed.missing("no answer"), voters(1)))
+    assertThat(ClusterObserver.actualRoles(COMBINED, Observed.missing("no response"), voters(1)))
         .isEqualTo(COMBINED.roles());
   }
 }

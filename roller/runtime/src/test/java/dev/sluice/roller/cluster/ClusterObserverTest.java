@@ -108,13 +108,13 @@ class ClusterObserverTest {
   void shouldWaitWhenBrokerCannotListItsReplicas() throws Exception {
     broker.kafka39 = true;
     broker.errors.put(ApiKeys.DESCRIBE_LOG_DIRS, Errors.UNKNOWN_SERVER_ERROR);
-    assertThat(decide().message()).startsWith("hold").contains("DescribeLogDirs failed");
+    assertThat(decide().message()).startsWith("waiting").contains("DescribeLogDirs failed");
   }
 
   @Test
   void shouldWaitForTopicThatIsBeingCreated() throws Exception {
     broker.unpropagatedTopics.add(TOPIC);
-    assertThat(decide().message()).startsWith("hold").contains(TOPIC);
+    assertThat(decide().message()).startsWith("waiting").contains(TOPIC);
   }
 
   @Test

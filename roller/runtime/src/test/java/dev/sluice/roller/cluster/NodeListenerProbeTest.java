@@ -44,7 +44,7 @@ class NodeListenerProbeTest {
 
               @Override
               public PlatformStatus status(NodeConfig target) throws IOException {
-                throw new IOException("it is not asked here");
+                throw new IOException("Not used by this test");
               }
 
               @Override
@@ -70,7 +70,7 @@ class NodeListenerProbeTest {
 
   private static NodeListenerProbe.Result refused() {
     return new NodeListenerProbe.Result(
-        new ApiVersionsProbe.Result.Refused(), Observed.missing("it does not answer"));
+        new ApiVersionsProbe.Result.Refused(), Observed.missing("no response"));
   }
 
   @Test
@@ -97,7 +97,7 @@ class NodeListenerProbeTest {
 
       assertThatThrownBy(() -> newProbe(adminClients, "ours", node).probe(node))
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("is of cluster generated, and this roll is about ours");
+          .hasMessageContaining("belongs to generated instead of ours");
     }
   }
 
@@ -115,7 +115,7 @@ class NodeListenerProbeTest {
               () ->
                   ClusterMembershipProbe.describe(adminClients.brokers(), options, "ours", TIMEOUT))
           .isInstanceOf(IOException.class)
-          .hasMessage("cluster generated answers, and this roll is about ours");
+          .hasMessage("cluster ID mismatch: connected to generated instead of ours");
     }
   }
 
@@ -141,12 +141,12 @@ class NodeListenerProbeTest {
       assertThat(
               probe.responsiveness(
                   node, Observed.known(refused(), NOW), longRunning, STARTUP_TIMEOUT))
-          .isEqualTo(Observed.missing("it has refused connections for 0s"));
+          .isEqualTo(Observed.missing("connection refused for 0s"));
       var beforeThreshold = NOW.plusSeconds(29);
       assertThat(
               probe.responsiveness(
                   node, Observed.known(refused(), beforeThreshold), longRunning, STARTUP_TIMEOUT))
-          .isEqualTo(Observed.missing("it has refused connections for 29s"));
+          .isEqualTo(Observed.missing("connection refused for 29s"));
       var atThreshold = NOW.plusSeconds(30);
       assertThat(
               probe.responsiveness(

@@ -33,10 +33,9 @@ class ParallelProbeRunnerTest {
               return "late";
             });
     await().until(release::hasQueuedThreads);
-    assertThat(stuck.await()).isEqualTo(Observed.missing("no answer within 30s"));
+    assertThat(stuck.await()).isEqualTo(Observed.missing("timed out after 30s"));
 
-    assertThat(probe("a"))
-        .isEqualTo(Observed.missing("it has not yet answered what it was asked before"));
+    assertThat(probe("a")).isEqualTo(Observed.missing("the previous probe is still running"));
     assertThat(probe("b")).isInstanceOf(Observed.Known.class);
 
     release.release();

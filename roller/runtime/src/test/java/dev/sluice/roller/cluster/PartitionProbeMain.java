@@ -17,7 +17,7 @@ final class PartitionProbeMain {
         var result =
             PartitionProbe.describe(adminClients.brokers(), List.of(), Duration.ofSeconds(60));
         System.out.printf(
-            "look %d: %d partitions, %d bytes of them, in %d ms, in a heap of %d MB%n",
+            "probe %d: %d partitions, %d bytes, %d ms, heap %d MB%n",
             iteration,
             result.partitions().count(),
             result.partitions().sizeInBytes(),

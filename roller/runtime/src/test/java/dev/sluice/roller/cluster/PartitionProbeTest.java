@@ -36,7 +36,7 @@ class PartitionProbeTest {
         assertThat(process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)).as(output).isTrue();
         assertThat(process.exitValue()).as(output).isZero();
         assertThat(output)
-            .contains("look 1: 200000 partitions, 1800000 bytes", "look 2: 200000 partitions");
+            .contains("probe 1: 200000 partitions, 1800000 bytes", "probe 2: 200000 partitions");
       } finally {
         process.destroyForcibly();
       }

@@ -25,7 +25,7 @@ class QuorumLossDetectorTest {
   private static final Instant PROBED_AT = Instant.parse("2026-01-01T00:00:00Z");
   private static final Instant AFTER_GRACE_PERIOD =
       PROBED_AT.plus(QuorumLossDetector.ELECTION_GRACE_PERIOD);
-  private static final Observed<QuorumStatus> TIMED_OUT = Observed.missing("no answer within 10s");
+  private static final Observed<QuorumStatus> TIMED_OUT = Observed.missing("timed out after 10s");
 
   private final QuorumLossDetector detector = new QuorumLossDetector();
 
@@ -35,7 +35,7 @@ class QuorumLossDetectorTest {
         new NodeConfig(id, Set.of(NodeRole.CONTROLLER), Optional.empty()),
         Observed.known(
             new PlatformStatus(state, Instant.EPOCH, true, "", "", "", List.of()), PROBED_AT),
-        Observed.missing("nobody asks"),
+        Observed.missing("not probed"),
         listener);
   }
 
@@ -47,7 +47,7 @@ class QuorumLossDetectorTest {
             new NodeListenerProbe.Result(
                 new Result.Responded(
                     Optional.of(new ClusterInfo("ours", OptionalInt.of(leaderId)))),
-                Observed.missing("nobody compares it")),
+                Observed.missing("not probed")),
             PROBED_AT));
   }
 
@@ -56,13 +56,12 @@ class QuorumLossDetectorTest {
         id,
         ProcessState.RUNNING,
         Observed.known(
-            new NodeListenerProbe.Result(
-                new Result.TimedOut(), Observed.missing("it does not answer")),
+            new NodeListenerProbe.Result(new Result.TimedOut(), Observed.missing("no response")),
             PROBED_AT));
   }
 
   private static NodeProbeResults stopped(int id) {
-    return controller(id, ProcessState.ABSENT, Observed.missing("it does not run"));
+    return controller(id, ProcessState.ABSENT, Observed.missing("not running"));
   }
 
   @Test
@@ -94,7 +93,7 @@ class QuorumLossDetectorTest {
 
     assertThat(detector.evaluate(TIMED_OUT, nodes, AFTER_GRACE_PERIOD.minusMillis(1)))
         .isEqualTo(
-            Observed.missing("no controller knows of an active one, which may be an election"));
+            Observed.missing("no controller reports a leader; an election may be in progress"));
   }
 
   @Test
@@ -120,7 +119,7 @@ class QuorumLossDetectorTest {
             Observed.known(
                 new NodeListenerProbe.Result(
                     new Result.Responded(Optional.of(new ClusterInfo("ours", OptionalInt.empty()))),
-                    Observed.missing("nobody compares it")),
+                    Observed.missing("not probed")),
                 PROBED_AT));
 
     assertThat(detector.evaluate(TIMED_OUT, List.of(withLeader(1, -1), broker), AFTER_GRACE_PERIOD))

@@ -142,7 +142,7 @@ final class SyntheticClusterServer implements AutoCloseable {
           case DESCRIBE_CONFIGS -> describeConfigs((DescribeConfigsRequestData) request.data());
           case DESCRIBE_TOPIC_PARTITIONS ->
               describeTopicPartitions((DescribeTopicPartitionsRequestData) request.data());
-          default -> throw new IllegalStateException("expected no " + header.apiKey());
+          default -> throw new IllegalStateException("Unexpected request " + header.apiKey());
         };
     return RequestUtils.serialize(
         header.toResponseHeader().data(),
@@ -298,7 +298,7 @@ final class SyntheticClusterServer implements AutoCloseable {
       } else {
         result.configs().add(config("min.insync.replicas", "2"));
         for (int i = 1; i < CONFIGS_PER_TOPIC; i++) {
-          result.configs().add(config("some.other.config." + i, "a value of it"));
+          result.configs().add(config("some.other.config." + i, "example-value"));
         }
       }
       configs.results().add(result);

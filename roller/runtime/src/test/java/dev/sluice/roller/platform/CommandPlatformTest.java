@@ -87,10 +87,10 @@ class CommandPlatformTest {
   void shouldFailOnIncompleteOutput() {
     assertThatThrownBy(() -> platform("true", "echo state=running", Optional.empty()).status(NODE))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("when the process started");
+        .hasMessageContaining("must print the process start time");
     assertThatThrownBy(() -> platform("true", "echo what; exit 4", Optional.empty()).status(NODE))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("ended with status 4");
+        .hasMessageContaining("exited with status 4");
     assertThatThrownBy(
             () ->
                 platform("true", "echo state=stopped", Optional.of("echo running=a")).status(NODE))
@@ -109,7 +109,7 @@ class CommandPlatformTest {
       var platform = platform("true", script, Optional.empty(), timeout);
       assertThatThrownBy(() -> platform.status(NODE))
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("did not end within");
+          .hasMessageContaining("timed out after");
     }
     long pid = Long.parseLong(Files.readString(pidFile).strip());
     await().atMost(TIMEOUT).until(() -> !isRunning(pid));
@@ -170,10 +170,10 @@ class CommandPlatformTest {
 
     assertThatThrownBy(() -> platform.restart(NODE, startedAt))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("the command that restarts it runs since");
+        .hasMessageContaining("the restart command has been running since");
     assertThatThrownBy(() -> platform.status(NODE))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("the command that restarts it runs since");
+        .hasMessageContaining("the restart command has been running since");
 
     Files.createFile(releaseFile);
     first.join();
@@ -199,13 +199,13 @@ class CommandPlatformTest {
     assertThat(CommandPlatform.findSharedCommand(commands(perNode, perNode), nodes, variables))
         .isEmpty();
     assertThat(CommandPlatform.findSharedCommand(commands(shared, perNode), nodes, variables))
-        .contains("servers 3 and 4 share the command 'systemctl restart kafka'");
+        .contains("nodes 3 and 4 share the command 'systemctl restart kafka'");
     assertThat(
             CommandPlatform.findSharedCommand(
                 commands(perNode, perNode),
                 nodes,
                 Map.of(3, Map.of("host", "a"), 4, Map.of("host", "a"))))
-        .contains("servers 3 and 4 share the command 'ssh a systemctl restart kafka'");
+        .contains("nodes 3 and 4 share the command 'ssh a systemctl restart kafka'");
   }
 
   private static Commands commands(CommandTemplate restart, CommandTemplate status) {
@@ -254,7 +254,7 @@ class CommandPlatformTest {
 
     assertThatThrownBy(() -> platform.status(NODE))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("{rack} for server 3");
+        .hasMessageContaining("{rack} for node 3");
   }
 
   @Test

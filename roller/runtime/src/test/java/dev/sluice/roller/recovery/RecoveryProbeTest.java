@@ -83,7 +83,7 @@ class RecoveryProbeTest {
   @Test
   void shouldFailWhenStartingBrokerHasNoRecoveryState() {
     assertThatThrownBy(() -> probeAgent(BROKER, 200, "{\"brokerState\":1}"))
-        .hasMessageContaining("not whether it replays");
+        .hasMessageContaining("without a recoveryState");
   }
 
   @Test
@@ -167,8 +167,9 @@ class RecoveryProbeTest {
               "service:jmx:rmi:///jndi/rmi://127.0.0.1:" + unresponsive.getLocalPort() + "/jmxrmi");
       var probe = new JmxProbe(_ -> url, SHORT_TIMEOUT);
 
-      assertThatThrownBy(() -> probe.probe(BROKER)).hasMessageContaining("did not answer within");
-      assertThatThrownBy(() -> probe.probe(BROKER)).hasMessageContaining("not yet answered");
+      assertThatThrownBy(() -> probe.probe(BROKER)).hasMessageContaining("timed out after");
+      assertThatThrownBy(() -> probe.probe(BROKER))
+          .hasMessageContaining("previous JMX query is still running");
     }
   }
 }

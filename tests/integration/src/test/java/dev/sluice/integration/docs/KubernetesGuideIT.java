@@ -40,9 +40,9 @@ class KubernetesGuideIT {
   /** Expected output by command prefix. */
   private static final Map<String, String> EXPECTED_OUTPUT =
       Map.ofEntries(
-          Map.entry(PLAN, "runs revision 'combined-one'"),
+          Map.entry(PLAN, "revision changed from 'combined-one'"),
           Map.entry("sluice roll run", "done"),
-          Map.entry(SERVE, "/readyz tells how it is"),
+          Map.entry(SERVE, "Readiness probe: http://"),
           Map.entry("kubectl annotate pod", "pod/combined-0 annotated"),
           Map.entry("kubectl annotate statefulset", "statefulset.apps/combined annotated"),
           Map.entry("kubectl annotate kafka", "kafka.kafka.strimzi.io/my-cluster annotated"),
@@ -104,7 +104,8 @@ class KubernetesGuideIT {
             EXPECTED_OUTPUT.keySet().stream()
                 .filter(example.command()::startsWith)
                 .findFirst()
-                .orElseThrow(() -> new AssertionError("nobody expects " + example.command()));
+                .orElseThrow(
+                    () -> new AssertionError("No expected output for " + example.command()));
         if (prefix.equals(PATCH)) {
           assertRollerSuggestsCommand(example.command(), harness, shell);
         }
@@ -133,7 +134,7 @@ class KubernetesGuideIT {
     harness.updateRevision("two");
     assertThat(shell.run(PLAN + " -c roll.yaml"))
         .contains(
-            "rolls its pods itself; let it not: "
+            "is running its own rolling update; switch it to OnDelete: "
                 + command.replace(DOCUMENTED_STATEFUL_SET, ACTUAL_STATEFUL_SET));
   }
 
@@ -147,8 +148,8 @@ class KubernetesGuideIT {
         .contains("strimzi.io/pause-reconciliation: \"true\"");
     harness.updateRevision("two");
     assertThat(shell.run(PLAN + " -c roll.yaml"))
-        .contains("annotation strimzi.io/manual-rolling-update of pod combined-0")
-        .contains("annotation sluice.dev/restart of StatefulSet combined: new disks");
+        .contains("annotation strimzi.io/manual-rolling-update on pod combined-0")
+        .contains("annotation sluice.dev/restart on StatefulSet combined: new disks");
   }
 
   private static String runSuccessfully(GuideShell shell, String command) throws Exception {
@@ -163,7 +164,7 @@ class KubernetesGuideIT {
     var output = Files.createTempFile(dir, "serve", ".txt");
     var process = shell.start("exec " + command, output);
     try {
-      await("it has the lease")
+      await("a roller holds the lease")
           .atMost(TIMEOUT)
           .untilAsserted(
               () -> {

@@ -77,8 +77,8 @@ class RollGuideIT {
 
   private static String expectedOutput(String command) {
     return command.contains("status")
-        ? " asked for: "
-        : command.contains("plan") ? "now: " : "done";
+        ? " roll requested: "
+        : command.contains("plan") ? "Next: " : "done";
   }
 
   private static Map<Integer, Integer> expectedRestarts(String command) {

@@ -59,7 +59,7 @@ class PodRollIT {
       setDisruptionBudget(harness, 0);
       harness.updateRevision("two");
       try (var roll = harness.startRoller("run", "-o", "json")) {
-        roll.awaitAnyOutput("the disruption budget kafka allows no eviction now");
+        roll.awaitAnyOutput("PodDisruptionBudget kafka allows no evictions");
         assertThat(harness.pods())
             .allSatisfy(pod -> assertThat(creationCount(harness, pod)).isEqualTo(1));
         setDisruptionBudget(harness, 1);
@@ -74,7 +74,7 @@ class PodRollIT {
       assertThat(harness.client().v1().events().inNamespace(SimKubelet.NAMESPACE).list().getItems())
           .as("events")
           .hasSize(6)
-          .allSatisfy(event -> assertThat(event.getMessage()).contains("runs revision"));
+          .allSatisfy(event -> assertThat(event.getMessage()).contains("revision changed from"));
     }
   }
 
@@ -100,11 +100,11 @@ class PodRollIT {
   @Test
   void shouldFailOverWithoutRestartingPodTwiceWhenLeaderIsKilled() throws Exception {
     long seed = System.nanoTime();
-    System.out.println("moment by seed " + seed);
+    System.out.println("Kill timing seed: " + seed);
     try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(3), dir);
         var first = harness.startRoller("serve", "--port", "0");
         var second = harness.startRoller("serve", "--port", "0")) {
-      await("somebody holds the lease")
+      await("a roller holds the lease")
           .atMost(ROLL_TIMEOUT)
           .until(() -> !leaseHolder(harness).isEmpty());
       harness.updateRevision("two");
@@ -113,7 +113,7 @@ class PodRollIT {
       assertThat(leader.exitsWithin(killDelay)).as(leader.output()).isFalse();
       leader.signal("KILL");
 
-      await("all pods are of the new revision, and well")
+      await("all pods are ready at the new revision")
           .atMost(ROLL_TIMEOUT)
           .untilAsserted(
               () ->
@@ -132,11 +132,12 @@ class PodRollIT {
       var kafka = harness.nodeOf("combined-0");
       kafka.stop();
       try (var roller = harness.startRoller("serve", "--port", "0")) {
-        roller.awaitAnyOutput("Waits for the cluster: Expected a Kafka cluster at ");
+        roller.awaitAnyOutput("Waiting for the cluster: Cannot fetch the cluster ID from ");
         assertThat(ProbeResponse.get(roller, "/livez").status()).as(roller.output()).isEqualTo(200);
         var ready = ProbeResponse.get(roller, "/readyz");
         assertThat(ready.status()).isEqualTo(503);
-        assertThat(ready.body()).contains("waits for the cluster: Expected a Kafka cluster at ");
+        assertThat(ready.body())
+            .contains("waiting for the cluster: Cannot fetch the cluster ID from ");
         kafka.start();
 
         awaitLeaderReady(harness, roller);
@@ -150,7 +151,7 @@ class PodRollIT {
       harness.simulatedApiServer().reject(LIST_STATEFUL_SETS, 403, "not yet");
       try (var roller = harness.startRoller("serve", "--port", "0")) {
         roller.awaitAnyOutput(
-            "Waits for the cluster: expected the permission to list statefulsets in namespace kafka");
+            "Waiting for the cluster: Missing permission to list statefulsets in namespace kafka");
         assertThat(ProbeResponse.get(roller, "/livez").status()).as(roller.output()).isEqualTo(200);
         assertThat(ProbeResponse.get(roller, "/readyz").status()).isEqualTo(503);
         harness.simulatedApiServer().allow(LIST_STATEFUL_SETS);
@@ -202,9 +203,7 @@ class PodRollIT {
         try (var roll = harness.startRoller("run", "-o", "json")) {
           assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
         }
-        assertThat(isrMonitor.underMinIsrPartitions())
-            .as("partitions below their minimum")
-            .isEmpty();
+        assertThat(isrMonitor.underMinIsrPartitions()).as("partitions below min ISR").isEmpty();
       }
       var report = audit.finish();
       var verdict = AuditThresholds.DEFAULT.evaluate(report);
@@ -218,7 +217,7 @@ class PodRollIT {
   }
 
   private static void awaitLeaderReady(PodRollTestHarness harness, SluiceProcess roller) {
-    await("it acts, and is ready")
+    await("the roller is the leader and ready")
         .atMost(ROLL_TIMEOUT)
         .untilAsserted(
             () -> {
@@ -232,7 +231,7 @@ class PodRollIT {
   /** A response from a health endpoint of {@code sluice roll serve}. */
   private record ProbeResponse(int status, String body) {
 
-    private static final Pattern ADDRESS = Pattern.compile("(http://\\S+)/readyz tells how it is");
+    private static final Pattern ADDRESS = Pattern.compile("Readiness probe: (http://\\S+)/readyz");
 
     static ProbeResponse get(SluiceProcess roller, String path) throws Exception {
       var address = ADDRESS.matcher(roller.output());

@@ -34,7 +34,7 @@ class CommandPlatformRollIT {
           platformYaml(harness),
           RollTestHarness.POLICY.replace(
               "restartProgressTimeout: 90s", "restartProgressTimeout: 20s"));
-      assertThat(harness.status()).contains("no roll of this cluster is in the journal");
+      assertThat(harness.status()).contains("The journal contains no roll of this cluster");
 
       setSegmentBytes(harness, "1");
       int downNodeId = assertRollHalts(harness);
@@ -58,14 +58,15 @@ class CommandPlatformRollIT {
     int downNodeId = harness.downNodeIds().getFirst();
     var lastEntry = lastJournalEntry(harness);
     assertThat(lastEntry.path("how").asText()).isEqualTo("halted");
-    assertThat(lastEntry.path("sentence").asText()).contains("server " + downNodeId);
-    assertThat(harness.status()).contains(" halted: " + lastEntry.path("sentence").asText());
+    assertThat(lastEntry.path("sentence").asText()).contains("node " + downNodeId);
+    assertThat(harness.status())
+        .contains(" halted: " + lastEntry.path("sentence").asText().replaceFirst("^halted: ", ""));
     return downNodeId;
   }
 
   private static void assertRollFinishes(RollTestHarness harness, int downNodeId) throws Exception {
     try (var roll = harness.startRoll("--management-port", "0")) {
-      roll.awaitAnyOutput("SERVER "); // The table is printed after the action is journaled.
+      roll.awaitAnyOutput("NODE "); // The table is printed after the action is journaled.
       var matcher = STATUS_URL.matcher(roll.output());
       assertThat(matcher.find()).as(roll.output()).isTrue();
       assertThat(lastJournalEntry(harness).path("kind").asText()).isEqualTo("acts");
@@ -96,7 +97,7 @@ class CommandPlatformRollIT {
 
   private static JsonNode lastJournalEntry(RollTestHarness harness) throws Exception {
     var lines = new ObjectMapper().readTree(harness.status("-o", "json")).path("journal");
-    assertThat(lines.size()).as("lines of the journal").isPositive();
+    assertThat(lines.size()).as("journal entries").isPositive();
     return lines.get(lines.size() - 1);
   }
 

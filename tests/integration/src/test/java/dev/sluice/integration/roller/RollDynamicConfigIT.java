@@ -55,7 +55,7 @@ class RollDynamicConfigIT {
       // The second roll replaces a value that the first one set, which needs no approval.
       for (var threads : List.of("16", "12")) {
         cluster.kafka().node(3).updateProperties(Map.of(THREADS, threads));
-        assertThat(roll(0, "run")).contains("1 batches");
+        assertThat(roll(0, "run")).contains("1 batch in ");
         expected.put("3", Map.of(THREADS, threads));
         assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
       }
@@ -109,7 +109,7 @@ class RollDynamicConfigIT {
           .updateProperties(Map.of("max.connections", "5000"));
 
       assertThat(roll(HALTED, "run"))
-          .contains(OVERWRITE + " " + MIN_ISR, "set max.connections", "1 batches");
+          .contains(OVERWRITE + " " + MIN_ISR, "set max.connections", "1 batch in ");
       assertThat(roll(HALTED, "run", "--node", "3", OVERWRITE, MIN_ISR)).contains("excludes nodes");
       assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
 

@@ -50,16 +50,20 @@ class RollFailureIT {
         long startNanos = System.nanoTime();
         roll.awaitAnyOutput("Kafka cluster ");
         var connectTime = Duration.ofNanos(System.nanoTime() - startNanos);
-        roll.awaitAnyOutput("restart a controller; server", "hold: ");
+        roll.awaitAnyOutput("restart a controller; node", "waiting: ");
         var reactionTime = Duration.ofNanos(System.nanoTime() - startNanos);
         System.out.println(
-            "reached after " + connectTime + ", acted or held after " + reactionTime);
+            "Connected after "
+                + connectTime.toMillis()
+                + "ms, first decision after "
+                + reactionTime.toMillis()
+                + "ms");
         assertThat(reactionTime).as(roll.output()).isLessThan(MAX_REACTION_TIME);
         harness.kafka().node(2).resume();
         assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
         double maxObservationSeconds =
             RollTestHarness.result(roll).path("report").path("maxObservationSeconds").asDouble(-1);
-        System.out.println("the longest look took " + maxObservationSeconds + " s");
+        System.out.println("The slowest observation took " + maxObservationSeconds + "s");
         assertThat(maxObservationSeconds).isPositive().isLessThan(MAX_OBSERVATION_SECONDS);
       }
       assertThat(harness.startCounts().values()).containsOnly(2);
@@ -70,14 +74,14 @@ class RollFailureIT {
   void shouldRejectSecondRollerAndStopAfterBatchOnSigterm() throws Exception {
     try (var harness = RollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
       try (var roll = harness.startRoll("--reason", "a test")) {
-        roll.awaitAnyOutput("restart a combined server; server");
+        roll.awaitAnyOutput("restart a combined node; node");
         try (var second = harness.startRoll("--reason", "another test")) {
           assertThat(second.awaitExit(ROLL_TIMEOUT)).as(second.output()).isEqualTo(1);
-          assertThat(second.output()).contains("found another roller");
+          assertThat(second.output()).contains("holds the lock for this cluster");
         }
         roll.signal("TERM"); // Background processes started by a shell ignore SIGINT.
         assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(1);
-        assertThat(roll.output()).contains("stopped: the process received");
+        assertThat(roll.output()).contains("stopped: received");
         assertThat(RollTestHarness.batches(RollTestHarness.result(roll))).hasSize(1);
       }
       assertThat(harness.downNodeIds()).isEmpty();
@@ -104,7 +108,7 @@ class RollFailureIT {
         assertThat(harness.downNodeIds()).hasSize(1);
         downNodeId = harness.downNodeIds().getFirst();
         var outcome = RollTestHarness.result(roll).path("result");
-        assertThat(outcome.path("message").asText()).contains("server " + downNodeId);
+        assertThat(outcome.path("message").asText()).contains("node " + downNodeId);
         assertThat(outcome.path("logTail").path("" + downNodeId).toString())
             .contains("log.segment.bytes");
       }
@@ -182,7 +186,7 @@ class RollFailureIT {
       harness.configure(RollTestHarness.POLICY + "  startupTimeout: 10s\n");
       var plan = harness.plan("--reason", "a test");
       var blocked = plan.path("blocked").toString();
-      assertThat(blocked).contains("thin-0", "in sync {1, 2}", "missing: 3");
+      assertThat(blocked).contains("thin-0", "ISR {1, 2}", "; node 3 is ");
       assertThat(blocked).doesNotContain("single-0", "tight-0");
 
       harness.configure(RollTestHarness.POLICY);
@@ -192,7 +196,7 @@ class RollFailureIT {
         assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
         assertThat(roll.output())
             .containsSubsequence(
-                "with no replica to spare will be unavailable", "single-0, tight-0");
+                "with replication factor <= min ISR will be unavailable", "single-0, tight-0");
       }
     }
   }

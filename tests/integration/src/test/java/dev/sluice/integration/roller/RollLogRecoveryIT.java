@@ -51,7 +51,7 @@ class RollLogRecoveryIT {
 
   private static final Pattern RECOVERY_PROGRESS =
       Pattern.compile(
-          "(?m)^(\\S+) \\[.*server 1 is recovering: (\\d+) logs and (\\d+) segments left");
+          "(?m)^(\\S+) \\[.*node 1 is recovering: (\\d+) logs and (\\d+) segments left");
   private static final Pattern LOGS_LOADED = Pattern.compile("Loaded \\d+ logs in (\\d+) ?ms");
 
   @TempDir private Path dir;
@@ -72,12 +72,10 @@ class RollLogRecoveryIT {
         System.out.println(roll.output());
         assertThat(recoveryTime(harness)).isGreaterThan(MIN_RECOVERY_TIME);
         assertOnlyControllersRestartDuringRecovery(roll, parseProgress(roll));
-        assertThat(isrMonitor.underMinIsrPartitions())
-            .as("partitions below their minimum")
-            .isEmpty();
+        assertThat(isrMonitor.underMinIsrPartitions()).as("partitions below min ISR").isEmpty();
       }
       assertThat(harness.startCounts())
-          .as("starts, one more of the broker that was killed")
+          .as("start counts, including the extra start of the killed broker")
           .allSatisfy((id, starts) -> assertThat(starts).isEqualTo(id == KILLED_NODE_ID ? 3 : 2));
     }
   }
@@ -91,13 +89,13 @@ class RollLogRecoveryIT {
 
   private static void assertOnlyControllersRestartDuringRecovery(
       SluiceProcess roll, List<RecoveryProgress> progress) throws IOException {
-    assertThat(progress).as("progress of the replay").hasSizeGreaterThan(2);
+    assertThat(progress).as("log recovery progress").hasSizeGreaterThan(2);
     assertThat(progress)
         .as("fewer logs each time")
         .isSortedAccordingTo(Comparator.comparingInt(RecoveryProgress::logs).reversed());
     assertThat(progress.getFirst().logs()).isGreaterThan(progress.getLast().logs());
     assertThat(progress)
-        .as("segments of the log under way")
+        .as("remaining segments of the current log")
         .anyMatch(sample -> sample.segments() > 0);
     var controllerRestarts = new ArrayList<Instant>();
     var brokerRestarts = new ArrayList<Instant>();
@@ -108,11 +106,11 @@ class RollLogRecoveryIT {
     }
     assertThat(controllerRestarts).hasSize(3);
     assertThat(controllerRestarts.getFirst())
-        .as("elsewhere meanwhile")
+        .as("controllers restart during log recovery")
         .isBefore(progress.getLast().timestamp());
     assertThat(brokerRestarts).hasSize(BROKERS);
     assertThat(brokerRestarts.getFirst())
-        .as("not where it is missed")
+        .as("brokers restart only after log recovery")
         .isAfter(progress.getLast().timestamp());
   }
 
@@ -142,7 +140,7 @@ class RollLogRecoveryIT {
         }
       }
     }
-    System.out.println("the replay took " + longest);
+    System.out.println("Log recovery took " + longest.toMillis() + "ms");
     return longest;
   }
 

@@ -43,7 +43,7 @@ class RollRestartFallbackIT {
         assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
         System.out.println(roll.output());
         assertThat(roll.output())
-            .contains("server " + REJECTING_NODE_ID + " could not: ", "had no effect: " + KEY);
+            .contains("action on node " + REJECTING_NODE_ID + " failed: ", "had no effect: " + KEY);
       }
       for (int broker = 1; broker <= 3; broker++) {
         assertThat(configValue(harness, broker)).as("at broker " + broker).isEqualTo(DESIRED_VALUE);

@@ -104,8 +104,8 @@ class RollUnderLoadIT {
           .hasSize(nodeCount)
           .allMatch(batch -> batch.size() == 1);
       assertThat(RollTestHarness.result(roll).path("report").path("underMinIsr")).isEmpty();
-      assertThat(roll.output().lines().filter(line -> line.startsWith("SERVER ")))
-          .as("tables of all servers, one at every action")
+      assertThat(roll.output().lines().filter(line -> line.startsWith("NODE ")))
+          .as("one node table per batch")
           .hasSize(nodeCount);
       assertThat(roll.output()).contains("[####################] " + nodeCount + "/" + nodeCount);
       assertThat(harness.startCounts().values()).as("starts").containsOnly(2);
@@ -133,13 +133,15 @@ class RollUnderLoadIT {
 
   private static void rollWithKills(RollTestHarness harness, int kills) throws Exception {
     long seed = System.nanoTime();
-    System.out.println("moments by seed " + seed);
+    System.out.println("Kill timing seed: " + seed);
     var random = new Random(seed);
     var before = harness.startCounts();
     for (int kill = 0; kill < kills; kill++) {
       try (var roll = harness.startRoll("--reason", "a roll that is killed")) {
         var killDelay = Duration.ofMillis(1_000 + random.nextInt(KILL_WINDOW_SECONDS * 1_000));
-        assertThat(roll.exitsWithin(killDelay)).as("over before it was killed").isFalse();
+        assertThat(roll.exitsWithin(killDelay))
+            .as("the roll exited before it was killed")
+            .isFalse();
         roll.signal("KILL");
         roll.awaitExit(ROLL_TIMEOUT);
       }
@@ -172,16 +174,14 @@ class RollUnderLoadIT {
       audits.forEach(audit -> audit.enterPhase(AuditPhase.EVENT));
       try (var isrMonitor = new MinIsrMonitor(harness.kafka())) {
         action.run();
-        assertThat(isrMonitor.underMinIsrPartitions())
-            .as("partitions below their minimum")
-            .isEmpty();
+        assertThat(isrMonitor.underMinIsrPartitions()).as("partitions below min ISR").isEmpty();
         assertThat(isrMonitor.pollCount()).isGreaterThan(MIN_ISR_POLLS);
-        System.out.println("looks of the watch: " + isrMonitor.pollCount());
+        System.out.println("ISR monitor polls: " + isrMonitor.pollCount());
       }
       for (var audit : audits) {
         assertNoViolations(audit);
       }
-      assertThat(notEnoughReplicasErrors).as("answers that replicas are too few").isEmpty();
+      assertThat(notEnoughReplicasErrors).as("NOT_ENOUGH_REPLICAS errors").isEmpty();
     } finally {
       audits.forEach(Audit::close);
     }

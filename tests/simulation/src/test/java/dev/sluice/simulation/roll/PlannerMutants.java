@@ -41,13 +41,13 @@ final class PlannerMutants {
   static List<Mutant<Supplier<PlannerUnderTest>>> all() {
     return List.of(
         new Mutant<>(
-            "forgets the minimum",
+            "ignores min ISR",
             Set.of(RollInvariant.MIN_ISR_IS_PRESERVED),
             () ->
                 mutateSnapshot(
                     snapshot -> snapshot.withPartitions(mutatePartitions(snapshot, 0, false)))),
         new Mutant<>(
-            "counts a replica outside the in-sync set as in",
+            "counts out-of-sync replicas as in sync",
             Set.of(RollInvariant.MIN_ISR_IS_PRESERVED),
             () ->
                 mutateSnapshot(
@@ -57,21 +57,21 @@ final class PlannerMutants {
             Set.of(RollInvariant.MIN_ISR_IS_PRESERVED),
             () -> mutateSnapshot(PlannerMutants::withCompleteVisibility)),
         new Mutant<>(
-            "forgets eligible leaders",
+            "ignores eligible leader replicas",
             Set.of(RollInvariant.ELIGIBLE_LEADERS_ARE_PRESERVED),
             () ->
                 mutateSnapshot(
                     snapshot -> snapshot.withPartitions(mutatePartitions(snapshot, -2, false)))),
         new Mutant<>(
-            "forgets the quorum",
+            "ignores the quorum",
             Set.of(RollInvariant.QUORUM_MAJORITY_IS_PRESERVED),
             () -> mutateSnapshot(PlannerMutants::withAllVotersCaughtUp)),
         new Mutant<>(
-            "restarts who recovers",
+            "restarts a node in log recovery",
             Set.of(RollInvariant.NO_RESTART_DURING_RECOVERY),
             () -> mutateSnapshot(PlannerMutants::withoutRecovery)),
         new Mutant<>(
-            "acts on the unknown",
+            "restarts a node in an unknown state",
             Set.of(
                 RollInvariant.NO_RESTART_IN_UNKNOWN_STATE,
                 RollInvariant.NO_RESTART_DURING_RECOVERY),
@@ -88,7 +88,7 @@ final class PlannerMutants {
             Set.of(RollInvariant.NO_RESTART_LOOPS),
             () -> mutateHistory(PlannerMutants::withoutPastRestarts)),
         new Mutant<>(
-            "goes on after a server did not come back",
+            "continues before a restarted node is ready",
             Set.of(RollInvariant.ONE_BATCH_AT_A_TIME),
             () -> mutateHistory(PlannerMutants::withoutPendingRestart)),
         new Mutant<>(
@@ -96,7 +96,7 @@ final class PlannerMutants {
             Set.of(RollInvariant.ONE_CONTROLLER_AT_A_TIME),
             () -> mutateHistory(PlannerMutants::withoutPendingRestart)),
         new Mutant<>(
-            "restarts for nothing",
+            "restarts without a reason",
             Set.of(RollInvariant.RESTART_REASONS_ARE_VALID),
             () -> mutateSnapshot(PlannerMutants::withWrongDesiredRevision)),
         new Mutant<>(

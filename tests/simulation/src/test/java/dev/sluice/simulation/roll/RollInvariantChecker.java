@@ -88,14 +88,14 @@ final class RollInvariantChecker {
   private void checkRestart(SimNode node, List<RestartReason> reasons) {
     Instant now = cluster.time.now();
     boolean recovering = node.state == State.RECOVERING && isBeforeRaceWindow(node.stateChangedAt);
-    RollInvariant.NO_RESTART_DURING_RECOVERY.require(!recovering, () -> "a restart of " + node);
+    RollInvariant.NO_RESTART_DURING_RECOVERY.require(!recovering, () -> "restarted " + node);
     boolean agentDown = node.isAgentDown(now) && isBeforeRaceWindow(node.agentDownSince);
     boolean unknown =
         (node.isPlatformDown(now) && isBeforeRaceWindow(node.platformDownSince))
             || (node.state == State.STARTING
                 && isBeforeRaceWindow(node.stateChangedAt)
                 && agentDown);
-    RollInvariant.NO_RESTART_IN_UNKNOWN_STATE.require(!unknown, () -> "a restart of " + node);
+    RollInvariant.NO_RESTART_IN_UNKNOWN_STATE.require(!unknown, () -> "restarted " + node);
     for (RestartReason reason : reasons) {
       countAttempt(node, reason.kind(), cluster.faults.policy().maxRestarts());
       RollInvariant.RESTART_REASONS_ARE_VALID.require(
@@ -105,7 +105,7 @@ final class RollInvariantChecker {
               && lastRestartReasons.getOrDefault(node.id, List.of()).stream()
                   .anyMatch(reason::repeats);
       RollInvariant.NO_RESTART_LOOPS.require(
-          !repeated, () -> node + " was restarted for it before: " + reason.message());
+          !repeated, () -> node + " was already restarted for this reason: " + reason.message());
     }
   }
 
@@ -137,16 +137,16 @@ final class RollInvariantChecker {
         others.stream().anyMatch(id -> cluster.nodes.get(id).controller)
             && action.targets().keySet().stream().anyMatch(id -> cluster.nodes.get(id).controller);
     RollInvariant.ONE_CONTROLLER_AT_A_TIME.require(
-        !controllerOverlap, () -> action.message() + ", while we wait for " + others);
+        !controllerOverlap, () -> action.message() + ", while still waiting for " + others);
     RollInvariant.ONE_BATCH_AT_A_TIME.require(
-        others.isEmpty(), () -> action.message() + ", while we wait for " + others);
+        others.isEmpty(), () -> action.message() + ", while still waiting for " + others);
   }
 
   private void checkQuorum(List<SimNode> stopped) {
     List<SimNode> leaving =
         stopped.stream().filter(node -> node.canVote() && node.caughtUp).toList();
     RollInvariant.ONE_CONTROLLER_AT_A_TIME.require(
-        stopped.stream().filter(SimNode::canVote).count() <= 1, () -> "restarts of " + stopped);
+        stopped.stream().filter(SimNode::canVote).count() <= 1, () -> "restarted " + stopped);
     boolean recentFault =
         cluster.nodes.stream()
             .anyMatch(
@@ -164,7 +164,8 @@ final class RollInvariantChecker {
     int voters = cluster.voterCount();
     long required = voters <= 2 ? voters - 1 : voters / 2 + 1;
     RollInvariant.QUORUM_MAJORITY_IS_PRESERVED.require(
-        remaining >= required, () -> "a restart of %s of %s".formatted(leaving, cluster.nodes));
+        remaining >= required,
+        () -> "restarted %s in cluster %s".formatted(leaving, cluster.nodes));
   }
 
   private void checkPartitions(List<SimNode> stopped, boolean exempted) {
@@ -181,10 +182,11 @@ final class RollInvariantChecker {
           partition.minIsr + partition.effectiveMargin(cluster.faults.policy().minIsrMargin());
       RollInvariant.MIN_ISR_IS_PRESERVED.require(
           stoppedIsrMembers == 0 || liveIsrSize - stoppedIsrMembers >= requiredIsrSize,
-          () -> "a restart of %s takes %s below".formatted(stopped, partition));
+          () -> "restarting %s takes %s below min ISR".formatted(stopped, partition));
       RollInvariant.ELIGIBLE_LEADERS_ARE_PRESERVED.require(
           exempted || (partition.elr & batchMask) == 0 || liveIsrSize >= partition.minIsr,
-          () -> "a restart of %s, of which %s may need one".formatted(stopped, partition));
+          () ->
+              "restarting %s stops an eligible leader replica of %s".formatted(stopped, partition));
     }
   }
 
@@ -212,7 +214,7 @@ final class RollInvariantChecker {
               || partition.liveIsrSize(servingMask) >= partition.minIsr
               || partition.changedAt.isAfter(lastStoppedAt.minus(RACE_WINDOW))
               || changedRecently(partition),
-          () -> "we alone took " + partition + " below");
+          () -> "the roll took " + partition + " below min ISR");
     }
   }
 

@@ -64,7 +64,7 @@ public final class RollSimulation implements Simulation {
     roller.start();
     Instant end = time.now().plus(faultPhaseDuration);
     runUntil(end);
-    trace.append(time.now() + " heals");
+    trace.append(time.now() + " faults removed");
     faultInjector.heal();
     roller.startFinalRoll();
     Instant deadline = time.now().plus(CONVERGENCE_TIMEOUT);

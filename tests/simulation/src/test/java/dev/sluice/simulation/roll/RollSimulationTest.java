@@ -87,8 +87,7 @@ class RollSimulationTest {
   @Tag("acceptance")
   @Test
   void shouldPreserveInvariantsForMillionSeeds() {
-    System.out.println(
-        "rolls: seeds from " + DEFAULT_SEED_COUNT + ", " + ACCEPTANCE_SEED_COUNT + " of them");
+    System.out.println("rolls: " + ACCEPTANCE_SEED_COUNT + " seeds from " + DEFAULT_SEED_COUNT);
     runner.runAll(
         LongStream.range(DEFAULT_SEED_COUNT, DEFAULT_SEED_COUNT + ACCEPTANCE_SEED_COUNT)
             .parallel());

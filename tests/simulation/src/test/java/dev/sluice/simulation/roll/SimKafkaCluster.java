@@ -89,7 +89,7 @@ final class SimKafkaCluster {
     node.processStartedAt = time.now();
     node.runningRevision = node.stuckRevision ? node.runningRevision : desiredRevision;
     node.transitionTo(State.STARTING, time.now());
-    trace.append(time.now() + " starts " + node);
+    trace.append(time.now() + " node started: " + node);
     boolean slow = faults.slowStarts() && random.oneIn(6);
     Duration delay = slow ? random.durationMs(40_000, 100_000) : random.durationMs(1_000, 20_000);
     time.schedule(delay, () -> onStarted(node, epoch));
@@ -212,7 +212,7 @@ final class SimKafkaCluster {
   }
 
   void crash(SimNode node, boolean staysDown) {
-    trace.append(time.now() + " crashes " + node);
+    trace.append(time.now() + " node crashed: " + node);
     int epoch = ++node.epoch;
     node.uncleanShutdown = true;
     node.staysDown = staysDown;
@@ -274,7 +274,7 @@ final class SimKafkaCluster {
       SimNode elected = random.oneOf(candidates.isEmpty() ? liveVoters : candidates);
       leader = elected.id;
       elected.caughtUp = true;
-      trace.append(time.now() + " leads " + leader);
+      trace.append(time.now() + " leader elected: " + leader);
     }
   }
 

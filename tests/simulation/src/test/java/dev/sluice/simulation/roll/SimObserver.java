@@ -71,11 +71,9 @@ final class SimObserver {
         now,
         nodes,
         quorum(now),
+        timedOut ? Observed.missing("ListTopics timed out") : Observed.known(partitions(), now),
         timedOut
-            ? Observed.missing("the listing of topics timed out")
-            : Observed.known(partitions(), now),
-        timedOut
-            ? Observed.missing("the listing of reassignments timed out")
+            ? Observed.missing("ListPartitionReassignments timed out")
             : Observed.known(reassignments(), now),
         Optional.empty());
   }
@@ -95,7 +93,7 @@ final class SimObserver {
             processState,
             node.processStartedAt,
             node.state == State.UP,
-            node.cannotStart ? "it crashes at every start" : "",
+            node.cannotStart ? "crash loop" : "",
             node.runningRevision,
             cluster.desiredRevision,
             List.of()),
@@ -104,7 +102,7 @@ final class SimObserver {
 
   private static Observed<RecoveryStatus> recovery(SimNode node, Instant now) {
     if (node.isAgentDown(now) || node.state == State.DOWN) {
-      return Observed.missing("the agent is silent");
+      return Observed.missing("the agent is unreachable");
     }
     return Observed.known(
         node.state == State.RECOVERING
@@ -121,7 +119,7 @@ final class SimObserver {
         node.roles(),
         probes.platform(),
         probes.recovery(),
-        responsive ? Observed.known(true, now) : Observed.missing("it does not answer"),
+        responsive ? Observed.known(true, now) : Observed.missing("no response"),
         Observed.known(node.broker && !node.isServing(), now),
         responsive
             ? Observed.known(
@@ -130,7 +128,7 @@ final class SimObserver {
                     .map(model -> model.compare(node, history, policy))
                     .orElse(node.pendingConfigUpdate ? PENDING_UPDATE : ConfigDiff.NONE),
                 now)
-            : Observed.missing("it does not answer"));
+            : Observed.missing("no response"));
   }
 
   private Observed<QuorumStatus> quorum(Instant now) {
@@ -146,7 +144,7 @@ final class SimObserver {
     }
     boolean timedOut = cluster.faults.adminTimeouts() && cluster.random.oneIn(12);
     return timedOut || !anyVoterUp
-        ? Observed.missing("no controller answered")
+        ? Observed.missing("DescribeQuorum timed out")
         : Observed.known(
             new QuorumStatus(
                 cluster.leader < 0 ? OptionalInt.empty() : OptionalInt.of(cluster.leader),

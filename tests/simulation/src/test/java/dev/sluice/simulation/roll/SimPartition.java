@@ -82,7 +82,7 @@ final class SimPartition {
 
   @Override
   public String toString() {
-    return "%s(min %d, replicas %s, in sync %s)"
+    return "%s(min ISR %d, replicas %s, ISR %s)"
         .formatted(topic, minIsr, Integer.toBinaryString(replicas), Integer.toBinaryString(isr));
   }
 }

@@ -166,7 +166,7 @@ final class SimRoller {
       }
       case RequiredAction.Reconfigure _ -> node.pendingConfigUpdate &= node.rejectsConfigUpdates;
       case RequiredAction.None _, RequiredAction.Undetermined _ ->
-          throw new IllegalStateException("expected something to do, found " + requiredAction);
+          throw new IllegalStateException("Action is not executable: " + requiredAction);
     }
   }
 
@@ -208,7 +208,7 @@ final class SimRoller {
     if (!crashesEnabled || !random.oneIn(40)) {
       return false;
     }
-    cluster.trace.append(time.now() + " the roller dies");
+    cluster.trace.append(time.now() + " roller crashed");
     int newEpoch = ++epoch;
     time.schedule(
         random.durationMs(2_000, 40_000),
