@@ -3,7 +3,7 @@
 import { getOptional } from "./api.js";
 import { announce, badge, definitionList, element, formatDuration, latestOnly, localizeTimestamps, table, timeElement, updateChildren } from "./page.js";
 
-const NO_ACTION = "needs nothing";
+const NO_ACTION = "no action required";
 const CURRENT_ROLL_PATH = "api/v1/rolls/current";
 
 /** Maps each node state to the virtual cluster state whose badge color it uses. */

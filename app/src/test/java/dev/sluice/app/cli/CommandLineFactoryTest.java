@@ -64,7 +64,7 @@ class CommandLineFactoryTest {
   @Test
   void shouldRequireRollSubcommand() {
     assertThat(run("roll")).isEqualTo(ExitStatus.USAGE_ERROR);
-    assertThat(err.toString()).contains("Expected one of plan, run, serve and status");
+    assertThat(err.toString()).contains("Missing subcommand: plan, run, serve or status");
   }
 
   @Test
@@ -137,7 +137,7 @@ class CommandLineFactoryTest {
   void shouldGenerateFishCompletion() {
     assertThat(run("completion", "fish")).isEqualTo(ExitStatus.SUCCESS);
     assertThat(out.toString())
-        .contains("-n '__sluice_at roll' -a plan -d 'Tell how every server is")
+        .contains("-n '__sluice_at roll' -a plan -d 'Show the state of each node")
         .contains("-n '__sluice_in roll plan' -s c -l config -r -F")
         .contains("-n '__sluice_in status' -s o -l output -x -a 'table json yaml'")
         .contains("-n '__sluice_at' -a validate");

@@ -136,7 +136,9 @@ class RealPodRollTest {
     cluster.annotate(Map.of(Annotations.RESTART, "2020-01-01T00:00:00Z"));
     new RestartAnnotationCleaner(cluster.api(), cluster.reader(RestartMethod.EVICT))
         .removeCompleted();
-    assertThat(cluster.annotations()).as("met").doesNotContainKey(Annotations.RESTART);
+    assertThat(cluster.annotations())
+        .as("the restart is complete")
+        .doesNotContainKey(Annotations.RESTART);
   }
 
   @Test

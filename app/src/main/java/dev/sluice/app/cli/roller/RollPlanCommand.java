@@ -22,7 +22,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "plan",
     description =
-        "Show each node's state, required action and restart batch without making changes.",
+        "Show the state of each node, its required action and restart batch without making changes.",
     footer = {
       "",
       "Examples:",

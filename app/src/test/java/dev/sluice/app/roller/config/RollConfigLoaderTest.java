@@ -146,7 +146,7 @@ class RollConfigLoaderTest {
         """;
 
     assertThat(issues(COMMAND_CONFIG + nodes))
-        .anyMatch(issue -> issue.contains("servers 1 and 2 share the command 'ssh a restart'"));
+        .anyMatch(issue -> issue.contains("nodes 1 and 2 share the command 'ssh a restart'"));
     assertThat(
             load(
                 COMMAND_CONFIG

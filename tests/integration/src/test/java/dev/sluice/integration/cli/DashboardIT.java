@@ -37,7 +37,7 @@ class DashboardIT {
   private static final Path SCREENSHOTS_DIR = Path.of("target", "screenshots");
   private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(8);
   private static final Pattern DASHBOARD_URL =
-      Pattern.compile("(http://127\\S+) shows what it does");
+      Pattern.compile("Dashboard: (http://127\\S+) \\(status API");
   private static final Duration SEND_INTERVAL = Duration.ofMillis(20);
   private static final int PORTS = 11;
   private static final int PAYMENTS_PORT_OFFSET = 5;
@@ -134,7 +134,7 @@ class DashboardIT {
 
   private void verifyRoll(RollTestHarness harness) throws Exception {
     try (var roll = harness.startRoll("--reason", "new certificates", "--management-port", "0")) {
-      roll.awaitAnyOutput("shows what it does");
+      roll.awaitAnyOutput("(status API: ");
       var matcher = DASHBOARD_URL.matcher(roll.output());
       assertThat(matcher.find()).as(roll.output()).isTrue();
       browser.awaitPage(matcher.group(1));

@@ -93,7 +93,8 @@ class PackagingIT {
     Files.writeString(script, RollTestHarness.runSluice(List.of("completion", "fish")));
 
     assertThat(complete(fish, script, "sluice ro")).contains("roll\t");
-    assertThat(complete(fish, script, "sluice roll pl")).contains("plan\tTell how every server is");
+    assertThat(complete(fish, script, "sluice roll pl"))
+        .contains("plan\tShow the state of each node");
     assertThat(complete(fish, script, "sluice roll plan --rea")).contains("--reason\t");
     assertThat(complete(fish, script, "sluice status -o ya")).contains("yaml");
     assertThat(complete(fish, script, "sluice status --rea")).doesNotContain("--reason");
