@@ -42,7 +42,8 @@ class TopicLimitFilterTest {
     var response = (CreateTopicsResponseData) ((ShortCircuit) createTopic(2)).response();
     var topic = response.topics().find("new");
     assertThat(topic.errorCode()).isEqualTo(Errors.POLICY_VIOLATION.code());
-    assertThat(topic.errorMessage()).isEqualTo("expected at most 2 topics, found 2");
+    assertThat(topic.errorMessage())
+        .isEqualTo("Topic limit exceeded: maxTopics is 2 and the cluster already has 2");
   }
 
   @Test
@@ -56,7 +57,7 @@ class TopicLimitFilterTest {
   @Test
   void shouldRejectNegativeLimit() {
     assertThatThrownBy(() -> Settings.of(FACTORY.settings(), Map.of("maxTopics", -1L)))
-        .hasMessageContaining("a number of topics, from 0 on");
+        .hasMessageContaining("must be at least 0");
   }
 
   /** Passes a request for one new topic to a filter that allows two topics. */

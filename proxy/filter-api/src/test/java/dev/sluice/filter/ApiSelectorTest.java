@@ -58,6 +58,6 @@ class ApiSelectorTest {
   void shouldRejectInvertedVersionRange() {
     assertThatThrownBy(() -> ApiSelector.NONE.withRequests(ApiKeys.METADATA, 3, 2))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("oldest first");
+        .hasMessageContaining("ascending order");
   }
 }

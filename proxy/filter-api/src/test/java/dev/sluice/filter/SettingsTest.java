@@ -13,13 +13,13 @@ class SettingsTest {
   private static final Setting<String> NAME =
       Setting.string("name", "Whom to greet.").withValidator(name -> !name.isBlank(), "a name");
   private static final Setting<Duration> TIMEOUT =
-      Setting.duration("patience", "How long to wait.").withDefault(Duration.ofSeconds(1));
+      Setting.duration("timeout", "How long to wait.").withDefault(Duration.ofSeconds(1));
   private static final List<Setting<?>> DEFINITIONS = List.of(NAME, TIMEOUT);
 
   @Test
   void shouldReturnConfiguredValues() {
     var settings =
-        Settings.of(DEFINITIONS, Map.of("name", "Ada", "patience", Duration.ofMinutes(1)));
+        Settings.of(DEFINITIONS, Map.of("name", "Ada", "timeout", Duration.ofMinutes(1)));
     assertThat(settings.get(NAME)).isEqualTo("Ada");
     assertThat(settings.get(TIMEOUT)).isEqualTo(Duration.ofMinutes(1));
   }
@@ -33,19 +33,19 @@ class SettingsTest {
   @Test
   void shouldRejectMissingRequiredSetting() {
     assertThatThrownBy(() -> Settings.of(DEFINITIONS, Map.of()))
-        .hasMessage("expected the key 'name', which is missing");
+        .hasMessage("Missing required setting 'name'");
   }
 
   @Test
   void shouldRejectUnknownSetting() {
     assertThatThrownBy(() -> Settings.of(DEFINITIONS, Map.of("name", "Ada", "nmae", "Bob")))
-        .hasMessage("expected one of [name, patience], found nmae");
+        .hasMessage("Unknown setting 'nmae'. Valid settings: [name, timeout]");
   }
 
   @Test
   void shouldRejectInvalidValue() {
     assertThatThrownBy(() -> Settings.of(DEFINITIONS, Map.of("name", " ")))
-        .hasMessage("expected 'name' to be a name, found  ");
+        .hasMessage("Invalid value ' ' for setting 'name': must be a name");
   }
 
   @Test

@@ -103,7 +103,7 @@ class LifecycleSnapshotTest {
     var snapshot = newSnapshot();
     assertThatThrownBy(() -> snapshot.restart(Barrier.OPEN, LATER))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("found initializing");
+        .hasMessageContaining("because it is initializing");
   }
 
   private static LifecycleSnapshot newSnapshot() {

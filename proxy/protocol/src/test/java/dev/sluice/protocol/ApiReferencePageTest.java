@@ -26,24 +26,24 @@ class ApiReferencePageTest {
       Files.writeString(PAGE, renderPage());
     }
     assertThat(PAGE)
-        .as("drifted; run the tests of this module with -Dgenerate=true")
+        .as("The page is out of date; run this module's tests with -Dgenerate=true")
         .content()
         .isEqualTo(renderPage());
   }
 
   private static String renderPage() {
     var page = new StringBuilder();
-    page.append("# APIs\n\n");
-    page.append("Generated from the table that the proxy goes by. Do not edit.\n\n");
+    page.append("# Supported Kafka APIs\n\n");
+    page.append("Generated from `ApiRegistry`. Do not edit.\n\n");
     page.append(
-        "*opaque* passes as it came; *scanned* passes as it came but for a few fields that are looked up in place;\n");
+        "The proxy forwards *opaque* messages unchanged, inspects a few fields of *scanned* messages while streaming them,\n");
     page.append(
-        "*decoded* is read whole and written anew. Where nothing is said of a version it is opaque.\n\n");
+        "and fully parses and re-encodes *decoded* messages. Versions are opaque unless noted otherwise.\n\n");
     page.append(
-        "| key | API | versions | request | response |\n| ---: | --- | --- | --- | --- |\n");
+        "| Key | API | Versions | Request | Response |\n| ---: | --- | --- | --- | --- |\n");
     supportedApis().forEach(key -> page.append(renderRow(key)));
-    page.append("\n## Addresses that are left\n\n");
-    page.append("These responses carry a host and a port, and are opaque all the same.\n\n");
+    page.append("\n## Addresses that are not rewritten\n\n");
+    page.append("These responses contain a host and port but are forwarded unchanged.\n\n");
     ApiRegistryTest.REWRITE_EXEMPTIONS.entrySet().stream()
         .sorted((a, b) -> a.getKey().compareTo(b.getKey()))
         .forEach(
@@ -53,8 +53,8 @@ class ApiReferencePageTest {
                     .append(": ")
                     .append(exemption.getValue())
                     .append(".\n"));
-    page.append("\n## Not offered\n\n");
-    page.append("Brokers offer these on the same listener, but only brokers use them: ");
+    page.append("\n## Unsupported APIs\n\n");
+    page.append("The proxy does not advertise these inter-broker APIs: ");
     page.append(
         Stream.of(ApiKeys.values())
             .filter(

@@ -19,10 +19,9 @@ class ApiRegistryTest {
   /** APIs whose response addresses are deliberately not rewritten, with the reason. */
   static final Map<ApiKeys, String> REWRITE_EXEMPTIONS =
       Map.of(
-          ApiKeys.DESCRIBE_QUORUM,
-              "listeners of controllers: shown to people, never connected to by a client of brokers",
-          ApiKeys.STREAMS_GROUP_HEARTBEAT, "end points of the application's own instances",
-          ApiKeys.STREAMS_GROUP_DESCRIBE, "end points of the application's own instances");
+          ApiKeys.DESCRIBE_QUORUM, "controller listeners, which are informational for clients",
+          ApiKeys.STREAMS_GROUP_HEARTBEAT, "endpoints of the application's own instances",
+          ApiKeys.STREAMS_GROUP_DESCRIBE, "endpoints of the application's own instances");
 
   @Test
   void shouldRewriteOrExemptEveryResponseWithEndpoint() {
@@ -43,7 +42,7 @@ class ApiRegistryTest {
     }
     assertThat(unhandled).isEmpty();
     assertThat(exempted)
-        .as("stated reasons without need")
+        .as("exemptions in use")
         .containsExactlyInAnyOrderElementsOf(REWRITE_EXEMPTIONS.keySet());
   }
 

@@ -10,7 +10,7 @@ public final class BufferLeakTracker {
   public final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
 
   public void assertAllReleased() {
-    assertThat(allocator.metric().usedDirectMemory()).as("bytes not given back").isZero();
-    assertThat(allocator.metric().usedHeapMemory()).as("bytes not given back").isZero();
+    assertThat(allocator.metric().usedDirectMemory()).as("unreleased bytes").isZero();
+    assertThat(allocator.metric().usedHeapMemory()).as("unreleased bytes").isZero();
   }
 }

@@ -135,7 +135,7 @@ class FetchRequestParserTest {
         var minBytes = requiredBytes(frame);
         for (var end = 12; end < minBytes; end++) {
           assertThat(parser.parse(frame.copy(0, end).setInt(0, end - 4), 0, end))
-              .as("%s v%s cut at %s of %s", key, version, end, frameBytes)
+              .as("%s v%s truncated at %s of %s", key, version, end, frameBytes)
               .isEqualTo(MALFORMED);
         }
       }
@@ -149,7 +149,7 @@ class FetchRequestParserTest {
             ApiKeys.METADATA, (short) 1, "c", ApiKeys.METADATA.messageType.newRequest());
     assertThatThrownBy(() -> parser.parse(frame, 0, frame.writerIndex()))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("found Metadata");
+        .hasMessageContaining("request: Metadata");
   }
 
   /** Supplies only as many bytes as the parser requests, as a connection would. */

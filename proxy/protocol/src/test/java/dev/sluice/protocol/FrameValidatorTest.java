@@ -15,8 +15,7 @@ class FrameValidatorTest {
   void shouldSuggestSecurityProtocolForTlsClient() {
     assertThat(describeRequest(hex(0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3)))
         .isEqualTo(
-            "expected a Kafka request, found a TLS handshake: the client speaks TLS, this gateway is"
-                + " plain; set security.protocol=PLAINTEXT (or SASL_PLAINTEXT) in the client");
+            "Invalid Kafka request: received a TLS handshake on a plaintext gateway. Configure tls on the gateway, or set the client's security.protocol to PLAINTEXT or SASL_PLAINTEXT.");
     assertThat(describeRequest(hex(0x16, 3, 1))).contains("TLS handshake");
   }
 
@@ -35,8 +34,10 @@ class FrameValidatorTest {
   @Test
   void shouldSuggestRemedyForProxyHeaderAndTlsAlert() {
     assertThat(describeRequest(text("PROXY TCP4 10.0.0.1 10.0.0.2 1 2\r\n")))
-        .endsWith("turn the PROXY protocol off at the load balancer");
-    assertThat(describeResponse(hex(0x15, 3, 3, 0, 2, 2, 70))).endsWith("name a plain listener");
+        .endsWith(
+            "Set the gateway's proxyProtocol to required or allowed, or disable the PROXY protocol on the load balancer.");
+    assertThat(describeResponse(hex(0x15, 3, 3, 0, 2, 2, 70)))
+        .endsWith("configure targetCluster.tls.");
   }
 
   @Test
@@ -44,31 +45,30 @@ class FrameValidatorTest {
     assertThat(describeRequest(Unpooled.buffer().writeInt(-2)))
         .contains("a negative frame length (0xfffffffe)");
     assertThat(describeRequest(Unpooled.buffer().writeInt(0)))
-        .contains("a frame of 0 bytes, less than the 8 of a header");
+        .contains("a frame of 0 bytes, shorter than the 8-byte header");
     assertThat(describeRequest(Unpooled.buffer().writeInt(MAX_FRAME_BYTES + 1)))
         .contains(
-            "a frame of 104857601 bytes (0x06400001), more than the bound of 104857600 (maxFrameSize)");
+            "a frame of 104857601 bytes (0x06400001), which exceeds maxFrameSize of 104857600");
   }
 
   @Test
   void shouldReportUnsupportedApiOrVersion() {
-    assertThat(describeRequest(requestHeader(52, 0)))
-        .contains("API key 52, which is not offered to clients");
+    assertThat(describeRequest(requestHeader(52, 0))).contains("unsupported API key 52");
     assertThat(describeRequest(requestHeader(0, 2)))
-        .contains("Produce version 2, offered are 3 to 13");
+        .contains("Produce version 2, but only versions 3 to 13 are supported");
     assertThat(describeRequest(requestHeader(0, 9)))
-        .contains("Produce version 9 with a header that cannot be parsed");
+        .contains("Produce version 9 with a malformed header");
   }
 
   @Test
   void shouldIdentifyNonKafkaUpstream() {
     assertThat(describeResponse(hex(0x15, 3, 3, 0, 2, 2, 70)))
         .startsWith(
-            "expected a Kafka response, found a TLS alert: the broker's listener expects TLS");
+            "Invalid Kafka response: received a TLS alert. The broker's listener requires TLS");
     assertThat(describeResponse(text("HTTP/1.1 400 Bad Request\r\n"))).contains("an HTTP response");
     assertThat(describeResponse(text("SSH-2.0-x\r\n"))).contains("an SSH banner");
     assertThat(describeResponse(Unpooled.buffer().writeInt(3)))
-        .contains("a frame of 3 bytes, less than the 4 of a header");
+        .contains("a frame of 3 bytes, shorter than the 4-byte header");
     assertThat(describeResponse(Unpooled.buffer().writeInt(-1)))
         .contains("a negative frame length");
   }

@@ -65,7 +65,7 @@ public final class ReferenceCodec {
     var body = ApiMessageType.fromApiKey(key.id).newResponse();
     body.read(accessor, version);
     if (accessor.remaining() != 0) {
-      throw new AssertionError(accessor.remaining() + " bytes behind the message");
+      throw new AssertionError(accessor.remaining() + " trailing bytes");
     }
     return body;
   }

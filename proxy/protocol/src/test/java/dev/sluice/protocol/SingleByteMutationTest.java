@@ -97,7 +97,7 @@ class SingleByteMutationTest {
       }
     }
     System.out.printf(
-        "SingleByteMutationTest: %,d frames read, %,d refused%n",
+        "SingleByteMutationTest: %,d frames accepted, %,d rejected%n",
         harness.acceptedCount(), harness.rejectedCount());
     assertThat(harness.acceptedCount()).isPositive();
     assertThat(harness.rejectedCount()).isPositive();

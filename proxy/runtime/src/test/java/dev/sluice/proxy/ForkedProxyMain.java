@@ -43,6 +43,6 @@ final class ForkedProxyMain {
             Clock.systemUTC(),
             (_, _, result) -> System.out.println(result));
     System.in.transferTo(OutputStream.nullOutputStream());
-    proxy.stop("The test is over.").toCompletableFuture().join();
+    proxy.stop("Test finished.").toCompletableFuture().join();
   }
 }

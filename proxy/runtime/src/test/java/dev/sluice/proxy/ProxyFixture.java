@@ -207,7 +207,7 @@ public final class ProxyFixture implements AutoCloseable {
 
   public static void assertRefusedAt(Endpoint address) throws IOException {
     try (var _ = TestSocket.connect(address)) {
-      throw new AssertionError("expected " + address + " to refuse, found it open");
+      throw new AssertionError(address + " still accepts connections");
     } catch (ConnectException e) {
       assertThat(e).hasMessageContaining("refused");
     }
@@ -250,7 +250,7 @@ public final class ProxyFixture implements AutoCloseable {
         .flatMap(generation -> generation.connections().stream())
         .reduce(
             (_, _) -> {
-              throw new AssertionError("expected one client, found more");
+              throw new AssertionError("More than one client is connected");
             })
         .orElseThrow();
   }
@@ -337,7 +337,7 @@ public final class ProxyFixture implements AutoCloseable {
   }
 
   public ShutdownResult stop() {
-    var _ = proxy.stop("The test is over.");
+    var _ = proxy.stop("Test finished.");
     return awaitShutdown();
   }
 
@@ -348,7 +348,7 @@ public final class ProxyFixture implements AutoCloseable {
           .toCompletableFuture()
           .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     } catch (InterruptedException | ExecutionException | TimeoutException e) {
-      throw new AssertionError("the proxy did not end: " + proxy.lifecycles(), e);
+      throw new AssertionError("The proxy did not stop: " + proxy.lifecycles(), e);
     }
   }
 
@@ -364,10 +364,10 @@ public final class ProxyFixture implements AutoCloseable {
     }
     assertThat(proxy.virtualClusters())
         .allSatisfy(status -> assertThat(status.requestsInFlight()).as("in flight").isZero());
-    assertThat(log.nettyWarnings()).as("warnings of Netty").isEmpty();
+    assertThat(log.nettyWarnings()).as("Netty warnings").isEmpty();
     assertThat(log.errors())
-        .as("defects")
-        .filteredOn(line -> line.contains("defect of the proxy"))
+        .as("internal errors")
+        .filteredOn(line -> line.contains("after an internal error"))
         .allMatch(line -> expectedInternalError != null && line.contains(expectedInternalError));
     LeakRecorder.assertNothingLeaked();
   }

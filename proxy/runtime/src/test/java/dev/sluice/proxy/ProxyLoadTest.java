@@ -92,8 +92,7 @@ class ProxyLoadTest {
       var latenciesNanos = runBusyClients(proxy);
       Arrays.sort(latenciesNanos);
       System.out.printf(
-          "ProxyLoadTest: %,d idle, %,d busy: %,d round trips, each client's every %d ms; from when they"
-              + " were due p50 %.1f, p99 %.1f, most %.1f ms; %d MiB%n",
+          "ProxyLoadTest: %,d idle, %,d busy: %,d round trips, one per client every %d ms; latency from scheduled send p50 %.1f, p99 %.1f, max %.1f ms; %d MiB%n",
           IDLE_CLIENTS,
           BUSY_CLIENTS,
           latenciesNanos.length,
@@ -106,7 +105,9 @@ class ProxyLoadTest {
       for (var channel : idle) {
         assertThat(channel.isConnected()).isTrue();
         channel.configureBlocking(false);
-        assertThat(channel.read(ByteBuffer.allocate(1))).as("its end").isZero();
+        assertThat(channel.read(ByteBuffer.allocate(1)))
+            .as("bytes read from an idle connection")
+            .isZero();
       }
       for (var channel : idle) {
         channel.close();

@@ -34,9 +34,7 @@ public final class ProxyLogCapture extends AppenderBase<ILoggingEvent> implement
 
   /** Returns the warnings and errors about individual closed connections. */
   public List<String> connectionWarnings() {
-    return atLeast(Level.WARN).stream()
-        .filter(line -> line.contains("Closed a connection"))
-        .toList();
+    return atLeast(Level.WARN).stream().filter(line -> line.contains("Closed connection")).toList();
   }
 
   /** Returns the number of closed connections that warnings report, including suppressed ones. */
@@ -47,7 +45,7 @@ public final class ProxyLogCapture extends AppenderBase<ILoggingEvent> implement
         .mapToLong(
             event ->
                 suppressedCount(event)
-                    + (event.getFormattedMessage().startsWith("Closed a ") ? 1 : 0))
+                    + (event.getFormattedMessage().startsWith("Closed connection") ? 1 : 0))
         .sum();
   }
 

@@ -31,7 +31,7 @@ public final class ProxyOperations {
     try {
       return stage.toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException | ExecutionException | TimeoutException e) {
-      throw new AssertionError("nothing came of what was asked", e);
+      throw new AssertionError("The operation did not complete", e);
     }
   }
 

@@ -92,7 +92,7 @@ public final class ScriptedFilter implements FilterFactory {
 
   /** Returns the context of the most recently created filter. */
   public FilterFactoryContext factoryContext() {
-    return Objects.requireNonNull(factoryContext, "no filter was made");
+    return Objects.requireNonNull(factoryContext, "No filter has been created");
   }
 
   FilterConfig toConfig(String name) {

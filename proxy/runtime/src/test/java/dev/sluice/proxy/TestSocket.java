@@ -66,7 +66,7 @@ public final class TestSocket implements AutoCloseable {
   }
 
   public byte[] readFrame() throws IOException {
-    return tryReadFrame().orElseThrow(() -> new IOException("expected a frame, found the end"));
+    return tryReadFrame().orElseThrow(() -> new IOException("EOF instead of a frame"));
   }
 
   public int read() throws IOException {

@@ -30,7 +30,7 @@ class GeneratedDocsTest {
       Files.writeString(file, text);
     }
     assertThat(Files.exists(file) ? Files.readString(file) : "")
-        .as("docs/reference/%s differs from the code; to write it anew:%n  %s%n", page, COMMAND)
+        .as("docs/reference/%s is out of date. Regenerate it with:%n  %s%n", page, COMMAND)
         .isEqualTo(text);
   }
 }

@@ -40,7 +40,7 @@ class ModuleDependenciesTest {
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("io.netty.channel..", "java.net..", "java.nio.channels..")
-          .because("bytes come in and go out; where from and where to is the proxy's");
+          .because("network I/O belongs in the proxy runtime");
 
   @ArchTest
   static final ArchRule PROXY_DEPENDS_ONLY_ON_PROXY_MODULES =
@@ -86,7 +86,7 @@ class ModuleDependenciesTest {
           .should()
           .dependOnClassesThat()
           .resideInAPackage(APP)
-          .because("app wires the others");
+          .because("app assembles the other modules");
 
   @ArchTest
   static final ArchRule DATA_PATH_DOES_NOT_USE_KAFKA_CLIENTS =
@@ -96,7 +96,7 @@ class ModuleDependenciesTest {
           .should()
           .dependOnClassesThat()
           .resideInAPackage(KAFKA_CLIENTS)
-          .because("the proxy speaks the protocol itself");
+          .because("the proxy implements the wire protocol itself");
 
   @ArchTest
   static final ArchRule ROLLER_DOES_NOT_USE_NETTY =
@@ -127,7 +127,7 @@ class ModuleDependenciesTest {
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("ch.qos.logback..", "org.apache.logging..", "java.util.logging..")
-          .because("SLF4J is what modules log to");
+          .because("modules must log through SLF4J");
 
   @ArchTest
   static final ArchRule NO_MODULE_CYCLES =

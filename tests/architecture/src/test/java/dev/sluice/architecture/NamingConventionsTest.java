@@ -24,8 +24,7 @@ class NamingConventionsTest {
 
   @ArchTest
   static final ArchRule NO_VAGUE_CLASS_NAMES =
-      noClasses()
-          .should(be(describe("named as what says nothing", NamingConventionsTest::hasVagueName)));
+      noClasses().should(be(describe("vaguely named", NamingConventionsTest::hasVagueName)));
 
   @ArchTest
   static final ArchRule HANDLERS_ARE_NETTY_HANDLERS =

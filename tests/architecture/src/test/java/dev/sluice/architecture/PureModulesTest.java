@@ -90,11 +90,11 @@ class PureModulesTest {
           .should()
           .accessTargetWhere(
               describe(
-                  "reads a clock or chance of the JDK",
+                  "the target is a JDK clock or random source",
                   (JavaAccess<? extends AccessTarget> access) ->
                       access.getTargetOwner().getName().startsWith("java.")
                           && NONDETERMINISTIC_METHODS.contains(access.getTarget().getName())))
-          .because("time and chance are inputs");
+          .because("time and randomness must be passed in");
 
   @ArchTest
   static final ArchRule NO_CONSOLE_OUTPUT =

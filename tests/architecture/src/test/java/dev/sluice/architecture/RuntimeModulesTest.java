@@ -72,15 +72,15 @@ class RuntimeModulesTest {
           .resideInAPackage("dev.sluice.proxy..")
           .should()
           .accessTargetWhere(
-              describe("waits for somebody else", RuntimeModulesTest::isBlockingCall))
-          .because("its code runs on event loops, where everybody waits for the one who waits");
+              describe("the target is a blocking call", RuntimeModulesTest::isBlockingCall))
+          .because("blocking an event loop stalls all its connections");
 
   @ArchTest
   static final ArchRule STATIC_FIELDS_ARE_FINAL =
       fields()
           .that()
           .areStatic()
-          .and(describe("are written by people", RuntimeModulesTest::isDeclaredInSource))
+          .and(describe("are declared in source code", RuntimeModulesTest::isDeclaredInSource))
           .should()
           .beFinal();
 
@@ -89,9 +89,9 @@ class RuntimeModulesTest {
       noFields()
           .that()
           .areStatic()
-          .and(describe("are written by people", RuntimeModulesTest::isDeclaredInSource))
+          .and(describe("are declared in source code", RuntimeModulesTest::isDeclaredInSource))
           .should()
-          .haveRawType(describe("that changes", RuntimeModulesTest::isMutable));
+          .haveRawType(describe("that is mutable", RuntimeModulesTest::isMutable));
 
   @Test
   void shouldSwitchOnStateInAppOnlyForPresentation() {
@@ -103,7 +103,7 @@ class RuntimeModulesTest {
             .map(JavaClass::getName)
             .toList();
     assertThat(violations)
-        .as("app wires; what depends on a state is decided in lifecycle or planner")
+        .as("state-dependent decisions belong in lifecycle or planner, not in app")
         .isEmpty();
   }
 

@@ -8,7 +8,7 @@ public final class InvariantViolation extends RuntimeException {
   private final String invariant;
 
   public InvariantViolation(String invariant, String details) {
-    super("expected " + invariant + "; found: " + details);
+    super("Invariant " + invariant + " violated: " + details);
     this.invariant = invariant;
   }
 

@@ -34,7 +34,7 @@ public final class VirtualTime {
   public void scheduleAt(Instant time, Runnable task) {
     if (queue.size() == MAX_PENDING_TASKS) {
       throw new IllegalStateException(
-          "expected at most " + MAX_PENDING_TASKS + " things to wait; the world floods itself");
+          "The simulation exceeded " + MAX_PENDING_TASKS + " pending tasks");
     }
     queue.add(new ScheduledTask(time.isBefore(now) ? now : time, nextSequence++, task));
   }

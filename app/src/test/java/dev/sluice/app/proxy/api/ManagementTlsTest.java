@@ -332,9 +332,9 @@ class ManagementTlsTest {
 
     assertThatThrownBy(() -> ProxyServer.start(config, reloadableFile()))
         .isInstanceOf(ManagementTlsException.class)
-        .hasMessageContaining("management: expected tls.key to have the private key of its first");
+        .hasMessageContaining("management: tls.key: The private key does not match the first");
     assertThat(execute("validate", "-c", file().toString())).isEqualTo(ExitStatus.FAILURE);
-    assertThat(out.toString()).contains("management: expected tls.key");
+    assertThat(out.toString()).contains("management: tls.key");
   }
 
   private void start(IssuedCertificate certificate, String extraSettings) throws IOException {

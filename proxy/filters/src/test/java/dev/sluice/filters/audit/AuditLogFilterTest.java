@@ -91,6 +91,6 @@ class AuditLogFilterTest {
     assertThat(selector.matchesRequest(ApiKeys.CREATE_TOPICS.id, (short) 7)).isFalse();
     assertThatThrownBy(
             () -> Settings.of(factory.settings(), Map.of("apis", List.of("CreateTopic"))))
-        .hasMessageContaining("names of APIs, such as CreateTopics");
+        .hasMessageContaining("Kafka API names, such as CreateTopics");
   }
 }

@@ -130,7 +130,7 @@ final class KafkaMessageSpec {
         return struct.path("fields");
       }
     }
-    throw new IllegalStateException("expected fields of " + type + " in " + name + ", found none");
+    throw new IllegalStateException("No fields for " + type + " in " + name);
   }
 
   private static boolean includesVersion(String versions, short version) {
@@ -164,7 +164,7 @@ final class KafkaMessageSpec {
         }
       }
     }
-    throw new IllegalStateException("expected a converter for " + name + ", found none");
+    throw new IllegalStateException("No converter for " + name);
   }
 
   private Class<?> converter() {

@@ -227,7 +227,9 @@ class DrainOrderTest {
             timerAt ->
                 queue.add(new ScheduledEvent(timerAt, clientIndex, new TimerExpired(timerAt))));
     for (long connection : result.toQuiesce()) {
-      assertThat(started.add(connection)).as("%d is marked once", connection).isTrue();
+      assertThat(started.add(connection))
+          .as("connection %d is quiesced only once", connection)
+          .isTrue();
       if (cooperative || random.nextInt(3) > 0) {
         long closeAt = at + random.nextInt(700) * NANOS_PER_MS;
         queue.add(

@@ -48,7 +48,7 @@ class QuiesceOptionsAndReportTest {
                     0,
                     Duration.ofSeconds(1)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("expected a pause from");
+        .hasMessageContaining("Throttle time must be between");
   }
 
   @Test

@@ -27,14 +27,15 @@ final class QuiesceSamples {
   static Map<String, QuiesceState> states() {
     var states = new LinkedHashMap<String, QuiesceState>();
     states.put("open", QuiesceStateMachine.OPEN);
-    states.put("shaking hands", newDriver().inHandshake().quiesce(THROTTLE_AND_CLOSE).state());
-    states.put("marked", newDriver().withInFlight(produce(1)).quiesce(THROTTLE_AND_CLOSE).state());
-    states.put("marked, nothing in flight", newDriver().quiesce(THROTTLE_AND_CLOSE).state());
-    states.put("pausing", throttled().state());
-    states.put("pausing, a request in flight", throttled().readRequest(produce(2)).state());
-    states.put("pausing, a poll held", throttled().readRequest(fetch(2, 30_000)).state());
+    states.put("in handshake", newDriver().inHandshake().quiesce(THROTTLE_AND_CLOSE).state());
     states.put(
-        "pausing, known",
+        "quiescing", newDriver().withInFlight(produce(1)).quiesce(THROTTLE_AND_CLOSE).state());
+    states.put("quiescing, nothing in flight", newDriver().quiesce(THROTTLE_AND_CLOSE).state());
+    states.put("throttled", throttled().state());
+    states.put("throttled, request in flight", throttled().readRequest(produce(2)).state());
+    states.put("throttled, fetch deferred", throttled().readRequest(fetch(2, 30_000)).state());
+    states.put(
+        "throttled, known client",
         newDriver()
             .withThrottleBehavior(ThrottleBehavior.HONORS)
             .withInFlight(produce(1))
@@ -43,27 +44,29 @@ final class QuiesceSamples {
             .respond(1)
             .state());
     states.put(
-        "refusing",
+        "rejecting",
         new QuiesceTestDriver()
             .withInFlight(produce(1))
             .quiesce(THROTTLE_AND_CLOSE)
             .fireTimerAt(GRACE_MS)
             .state());
     states.put(
-        "unread",
+        "reads stopped",
         newDriver()
             .withThrottleBehavior(ThrottleBehavior.IGNORES)
             .withInFlight(produce(1), fetch(2, 9))
             .quiesce(THROTTLE_AND_CLOSE)
             .state());
     states.put(
-        "staying, a join",
+        "switch deferred, joining group",
         newDriver().withInFlight(joinGroup(1)).quiesce(SWITCH_AND_RECONNECT).state());
     states.put(
-        "staying, sharing", newDriver().asShareConsumer().quiesce(SWITCH_AND_RECONNECT).state());
+        "switch deferred, share consumer",
+        newDriver().asShareConsumer().quiesce(SWITCH_AND_RECONNECT).state());
     states.put(
-        "stilling", newDriver().withInFlight(produce(1)).quiesce(SWITCH_AND_RECONNECT).state());
-    states.put("still", newDriver().quiesce(SWITCH_AND_RECONNECT).state());
+        "awaiting in-flight requests",
+        newDriver().withInFlight(produce(1)).quiesce(SWITCH_AND_RECONNECT).state());
+    states.put("ready to switch", newDriver().quiesce(SWITCH_AND_RECONNECT).state());
     states.put(
         "switched",
         newDriver()

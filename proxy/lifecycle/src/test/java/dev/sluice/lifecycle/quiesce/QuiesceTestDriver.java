@@ -218,7 +218,7 @@ final class QuiesceTestDriver {
       case QuiesceState.Closed(var report) -> report;
       case QuiesceState.Switched(_, var report) -> report;
       case QuiesceState.Open _, QuiesceState.Quiescing _ ->
-          throw new AssertionError("expected it to be over, found " + state);
+          throw new AssertionError("Quiescing has not completed: " + state);
     };
   }
 

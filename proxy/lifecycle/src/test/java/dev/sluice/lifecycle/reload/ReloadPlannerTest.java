@@ -188,7 +188,9 @@ class ReloadPlannerTest {
     assertThat(plan.rejectionReason())
         .hasValueSatisfying(
             reason ->
-                assertThat(reason).contains("orders, payments exchange").doesNotContain("audit"));
+                assertThat(reason)
+                    .contains("orders, payments cannot swap")
+                    .doesNotContain("audit"));
   }
 
   private static ConfigFingerprint boundTo(String address, int port, String limits) {

@@ -340,9 +340,9 @@ class ReloadStateMachineTest {
   @Test
   void shouldReportRejectedCommandAsOutcome() {
     start(ReloadPolicy.DEFAULT, changed("a", ConfigSection.LIMITS));
-    handle(new Rejected("a", "It drains."));
+    handle(new Rejected("a", "A drain is in progress."));
 
-    assertThat(outcome("a")).isEqualTo(new ClusterOutcome.Rejected("It drains."));
+    assertThat(outcome("a")).isEqualTo(new ClusterOutcome.Rejected("A drain is in progress."));
     assertThat(result.state().isDone()).isTrue();
   }
 

@@ -21,7 +21,7 @@ record ExpectedRejection(
   static List<ExpectedRejection> loadAll() {
     try (var in = ExpectedRejection.class.getResourceAsStream("/rejections.txt")) {
       if (in == null) {
-        throw new AssertionError("expected a resource rejections.txt, found none");
+        throw new AssertionError("Missing resource rejections.txt");
       }
       return new String(in.readAllBytes(), StandardCharsets.UTF_8)
           .lines()

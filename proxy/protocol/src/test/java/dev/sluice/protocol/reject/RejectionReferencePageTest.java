@@ -33,19 +33,20 @@ class RejectionReferencePageTest {
       Files.writeString(PAGE, renderPage());
     }
     assertThat(PAGE)
-        .as("drifted; run the tests of this module with -Dgenerate=true")
+        .as("The page is out of date; run this module's tests with -Dgenerate=true")
         .content()
         .isEqualTo(renderPage());
   }
 
   private static String renderPage() {
-    var page = new StringBuilder("# Refusals\n\n");
-    page.append("Generated from the table that the proxy goes by. Do not edit.\n\n");
-    page.append("What becomes of a request that was read from a connection that must end. ");
-    page.append("*forward* means while there is a broker that can be asked.\n");
-    page.append("*pause* says from which version of the response on clients stop sending for as ");
-    page.append("long as it tells them to (KIP-219).\n\n");
-    page.append("| API | versions | which | what is done | because | pause |\n");
+    var page = new StringBuilder("# Request rejection during a drain\n\n");
+    page.append("Generated from `RejectionPolicies`. Do not edit.\n\n");
+    page.append(
+        "This table shows how the proxy handles a request on a connection that must close. ");
+    page.append("*Forward* applies while the broker connection is still available.\n");
+    page.append("*Throttling* lists the response versions for which clients honor ");
+    page.append("`throttle_time_ms` (KIP-219).\n\n");
+    page.append("| API | Versions | Requests | Action | Rationale | Throttling |\n");
     page.append("| --- | --- | --- | --- | --- | --- |\n");
     var policies = new RejectionPolicies();
     for (var key : ApiKeys.values()) {
@@ -79,7 +80,7 @@ class RejectionReferencePageTest {
       case null -> defaultTraitLabel(key);
       case NONE -> "others";
       case ACKS_ZERO -> "acks=0";
-      case TRANSACTIONAL -> "with a transactional id";
+      case TRANSACTIONAL -> "with a transactional ID";
       case ACKNOWLEDGING -> "with acknowledgements";
     };
   }
@@ -93,10 +94,10 @@ class RejectionReferencePageTest {
 
   private static String formatAction(RejectionPolicy policy) {
     return switch (policy) {
-      case RespondWithError(var code, _) -> "answer " + formatError(code);
-      case RespondEmpty _ -> "answer without an error, empty";
-      case ForwardOrError(var code, _) -> "forward; else answer " + formatError(code);
-      case ForwardOrClose _ -> "forward; else close";
+      case RespondWithError(var code, _) -> "return " + formatError(code);
+      case RespondEmpty _ -> "return an empty response";
+      case ForwardOrError(var code, _) -> "forward, otherwise return " + formatError(code);
+      case ForwardOrClose _ -> "forward, otherwise close";
     };
   }
 

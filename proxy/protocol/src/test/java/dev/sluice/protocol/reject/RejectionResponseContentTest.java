@@ -146,7 +146,7 @@ class RejectionResponseContentTest {
             assertThat(
                     RejectionResponses.create(
                         withMatchingLength, THROTTLE_TIME_MS, buffers.allocator))
-                .as("%s v%s cut at %s", expected.key(), version, end)
+                .as("%s v%s truncated at %s", expected.key(), version, end)
                 .isNull();
           }
           var withTrailingByte = complete.copy().writeByte(0).setInt(0, complete.writerIndex() - 3);
@@ -204,7 +204,7 @@ class RejectionResponseContentTest {
   private ByteBuf reject(ByteBuf request) {
     var response = RejectionResponses.create(request, THROTTLE_TIME_MS, buffers.allocator);
     if (response == null) {
-      throw new AssertionError("expected an answer, found none");
+      throw new AssertionError("No response was created");
     }
     return response;
   }
@@ -248,7 +248,7 @@ class RejectionResponseContentTest {
         return request;
       }
     }
-    throw new AssertionError("expected a request that acknowledges, found none in 1000");
+    throw new AssertionError("None of 1000 random requests had acknowledgements");
   }
 
   private Struct struct(ApiKeys key, short version, Map<String, Optional<Object>> overrides) {

@@ -115,7 +115,7 @@ class BrokerAddressRewriterTest {
               .setKey("group99")
               .setErrorCode((short) 15)
               .setErrorMessage(
-                  version == 0 ? "" : "The coordinator, broker 99, has no address at this gateway.")
+                  version == 0 ? "" : "The coordinator, broker 99, is not exposed by this gateway.")
               .setNodeId(-1)
               .setPort(-1);
       assertThat(actual)
@@ -197,7 +197,7 @@ class BrokerAddressRewriterTest {
     assertThatThrownBy(
             () -> rewriter.rewrite(ApiKeys.METADATA.id, (short) 12, body, buffers.allocator))
         .isInstanceOf(MalformedFrameException.class)
-        .hasMessageContaining("Metadata version 12, found 1 bytes behind its end");
+        .hasMessageContaining("Metadata version 12: 1 trailing bytes");
   }
 
   @Test
@@ -213,7 +213,7 @@ class BrokerAddressRewriterTest {
     assertThatThrownBy(
             () -> rewriter.rewrite(ApiKeys.METADATA.id, (short) 1, body, buffers.allocator))
         .isInstanceOf(MalformedFrameException.class)
-        .hasMessageContaining("what cannot be written again");
+        .hasMessageContaining("cannot encode the message");
   }
 
   private void checkMutations(ApiKeys key, short version, ApiMessage message) {
@@ -233,7 +233,7 @@ class BrokerAddressRewriterTest {
     try {
       rewriter.rewrite(key.id, version, body, buffers.allocator).release();
     } catch (MalformedFrameException e) {
-      assertThat(e).hasMessageStartingWith("expected a response to " + ApiRegistry.name(key.id));
+      assertThat(e).hasMessageStartingWith("Invalid response to " + ApiRegistry.name(key.id));
     }
   }
 

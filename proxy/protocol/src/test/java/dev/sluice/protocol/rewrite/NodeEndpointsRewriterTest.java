@@ -279,7 +279,7 @@ class NodeEndpointsRewriterTest {
                 rewriteInChunks(
                     ApiKeys.FETCH, (short) 17, frame, true, new int[] {4, frame.writerIndex()}))
         .isInstanceOf(MalformedFrameException.class)
-        .hasMessageContaining("bytes of end points, more than 262144");
+        .hasMessageContaining("bytes exceed the limit of 262144");
   }
 
   @Test
@@ -449,7 +449,7 @@ class NodeEndpointsRewriterTest {
     try {
       rewriteInRandomChunks(key, version, frame, random.nextBoolean(), random);
     } catch (MalformedFrameException e) {
-      assertThat(e).hasMessageStartingWith("expected a response to " + ApiRegistry.name(key.id));
+      assertThat(e).hasMessageStartingWith("Invalid response to " + ApiRegistry.name(key.id));
     }
   }
 

@@ -259,7 +259,7 @@ class ThrottleSupportTest {
     try {
       throttleWriter.feed(frame, 4, frame.writerIndex());
     } catch (MalformedFrameException e) {
-      assertThat(e).hasMessageStartingWith("expected a response to Produce");
+      assertThat(e).hasMessageStartingWith("Invalid response to Produce");
       assertThat(frame).isEqualTo(before);
       return;
     }

@@ -186,7 +186,7 @@ class VirtualClusterStartupTest {
                     ProxyFixture.clusterConfig(
                         "one", broker.endpoint(), FreePorts.allocateRange(3))),
                 (_, _, _) -> {
-                  throw new IllegalStateException("a listener's own trouble");
+                  throw new IllegalStateException("injected failure");
                 })) {
       proxy.awaitState("one", Serving.class);
     }

@@ -28,7 +28,7 @@ class ClientInfoTest {
 
   @Test
   void shouldReadRoundTripTimeFromKernel() throws Exception {
-    assumeTrue(Epoll.isAvailable(), "the kernel is asked by epoll");
+    assumeTrue(Epoll.isAvailable(), "requires epoll");
     var transport = Transport.detect();
     try (var peer = new StubBroker(TestSocket::readToEnd);
         var eventLoopGroup = new MultiThreadIoEventLoopGroup(1, transport.ioHandlerFactory())) {

@@ -285,7 +285,7 @@ class ConnectionCloseTest {
                           () -> {
                             client.write(KafkaFrames.opaqueResponse(1, 30 * 1024 * 1024));
                             client.readToEnd();
-                            throw new SocketException("all was taken");
+                            throw new SocketException("The write completed");
                           })
                       .isInstanceOf(IOException.class);
                 });

@@ -53,7 +53,7 @@ class ConnectionFailureTest {
   @Test
   void shouldCloseWhenDeferredRequestRunsOutOfMemory() throws Exception {
     assertClosesOnResumeFailure(
-        () -> new OutOfMemoryError("made up"), DisconnectCause.OUT_OF_MEMORY);
+        () -> new OutOfMemoryError("injected failure"), DisconnectCause.OUT_OF_MEMORY);
   }
 
   @Test
@@ -63,7 +63,8 @@ class ConnectionFailureTest {
 
   @Test
   void shouldCloseWhenDeferredRequestThrowsError() throws Exception {
-    assertClosesOnResumeFailure(() -> new AssertionError("made up"), DisconnectCause.FAILED);
+    assertClosesOnResumeFailure(
+        () -> new AssertionError("injected failure"), DisconnectCause.FAILED);
   }
 
   /** Simulates running out of memory again while the error is logged. */
@@ -72,7 +73,7 @@ class ConnectionFailureTest {
 
     @Override
     public String getMessage() {
-      throw new OutOfMemoryError("made up, too");
+      throw new OutOfMemoryError("second injected failure");
     }
   }
 
@@ -83,7 +84,7 @@ class ConnectionFailureTest {
     try (var broker = new StubBroker(client -> echoOnce(client, mayRespond));
         var proxy = ProxyFixture.serving(broker, ONE_IN_FLIGHT);
         var client = proxy.connect()) {
-      proxy.expectInternalError("made up");
+      proxy.expectInternalError("injected failure");
       client.write(KafkaFrames.concat(KafkaFrames.heartbeat(1), KafkaFrames.futureApiVersions(2)));
       await()
           .atMost(TIMEOUT)
@@ -121,7 +122,7 @@ class ConnectionFailureTest {
         new AbstractList<LeaveGroupRequestData.MemberIdentity>() {
           @Override
           public LeaveGroupRequestData.MemberIdentity get(int index) {
-            throw new AssertionError("made up");
+            throw new AssertionError("injected failure");
           }
 
           @Override
@@ -170,7 +171,8 @@ class ConnectionFailureTest {
         try (var client = new TestSocket(tls.connect(proxy.bootstrap()))) {
           client.write(KafkaFrames.heartbeat(1));
           requestReceived.await();
-          new FailingAllocator(ALWAYS, () -> new OutOfMemoryError("made up")).install(proxy);
+          new FailingAllocator(ALWAYS, () -> new OutOfMemoryError("injected failure"))
+              .install(proxy);
           mayRespond.countDown();
           awaitClose(client);
           proxy.awaitDisconnect(DisconnectCause.OUT_OF_MEMORY);
@@ -209,7 +211,7 @@ class ConnectionFailureTest {
         var client = proxy.connect()) {
       client.write(KafkaFrames.heartbeat(1));
       client.readFrame();
-      proxy.expectInternalError("made up");
+      proxy.expectInternalError("injected failure");
       appender.attach();
       client.write(KafkaFrames.concat(KafkaFrames.heartbeat(2), new byte[100]));
       awaitClose(client);
@@ -241,7 +243,7 @@ class ConnectionFailureTest {
     protected void append(ILoggingEvent event) {
       if (!failed) {
         failed = true;
-        throw new AssertionError("made up");
+        throw new AssertionError("injected failure");
       }
     }
   }

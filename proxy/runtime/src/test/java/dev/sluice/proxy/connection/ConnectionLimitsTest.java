@@ -184,7 +184,7 @@ class ConnectionLimitsTest {
             "an HTTP request", "GET /metrics HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII),
             "a TLS handshake", new byte[] {0x16, 3, 1, 2, 0, 1, 0, 1, (byte) 0xfc, 3, 3, 9, 9},
             "a negative frame length", new byte[] {-1, -2, -3, -4, 0, 0, 0, 0, 0, 0, 0, 0},
-            "more than the bound of 65536", ByteBuffer.allocate(16).putInt(65537).array(),
+            "exceeds maxFrameSize of 65536", ByteBuffer.allocate(16).putInt(65537).array(),
             "API key 9999", header(9999, 0),
             "Fetch version 999", header(1, 999));
     try (var broker = StubBroker.echo();
@@ -201,7 +201,9 @@ class ConnectionLimitsTest {
         assertThat(proxy.log().connectionWarnings().getLast()).contains(entry.getKey());
       }
       assertRoundTrip(other, 2);
-      assertThat(broker.connectionCount()).as("nonsense reaches no broker").isEqualTo(1);
+      assertThat(broker.connectionCount())
+          .as("broker connections after malformed requests")
+          .isEqualTo(1);
       await()
           .until(
               () -> proxy.disconnects(DisconnectCause.BAD_REQUEST),
@@ -255,11 +257,11 @@ class ConnectionLimitsTest {
     var tls = new byte[] {0x15, 3, 3, 0, 2, 2, 70, 0};
     var invalidResponses =
         Map.of(
-            "correlation id 1, found 2", KafkaFrames.opaqueResponse(2, 5),
+            "correlation ID 2 does not match 1", KafkaFrames.opaqueResponse(2, 5),
             "a TLS alert", tls,
             "an HTTP response", "HTTP/1.1 400 Bad Request\r\n".getBytes(StandardCharsets.US_ASCII),
             "a negative frame length", new byte[] {-9, 1, 1, 1, 0, 0, 0, 1},
-            "nothing was asked",
+            "no request in flight",
                 KafkaFrames.concat(
                     KafkaFrames.opaqueResponse(1, 9), KafkaFrames.opaqueResponse(2, 9)));
     for (var entry : invalidResponses.entrySet()) {
@@ -276,7 +278,7 @@ class ConnectionLimitsTest {
         var received = client.readToEnd();
         assertThat(received)
             .isEqualTo(
-                entry.getKey().equals("nothing was asked")
+                entry.getKey().equals("no request in flight")
                     ? KafkaFrames.opaqueResponse(1, 9)
                     : new byte[0]);
         client.disconnect();
@@ -359,8 +361,8 @@ class ConnectionLimitsTest {
       assertThat(proxy.limitReachedCount(LimitType.PARTIAL_FRAME_TIMEOUT)).isEqualTo(2);
       assertThat(proxy.log().connectionWarnings())
           .hasSize(2)
-          .allMatch(line -> line.contains("a request of the client had begun"))
-          .allMatch(line -> line.contains("partialFrameTimeout of 300 ms"));
+          .allMatch(line -> line.contains("a partial request from the client stalled"))
+          .allMatch(line -> line.contains("partialFrameTimeout of 300ms"));
     }
   }
 
@@ -383,7 +385,7 @@ class ConnectionLimitsTest {
       assertThat(proxy.log().connectionWarnings())
           .singleElement()
           .asString()
-          .contains("a response of the broker had begun");
+          .contains("a partial response from the broker stalled");
     }
   }
 
@@ -562,7 +564,7 @@ class ConnectionLimitsTest {
       client.disconnect();
       proxy.awaitDisconnect(DisconnectCause.UPSTREAM_UNREACHABLE);
       assertThat(proxy.limitReachedCount(LimitType.CONNECT_TIMEOUT))
-          .as("discovery tries, too")
+          .as("connect timeouts, including broker discovery")
           .isPositive();
       assertThat(proxy.log().connectionWarnings())
           .singleElement()

@@ -41,7 +41,7 @@ class DirectMemoryExhaustionTest {
         readers.add(reader);
         requestLargeResponse(reader);
       }
-      proxy.awaitLine("no memory was left for its bytes");
+      proxy.awaitLine("out of buffer memory");
       for (var reader : readers) {
         reader.disconnect();
       }

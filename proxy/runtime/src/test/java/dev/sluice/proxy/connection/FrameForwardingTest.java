@@ -45,7 +45,7 @@ class FrameForwardingTest {
           client.write(requests, splitIndex, requests.length);
           client.halfClose();
           assertThat(client.readToEnd())
-              .as("cut at %d", splitIndex)
+              .as("split at %d", splitIndex)
               .isEqualTo(wrapInResponse(requests));
         }
       }
@@ -94,7 +94,7 @@ class FrameForwardingTest {
         try (var client = proxy.connect()) {
           client.write(requests);
           assertThat(client.read(responses.length))
-              .as("cut at %s", splitIndex)
+              .as("split at %s", splitIndex)
               .isEqualTo(responses);
         }
       }

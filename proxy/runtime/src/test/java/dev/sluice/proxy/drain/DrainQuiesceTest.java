@@ -64,7 +64,9 @@ class DrainQuiesceTest {
   void shouldRespondToFetchSentWhileThrottled() throws Exception {
     int attempts = 1;
     while (!tryFetchWhileThrottled()) {
-      assertThat(attempts++).as("tries in which a poll could come too late").isLessThan(5);
+      assertThat(attempts++)
+          .as("attempts in which the fetch may have arrived too late")
+          .isLessThan(5);
     }
   }
 

@@ -137,7 +137,7 @@ class ShutdownDrainTest {
       stopped.get();
       await().untilAsserted(() -> assertThat(received).hasValue(sent.get()));
       var counters = ProxyOperations.awaitDrainReport(proxy).totals();
-      assertThat(counters.count(QuiesceOutcome.FORCED)).as("ended by the deadline").isZero();
+      assertThat(counters.count(QuiesceOutcome.FORCED)).as("force-closed connections").isZero();
       assertThat(counters.acksZeroRequestsLost()).isZero();
     }
   }
@@ -308,7 +308,7 @@ class ShutdownDrainTest {
         await().until(broker::connectionCount, count -> count == 3);
         proxy.stop();
         assertThat(states.stream().takeWhile(state -> state != Kind.STOPPED))
-            .as("until one ends")
+            .as("states before the first virtual cluster stops")
             .filteredOn(Kind.DRAINING::equals)
             .hasSize(3);
         assertThat(proxy.proxy().virtualClusters())

@@ -65,12 +65,12 @@ class SlowDrainMonitorTest {
               .until(
                   () ->
                       proxy.log().atLeast(Level.INFO).stream()
-                          .filter(text -> text.contains("Still waits for"))
+                          .filter(text -> text.contains("is still waiting for"))
                           .findFirst(),
                   Optional::isPresent)
               .orElseThrow();
       assertThat(line)
-          .contains("a-client at 127.0.0.1:", "Heartbeat: its broker has not answered for ")
+          .contains("a-client at 127.0.0.1:", "Heartbeat: waiting for a broker response, ")
           .endsWith("and 2 more");
 
       mayRespond.countDown();

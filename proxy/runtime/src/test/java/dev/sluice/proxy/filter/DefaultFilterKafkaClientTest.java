@@ -98,7 +98,7 @@ class DefaultFilterKafkaClientTest {
       assertThat(awaitFailure(kafkaClient.send(new MetadataRequestData(), METADATA_VERSION)))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("filter 'f0'")
-          .hasMessageContaining("at most 64 open questions");
+          .hasMessageContaining("limit of 64 in-flight requests");
       mayRespond.countDown();
       CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new)).get();
       assertThat(order).hasSize(FilterKafkaClient.MAX_IN_FLIGHT_REQUESTS).isSorted();
@@ -131,13 +131,13 @@ class DefaultFilterKafkaClientTest {
   @Test
   void shouldFailInitializationWhenRequestGetsNoResponse() throws Exception {
     assertThat(initializationFailure(new StubBroker(TestSocket::readToEnd), Duration.ofMillis(300)))
-        .contains("expected an answer within its timeout of 300 ms, found none");
+        .contains("failed: timed out after 300ms");
     assertThat(initializationFailure(new StubBroker(_ -> {}), TIMEOUT))
-        .contains("found the connection closed; does the listener want authentication");
+        .contains("closed before the response arrived. Check whether the listener requires SASL");
     var unreachableBroker = new StubBroker(_ -> {});
     unreachableBroker.stopAccepting();
     assertThat(initializationFailure(unreachableBroker, TIMEOUT))
-        .contains("no broker could be reached");
+        .contains("cannot connect to any broker");
   }
 
   /**
@@ -178,7 +178,7 @@ class DefaultFilterKafkaClientTest {
       var kafkaClient = filter.factoryContext().kafkaClient();
       for (int connections = 1; connections <= 2; connections++) {
         assertThat(awaitFailure(kafkaClient.send(new MetadataRequestData(), METADATA_VERSION)))
-            .hasMessageContaining("found the connection closed");
+            .hasMessageContaining("the connection closed before the response arrived");
         assertThat(broker.connectionCount()).isEqualTo(connections);
       }
     }
@@ -194,20 +194,21 @@ class DefaultFilterKafkaClientTest {
           kafkaClient.send(new MetadataRequestData(), METADATA_VERSION).toCompletableFuture();
       proxy.stop();
       await().until(pending::isDone);
-      assertThat(awaitFailure(pending)).hasMessageContaining("filter 'f0' asks the Kafka cluster");
+      assertThat(awaitFailure(pending))
+          .hasMessageContaining("Kafka request from filter 'f0' failed");
       await()
           .untilAsserted(
               () ->
                   assertThat(
                           awaitFailure(
                               kafkaClient.send(new MetadataRequestData(), METADATA_VERSION)))
-                      .hasMessageContaining("found it closed"));
+                      .hasMessageContaining("the filter is closed"));
     }
   }
 
   private static Throwable awaitFailure(CompletionStage<?> stage) throws InterruptedException {
     try {
-      throw new AssertionError("expected a failure, found " + stage.toCompletableFuture().get());
+      throw new AssertionError("Unexpected success: " + stage.toCompletableFuture().get());
     } catch (ExecutionException | CompletionException e) {
       return Objects.requireNonNull(e.getCause());
     }

@@ -80,7 +80,7 @@ class FilterChainTest {
           assertThat(client.readFrame())
               .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.produce(1, 1, 3)));
           assertThat(client.readFrame())
-              .as("cut %d", splitIndex)
+              .as("split at %d", splitIndex)
               .isEqualTo(KafkaFrames.echoResponse(heartbeatRequest(2, "x.ggggg")));
           assertThat(client.readFrame())
               .isEqualTo(KafkaFrames.echoResponse(heartbeatRequest(3, "x.")));
@@ -214,28 +214,28 @@ class FilterChainTest {
   @Test
   void shouldCloseConnectionWhenRequestFilterClosesFailsOrTimesOut() throws Exception {
     assertClosesConnection(
-        new ScriptedFilter(REQUESTS).onRequest((_, _) -> RequestFilterResult.close("not today")),
-        "filter 'f0' closes it: not today");
+        new ScriptedFilter(REQUESTS).onRequest((_, _) -> RequestFilterResult.close("not allowed")),
+        "filter 'f0' requested a disconnect: not allowed");
     assertClosesConnection(
         new ScriptedFilter(REQUESTS)
             .onRequest(
                 (_, _) -> {
-                  throw new IllegalStateException("out of ideas");
+                  throw new IllegalStateException("injected failure");
                 }),
-        "filter 'f0' failed: java.lang.IllegalStateException: out of ideas");
+        "filter 'f0' failed: java.lang.IllegalStateException: injected failure");
     assertClosesConnection(
         new ScriptedFilter(REQUESTS)
-            .onRequest((_, _) -> CompletableFuture.failedFuture(new IOException("no answer"))),
-        "filter 'f0' failed: java.io.IOException: no answer");
+            .onRequest((_, _) -> CompletableFuture.failedFuture(new IOException("no response"))),
+        "filter 'f0' failed: java.io.IOException: no response");
     assertClosesConnection(
         new ScriptedFilter(REQUESTS)
             .onRequest((_, _) -> new CompletableFuture<>())
             .timeout(Duration.ofMillis(50)),
-        "filter 'f0' took longer than its timeout of 50 ms");
+        "filter 'f0' timed out after 50ms");
     assertClosesConnection(
         new ScriptedFilter(REQUESTS)
             .onRequest((_, _) -> RequestFilterResult.forward(new ProduceRequestData())),
-        "found ProduceRequestData");
+        "unexpected body type ProduceRequestData");
   }
 
   private static void assertClosesConnection(ScriptedFilter filter, String reason)
@@ -373,7 +373,7 @@ class FilterChainTest {
 
   @Test
   void shouldKeepServingWhenNextGenerationsFilterFails() throws Exception {
-    var failing = new ScriptedFilter(REQUESTS).failOnInitialize("expected a key, found none");
+    var failing = new ScriptedFilter(REQUESTS).failOnInitialize("missing key");
     try (var broker = StubBroker.echo();
         var proxy = ProxyFixture.serving(broker);
         var client = proxy.connect()) {
@@ -395,7 +395,7 @@ class FilterChainTest {
   @Test
   void shouldFailOnlyClusterWhoseFilterCannotInitialize() throws Exception {
     var healthy = new ScriptedFilter(REQUESTS);
-    var failing = new ScriptedFilter(REQUESTS).failOnInitialize("expected a key, found none");
+    var failing = new ScriptedFilter(REQUESTS).failOnInitialize("missing key");
     int badPort = FreePorts.allocateRange(3);
     int goodPort = FreePorts.allocateRange(3);
     try (var broker = StubBroker.echo();
@@ -417,8 +417,7 @@ class FilterChainTest {
           ((Failed) proxy.proxy().virtualCluster("bad").orElseThrow().lifecycle().state())
               .failure();
       assertThat(failure.code()).isEqualTo("filter_failed");
-      assertThat(failure.cause())
-          .contains("filter 'f1' of type Scripted", "expected a key, found none");
+      assertThat(failure.cause()).contains("filter 'f1' of type Scripted", "missing key");
       await().untilAsserted(() -> assertThat(failing.closeCount).hasValue(1));
       await().untilAsserted(() -> assertThat(healthy.closeCount).hasValue(1));
     }

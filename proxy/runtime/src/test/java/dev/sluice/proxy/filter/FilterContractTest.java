@@ -122,24 +122,25 @@ class FilterContractTest {
   @Test
   void shouldCloseConnectionWhenResponseFilterClosesFailsOrTimesOut() throws Exception {
     assertClosesConnection(
-        new ScriptedFilter(RESPONSES).onResponse((_, _) -> ResponseFilterResult.close("not today")),
-        "filter 'f0' closes it: not today");
+        new ScriptedFilter(RESPONSES)
+            .onResponse((_, _) -> ResponseFilterResult.close("not allowed")),
+        "filter 'f0' requested a disconnect: not allowed");
     assertClosesConnection(
         new ScriptedFilter(RESPONSES)
             .onResponse(
                 (_, _) -> {
-                  throw new IllegalStateException("out of ideas");
+                  throw new IllegalStateException("injected failure");
                 }),
-        "filter 'f0' failed: java.lang.IllegalStateException: out of ideas");
+        "filter 'f0' failed: java.lang.IllegalStateException: injected failure");
     assertClosesConnection(
         new ScriptedFilter(RESPONSES)
-            .onResponse((_, _) -> CompletableFuture.failedFuture(new IOException("no answer"))),
-        "filter 'f0' failed: java.io.IOException: no answer");
+            .onResponse((_, _) -> CompletableFuture.failedFuture(new IOException("no response"))),
+        "filter 'f0' failed: java.io.IOException: no response");
     assertClosesConnection(
         new ScriptedFilter(RESPONSES)
             .onResponse((_, _) -> new CompletableFuture<>())
             .timeout(Duration.ofMillis(50)),
-        "filter 'f0' took longer than its timeout of 50 ms");
+        "filter 'f0' timed out after 50ms");
   }
 
   private static void assertClosesConnection(ScriptedFilter filter, String reason)
@@ -156,7 +157,7 @@ class FilterContractTest {
         var proxy = ProxyFixture.serving(broker, filter);
         var client = proxy.connect()) {
       client.write(KafkaFrames.heartbeat(1));
-      assertThat(client.readToEnd()).as("what a client was told").isEmpty();
+      assertThat(client.readToEnd()).as("bytes sent to the client").isEmpty();
       client.disconnect();
       proxy.awaitDisconnect(DisconnectCause.FILTERED);
       assertThat(proxy.log().connectionWarnings()).singleElement().asString().contains(reason);
@@ -196,7 +197,7 @@ class FilterContractTest {
       assertRoundTrip(firstPort, 1);
       assertRoundTrip(firstPort + 3, 2);
 
-      assertThat(correlationIds).as("who is filtered still").containsExactly(2);
+      assertThat(correlationIds).as("filtered requests").containsExactly(2);
     }
     await().untilAsserted(() -> assertThat(shared.closeCount).hasValue(2));
   }
@@ -215,7 +216,7 @@ class FilterContractTest {
         new ScriptedFilter(REQUESTS)
             .onClose(
                 () -> {
-                  throw new IllegalStateException("not that easily");
+                  throw new IllegalStateException("injected failure");
                 });
     var other = new ScriptedFilter(REQUESTS);
     try (var broker = StubBroker.echo();
@@ -227,7 +228,7 @@ class FilterContractTest {
       await()
           .until(
               () -> String.join("\n", proxy.log().atLeast(Level.WARN)),
-              output -> output.contains("A filter failed to close"));
+              output -> output.contains("Failed to close filter"));
     }
     assertThat(failing.closeCount).hasValue(1);
   }
@@ -257,7 +258,7 @@ class FilterContractTest {
           .atMost(FilterChainFactory.INIT_TIMEOUT.multipliedBy(2))
           .until(() -> proxy.status().lifecycle().state(), Failed.class::isInstance);
       assertThat(((Failed) proxy.status().lifecycle().state()).failure().cause())
-          .contains("f0", "to initialize within 30 s");
+          .contains("f0", "to initialize within 30s");
       mayContinue.countDown();
       await().untilAsserted(() -> assertThat(hanging.closeCount).hasValue(1));
     } finally {

@@ -53,7 +53,7 @@ class FilterExecutionTest {
       assertThat(proxy.log().connectionWarnings())
           .singleElement()
           .asString()
-          .contains("timeout of 50 ms");
+          .contains("timed out after 50ms");
     }
   }
 

@@ -30,7 +30,7 @@ class FilterOutOfMemoryTest {
   private static final class OutOfMemoryList<T> extends AbstractList<T> {
     @Override
     public T get(int index) {
-      throw new OutOfMemoryError("made up");
+      throw new OutOfMemoryError("injected failure");
     }
 
     @Override

@@ -78,7 +78,7 @@ class AcceptControllerTest {
     assertThat(log.atLeast(Level.INFO))
         .hasSize(2)
         .anyMatch(line -> line.contains("Cannot accept connections: Too many open files"))
-        .anyMatch(line -> line.contains("Accepts connections again"));
+        .anyMatch(line -> line.contains("Resumed accepting connections"));
     assertThat(log.nettyWarnings()).isEmpty();
   }
 

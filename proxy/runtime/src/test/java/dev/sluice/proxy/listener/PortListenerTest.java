@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 /** Tests connections that arrive while the listener has no acceptor. */
 class PortListenerTest {
 
-  private static final byte[] PAYLOAD = "said and gone".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] PAYLOAD = "payload".getBytes(StandardCharsets.US_ASCII);
 
   private final Transport transport = Transport.detect();
   private final AtomicReference<SocketChannel> pendingChannel = new AtomicReference<>();
@@ -87,7 +87,7 @@ class PortListenerTest {
     }
     awaitInputShutdown();
     listener.startAccepting(endpoint, this::accept);
-    await().untilAsserted(() -> assertThat(received).hasValue("said and gone."));
+    await().untilAsserted(() -> assertThat(received).hasValue("payload."));
   }
 
   @Test

@@ -112,7 +112,7 @@ class SniPortTest {
       assertThat(proxy.log().connectionWarnings())
           .singleElement()
           .asString()
-          .contains("tlsHandshakeTimeout of 300 ms");
+          .contains("tlsHandshakeTimeout of 300ms");
     }
   }
 
@@ -209,7 +209,10 @@ class SniPortTest {
 
       assertThat(report.outcome()).isEqualTo(Outcome.FAILED);
       assertThat(report.clusters().getLast().outcome().orElseThrow().message())
-          .contains("port " + port + " (bootstrap of gateway local) taken by virtual cluster one");
+          .contains(
+              "port "
+                  + port
+                  + " (bootstrap of gateway local) is already in use by virtual cluster one");
     }
   }
 
@@ -221,7 +224,8 @@ class SniPortTest {
       client.write(KafkaFrames.heartbeat(1));
       assertThat(client.readToEnd()).isEmpty();
       await().until(() -> proxy.log().connectionWarnings(), lines -> lines.size() == 1);
-      assertThat(proxy.log().connectionWarnings().getFirst()).contains("expected a TLS handshake");
+      assertThat(proxy.log().connectionWarnings().getFirst())
+          .contains("non-TLS data instead of a TLS handshake");
       assertThat(proxy.sniRejections(SniRejectReason.BAD_HANDSHAKE)).isEqualTo(1);
     }
   }

@@ -42,7 +42,7 @@ class LogRateLimiterTest {
     assertThat(flushSuppressed()).isEqualTo(Map.of(SniRejectReason.HANDSHAKE_TIMEOUT, 1L));
     assertThat(flushSuppressed()).isEmpty();
     assertThat(limiter.tryAcquire(SniRejectReason.HANDSHAKE_TIMEOUT))
-        .as("that counts as a line")
+        .as("the summary counts toward the rate limit")
         .isEmpty();
   }
 

@@ -14,7 +14,7 @@ class ControlExecutorTest {
     try {
       executor.execute(
           () -> {
-            throw new IllegalStateException("a defect");
+            throw new IllegalStateException("injected failure");
           });
       executor.execute(
           () -> {

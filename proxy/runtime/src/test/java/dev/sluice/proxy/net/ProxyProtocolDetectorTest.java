@@ -59,7 +59,7 @@ class ProxyProtocolDetectorTest {
   @Test
   void shouldCloseConnectionWithoutRequiredHeader() throws Exception {
     assertThat(warningAfterSending(ProxyProtocol.REQUIRED, HTTP_REQUEST))
-        .contains("expected a header of the PROXY protocol", "required");
+        .contains("missing PROXY protocol header", "required");
   }
 
   @Test
@@ -67,8 +67,8 @@ class ProxyProtocolDetectorTest {
     assertThat(
             warningAfterSending(
                 ProxyProtocol.REQUIRED,
-                "PROXY TCP4 nobody 192.0.2.1 1 2\r\n".getBytes(StandardCharsets.US_ASCII)))
-        .contains("expected a header of the PROXY protocol, found a broken one");
+                "PROXY TCP4 invalid 192.0.2.1 1 2\r\n".getBytes(StandardCharsets.US_ASCII)))
+        .contains("malformed PROXY protocol header");
   }
 
   @Test

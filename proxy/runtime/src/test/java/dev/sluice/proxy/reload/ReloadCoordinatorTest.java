@@ -69,7 +69,7 @@ class ReloadCoordinatorTest {
   @Test
   void shouldFingerprintEveryConfigComponent() {
     assertThat(VirtualClusterConfig.class.getRecordComponents())
-        .as("a new part has to be compared: see ConfigFingerprinter")
+        .as("new components must be added to ConfigFingerprinter")
         .extracting(java.lang.reflect.RecordComponent::getName)
         .containsExactly(
             "name", "drain", "bootstrapServers", "gateways", "limits", "filters", "upstreamTls");

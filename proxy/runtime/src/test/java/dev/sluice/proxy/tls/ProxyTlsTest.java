@@ -120,7 +120,7 @@ class ProxyTlsTest {
       assertThat(proxy.log().connectionWarnings())
           .singleElement()
           .asString()
-          .contains("expected a TLS handshake, found other bytes")
+          .contains("non-TLS data instead of a TLS handshake")
           .doesNotContain("612d636c69656e74"); // The client ID in Netty's hex dump.
     }
   }

@@ -133,7 +133,7 @@ class SslContextLoaderTest {
             FileReference.read(store), StoreConfig.Type.PKCS12, inlinePassword(WRONG_PASSWORD));
 
     assertThat(loadError(new KeyConfig.Store(config, Optional.empty())))
-        .contains("tls.key.storePassword", "closed.p12", "does not open it")
+        .contains("tls.key.storePassword", "closed.p12", "Incorrect password")
         .doesNotContain(WRONG_PASSWORD);
     assertThat(
             loadError(
@@ -161,7 +161,7 @@ class SslContextLoaderTest {
             """);
 
     assertThat(loadError(pemKeyConfig(key, inlinePassword("not-secret"))))
-        .contains("tls.key.privateKeyFile", "encrypted by AES", "openssl pkcs8 -topk8 -v2 aes")
+        .contains("tls.key.privateKeyFile", "Convert it to AES", "openssl pkcs8 -topk8 -v2 aes")
         .doesNotContain("keyPassword");
   }
 
@@ -171,13 +171,13 @@ class SslContextLoaderTest {
             loadError(
                 pemKeyConfig(
                     server.writePrivateKey(path("closed.key"), PASSWORD), Optional.empty())))
-        .contains("expected tls.key.keyPassword");
+        .contains("tls.key.keyPassword is required");
   }
 
   @Test
   void shouldReportMissingFile() {
     assertThat(loadError(pemKeyConfig(path("nowhere.key"), Optional.empty())))
-        .contains("tls.key.privateKeyFile", "found none", "nowhere.key");
+        .contains("tls.key.privateKeyFile", "no such file", "nowhere.key");
   }
 
   @Test
@@ -200,7 +200,7 @@ class SslContextLoaderTest {
   @Test
   void shouldRejectKeyThatDoesNotMatchCertificate() {
     assertThat(loadError(pemKeyConfig(rsa.writePrivateKey(path("other.key")), Optional.empty())))
-        .contains("CN=server", "another key");
+        .contains("CN=server", "does not match");
   }
 
   @Test

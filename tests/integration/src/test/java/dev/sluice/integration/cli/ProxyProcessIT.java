@@ -70,7 +70,7 @@ class ProxyProcessIT {
               () -> get("/metrics").contains("requests_in_flight{virtual_cluster=\"orders\"} 1.0"));
 
       proxy.signal("TERM");
-      await("it drains").atMost(TIMEOUT).until(() -> get("/readyz").contains("shuts down"));
+      await("it drains").atMost(TIMEOUT).until(() -> get("/readyz").contains("is shutting down"));
       proxy.signal("TERM");
 
       assertThat(proxy.awaitExit()).as(proxy.output()).isEqualTo(128 + 15);

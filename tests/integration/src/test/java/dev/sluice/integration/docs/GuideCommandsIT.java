@@ -169,7 +169,7 @@ class GuideCommandsIT {
         || example.command().contains("sluice roll ")) {
       return;
     }
-    if (example.expectedOutput().stream().anyMatch(line -> line.contains("taken by process"))) {
+    if (example.expectedOutput().stream().anyMatch(line -> line.contains("in use by process"))) {
       shell.runAndVerify(page, new CommandExample("./sluice drain payments", List.of()));
       try (var _ = new ServerSocket(port + PAYMENTS_PORT_OFFSET)) {
         shell.runAndVerify(page, example);

@@ -171,7 +171,7 @@ class TlsGuideIT {
       }
       shell.run("kcat -L -m 5 -b order.kafka.example:" + (port + SNI_PORT_OFFSET) + KCAT_TLS);
       proxy.awaitAnyOutput(
-          "Refused a client that asked for host 'order.kafka.example'; known there are");
+          "Rejected connection with unknown SNI host name 'order.kafka.example'. Known host names:");
     } else if (yaml.contains("clientAuth: REQUIRED }    #")) {
       assertProduceAndConsume(
           "proxy.example:" + port,

@@ -162,7 +162,7 @@ class BuiltInFiltersIT {
             () ->
                 assertThat(auditLog.messagesContaining(topic))
                     .hasSize(3)
-                    .allMatch(line -> line.startsWith("Asked virtualCluster=" + CLUSTER))
+                    .allMatch(line -> line.startsWith("Request virtualCluster=" + CLUSTER))
                     .allMatch(line -> line.contains("clientId=adminclient-")));
     assertThat(auditLog.messages)
         .anyMatch(line -> line.contains("api=CreateTopics outcomes={TOPIC_ALREADY_EXISTS=1}"))

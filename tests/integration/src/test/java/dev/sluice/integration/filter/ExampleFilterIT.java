@@ -54,7 +54,8 @@ class ExampleFilterIT {
           .withThrowableThat()
           .havingRootCause()
           .isInstanceOf(PolicyViolationException.class)
-          .withMessageStartingWith("expected at most 0 topics, found ");
+          .withMessageStartingWith(
+              "Topic limit exceeded: maxTopics is 0 and the cluster already has ");
       getResult(unrestrictedAdmin.createTopics(List.of(new NewTopic(name, 1, (short) 1))).all());
       getResult(unrestrictedAdmin.deleteTopics(List.of(name)).all());
     }

@@ -53,7 +53,8 @@ final class LifecycleInvariantChecker {
         };
     recordEvent(before, event, result, after);
     if (before instanceof Stopped) {
-      LifecycleInvariant.STOPPED_IS_FINAL.require(after.equals(before), () -> "it became " + after);
+      LifecycleInvariant.STOPPED_IS_FINAL.require(
+          after.equals(before), () -> "state changed to " + after);
     } else if (after instanceof Stopped) {
       LifecycleInvariant.STOPS_ONLY_ON_REQUEST.require(
           stopRequested, () -> before + " stopped on " + event);
@@ -69,7 +70,7 @@ final class LifecycleInvariantChecker {
             || (state instanceof Serving serving && serving.change() instanceof Retiring);
     if (hasDeadline && now.isAfter(drainDeadline)) {
       throw LifecycleInvariant.DRAIN_ENDS_BY_DEADLINE.violation(
-          state + " at " + now + ", promised for " + drainDeadline);
+          state + " at " + now + ", after the deadline " + drainDeadline);
     }
   }
 

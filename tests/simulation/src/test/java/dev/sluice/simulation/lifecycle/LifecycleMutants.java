@@ -56,7 +56,7 @@ final class LifecycleMutants {
             LifecycleInvariant.RELEASED_ONCE,
             () -> new DropsAction(LifecycleAction.ReleaseGeneration.class::isInstance)),
         new Mutant<>(
-            "an abandoned set up is not released",
+            "an aborted setup is not released",
             LifecycleInvariant.RELEASED_ONCE,
             () -> new DropsAction(LifecycleAction.AbortSetup.class::isInstance)),
         new Mutant<>(
@@ -76,11 +76,11 @@ final class LifecycleMutants {
             LifecycleInvariant.DRAIN_ENDS_BY_DEADLINE,
             IgnoresEarlierDeadline::new),
         new Mutant<>(
-            "the barrier opens for the first",
+            "the barrier opens after the first cluster",
             LifecycleInvariant.NO_CLIENTS_BEFORE_BARRIER,
             OpensBarrierEarly::new),
         new Mutant<>(
-            "the barrier is overlooked",
+            "the barrier is ignored",
             LifecycleInvariant.NO_CLIENTS_BEFORE_BARRIER,
             IgnoresBarrier::new),
         new Mutant<>(
@@ -92,11 +92,11 @@ final class LifecycleMutants {
             LifecycleInvariant.NO_RETRY_AFTER_EXHAUSTION,
             RetriesForever::new),
         new Mutant<>(
-            "the proxy goes down at any failure",
+            "the proxy shuts down on any failure",
             LifecycleInvariant.SHUTDOWN_ONLY_BY_POLICY,
             ShutsDownOnAnyFailure::new),
         new Mutant<>(
-            "the proxy never goes down",
+            "the proxy never shuts down",
             LifecycleInvariant.EVENTUALLY_CONVERGES,
             NeverShutsDown::new),
         new Mutant<>(
@@ -104,11 +104,11 @@ final class LifecycleMutants {
             LifecycleInvariant.ONLY_PREPARED_GENERATIONS_SERVE,
             SwitchesTooEarly::new),
         new Mutant<>(
-            "a late answer is believed",
+            "a stale event is accepted",
             LifecycleInvariant.ONLY_PREPARED_GENERATIONS_SERVE,
             AcceptsStaleEvents::new),
         new Mutant<>(
-            "a due retry is forgotten",
+            "a retry is never scheduled",
             LifecycleInvariant.EVENTUALLY_CONVERGES,
             () -> new DropsAction(LifecycleAction.ScheduleRetry.class::isInstance)));
   }

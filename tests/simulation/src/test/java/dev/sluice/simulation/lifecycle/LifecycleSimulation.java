@@ -237,7 +237,8 @@ public final class LifecycleSimulation implements Simulation {
   private void checkSettled() {
     LifecycleInvariant.EVENTUALLY_CONVERGES.require(
         !reloader.isRunning(),
-        () -> "a reload does not end: " + clusters.stream().map(SimVirtualCluster::state).toList());
+        () ->
+            "reload did not complete: " + clusters.stream().map(SimVirtualCluster::state).toList());
     for (var cluster : clusters) {
       boolean settled =
           switch (cluster.state()) {
@@ -248,7 +249,7 @@ public final class LifecycleSimulation implements Simulation {
           };
       LifecycleInvariant.EVENTUALLY_CONVERGES.require(
           settled,
-          () -> cluster.snapshot().name() + " rests as " + cluster.state() + " under " + policy);
+          () -> cluster.snapshot().name() + " is stuck in " + cluster.state() + " under " + policy);
     }
   }
 

@@ -40,7 +40,7 @@ final class ResourceTracker {
   Allocation allocate(int generation, int attempt) {
     LifecycleInvariant.RELEASED_ONCE.require(
         !allocations.containsKey(generation),
-        () -> "generation " + generation + " is set up over itself");
+        () -> "generation " + generation + " was allocated twice");
     var allocation = new Allocation(attempt);
     allocations.put(generation, allocation);
     return allocation;

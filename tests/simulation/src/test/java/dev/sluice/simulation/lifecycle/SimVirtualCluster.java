@@ -125,7 +125,7 @@ final class SimVirtualCluster {
       case LifecycleAction.ReleaseGeneration(int generation) -> {
         LifecycleInvariant.NO_RESOURCES_WHEN_INACTIVE.require(
             connections.count(generation) == 0,
-            () -> "generation " + generation + " is released under its connections");
+            () -> "generation " + generation + " was released with open connections");
         resources.release(generation);
       }
       case LifecycleAction.ReleaseAll _ -> resources.releaseAll();
@@ -158,7 +158,7 @@ final class SimVirtualCluster {
   private void install(int generation) {
     LifecycleInvariant.ONLY_PREPARED_GENERATIONS_SERVE.require(
         resources.isComplete(generation),
-        () -> "generation " + generation + " is not there to install");
+        () -> "generation " + generation + " was installed before it was prepared");
     boolean shouldFail = simulation.shouldInjectFault();
     time.schedule(
         random.durationMs(1, 300),

@@ -93,9 +93,9 @@ final class QuiesceInvariantChecker {
         !request.forwarded && !request.answeredLocally, () -> "forwarded again: " + request.id());
     QuiesceInvariant.NO_FORWARDING_AFTER_HALF_CLOSE.require(
         !simulation.connection().outputShutdown() && !simulation.connection().isClosed(),
-        () -> "forwarded after the end: " + request.id());
+        () -> "forwarded after half-close: " + request.id());
     QuiesceInvariant.NO_FORWARDING_AFTER_REJECTION.require(
-        !rejected || !isRejectable(request), () -> "forwarded after a refusal: " + request.id());
+        !rejected || !isRejectable(request), () -> "forwarded after a rejection: " + request.id());
   }
 
   private static boolean isRejectable(TrackedRequest request) {
@@ -105,7 +105,7 @@ final class QuiesceInvariantChecker {
 
   void checkNotBeingRead(TrackedRequest request, boolean isBeingRead) {
     QuiesceInvariant.NO_RESPONSE_DURING_READ.require(
-        !isBeingRead, () -> "not taken in yet: " + request.id());
+        !isBeingRead, () -> "request is still being read: " + request.id());
   }
 
   void onLocalResponse(TrackedRequest request, long throttleNanos) {
@@ -114,23 +114,24 @@ final class QuiesceInvariantChecker {
         request.requestType().kind() == Kind.FETCH
             || request.requestType().kind() == Kind.GROUP_WAIT;
     QuiesceInvariant.NO_DUPLICATE_FORWARDING.require(
-        !request.forwarded || mayBeForwarded, () -> "refused what the broker has: " + request.id());
+        !request.forwarded || mayBeForwarded,
+        () -> "rejected a forwarded request: " + request.id());
     for (var earlier : simulation.connection().requests()) {
       QuiesceInvariant.RESPONSES_IN_ORDER.require(
           earlier.responseQueued || earlier.id() >= request.id(),
-          () -> "answers " + request.id() + " before " + earlier.id());
+          () -> "responded to " + request.id() + " before " + earlier.id());
     }
     var minDelay = simulation.scenario().throttleTime().dividedBy(2);
     QuiesceInvariant.LOCAL_RESPONSES_ARE_DELAYED.require(
         request.forwarded || !now.isBefore(request.readAt().plus(minDelay)),
-        () -> "answered at once: " + request.id());
+        () -> "responded without delay: " + request.id());
     fetchAnsweredEarly |= request.requestType().kind() == Kind.FETCH;
     QuiesceInvariant.NO_EARLY_REJECTION.require(
         request.requestType().kind() == Kind.FETCH
             || request.requestType().kind() == Kind.SHARE_FETCH
             || fetchAnsweredEarly
             || isGraceExpired(),
-        () -> "refused before the grace is over: " + request.id());
+        () -> "rejected during the grace period: " + request.id());
     rejected |= isRejectable(request);
     if (throttleNanos > 0) {
       recordPendingThrottle(request);
@@ -147,7 +148,7 @@ final class QuiesceInvariantChecker {
     var now = simulation.time().now();
     QuiesceInvariant.NO_REDUNDANT_THROTTLE.require(
         pendingThrottle.isEmpty() && !now.plus(half).isBefore(throttledUntil),
-        () -> "stamped " + request.id() + " in a pause until " + throttledUntil);
+        () -> "throttled " + request.id() + " while already throttled until " + throttledUntil);
     recordPendingThrottle(request);
   }
 
@@ -162,14 +163,14 @@ final class QuiesceInvariantChecker {
   void onAcksZeroRead(boolean forwarded) {
     QuiesceInvariant.NO_ACKS_ZERO_LOSS.require(
         forwarded || simulation.broker().isClosed() || simulation.connection().isClosed(),
-        () -> "a one-way request was read, and discarded");
+        () -> "an acks=0 request was discarded");
   }
 
   void onSwitch() {
     QuiesceInvariant.NOTHING_IN_FLIGHT_AT_SWITCH.require(
         simulation.connection().acksZeroInFlight() == 0
             && simulation.connection().requests().stream().noneMatch(TrackedRequest::isInFlight),
-        () -> "a switch while something is in flight");
+        () -> "switched with requests in flight");
   }
 
   void checkDeadline() {
@@ -177,7 +178,7 @@ final class QuiesceInvariantChecker {
         end ->
             QuiesceInvariant.CLOSED_BY_DEADLINE.require(
                 !simulation.time().now().isAfter(end) || isClosedOrSwitched(),
-                () -> "after the deadline it is " + simulation.connection().state().phase()));
+                () -> "phase after the deadline: " + simulation.connection().state().phase()));
   }
 
   private boolean isClosedOrSwitched() {
@@ -188,7 +189,7 @@ final class QuiesceInvariantChecker {
   void checkFinalState(QuiesceOptions options) {
     QuiesceInvariant.CLOSED_BY_DEADLINE.require(
         deadline.isEmpty() || isClosedOrSwitched(),
-        () -> "in the end it is " + simulation.connection().state().phase());
+        () -> "final phase: " + simulation.connection().state().phase());
     checkReport();
     boolean honoredThrottle =
         halfCloseReason == QuiesceReason.QUIET_PERIOD_ELAPSED
@@ -211,7 +212,8 @@ final class QuiesceInvariantChecker {
             + (simulation.connection().hasDeferredRequest() ? 1 : 0);
     int reported = report.unanswered().values().stream().mapToInt(Integer::intValue).sum();
     QuiesceInvariant.REPORT_MATCHES_CLIENT.require(
-        reported == unanswered, () -> reported + " are counted, " + unanswered + " lack an answer");
+        reported == unanswered,
+        () -> reported + " requests were reported, but " + unanswered + " got no response");
   }
 
   private void checkFaultFree(QuiesceOptions options) {
@@ -220,7 +222,7 @@ final class QuiesceInvariantChecker {
             ? simulation.connection().state().phase() == QuiescePhase.SWITCHED
                 && !simulation.connection().isClosed()
             : graceDeadline.isPresent() && halfClosedAt.isBefore(graceDeadline.get()),
-        () -> "it ends as " + simulation.connection().state());
+        () -> "final state: " + simulation.connection().state());
     // An idle client cannot be throttled, so its next request may race with the close.
     QuiesceInvariant.FAULT_FREE_DRAIN_IS_LOSSLESS.require(
         simulation.client().cancelled() == 0 || halfCloseReason == QuiesceReason.IDLE,

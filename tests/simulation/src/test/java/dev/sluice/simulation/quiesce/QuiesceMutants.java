@@ -36,55 +36,55 @@ final class QuiesceMutants {
   static List<Mutant<QuiesceUnderTest>> all() {
     return List.of(
         mutateActions(
-            "what is refused is forwarded too",
+            "rejected requests are also forwarded",
             QuiesceInvariant.NO_DUPLICATE_FORWARDING,
             action -> action instanceof QuiesceAction.Hold ? new QuiesceAction.Forward() : action),
         new Mutant<>(
-            "a poll is answered while it is read",
+            "a fetch gets a response while it is being read",
             QuiesceInvariant.NO_RESPONSE_DURING_READ,
             (Mutation) (state, event) -> respondDuringRead(original(state, event), event)),
         mutateActions(
-            "a late answer is passed on",
+            "a late response is forwarded",
             QuiesceInvariant.RESPONSES_IN_ORDER,
             action ->
                 action instanceof QuiesceAction.DropResponse(long sequence)
                     ? new QuiesceAction.ForwardResponse(sequence)
                     : action),
         new Mutant<>(
-            "a request is forwarded after the end",
+            "a request is forwarded after half-close",
             QuiesceInvariant.NO_FORWARDING_AFTER_HALF_CLOSE,
             (HalfClosedMutation)
                 (result, event) -> event instanceof RequestRead ? forceForward(result) : result),
         new Mutant<>(
-            "a one-way request is discarded after the end",
+            "an acks=0 request is discarded after half-close",
             QuiesceInvariant.NO_ACKS_ZERO_LOSS,
             (HalfClosedMutation)
                 (result, event) -> event instanceof AcksZeroRead ? forceDiscard(result) : result),
         mutateActions(
-            "the deadline passes unheard",
+            "the deadline is ignored",
             QuiesceInvariant.CLOSED_BY_DEADLINE,
             action ->
                 action instanceof QuiesceAction.Close
                     ? new QuiesceAction.ScheduleTimer(Long.MAX_VALUE)
                     : action),
         new Mutant<>(
-            "what is unanswered is not counted",
+            "lost requests are not counted",
             QuiesceInvariant.REPORT_MATCHES_CLIENT,
             (Mutation) (state, event) -> clearLossCounts(original(state, event))),
         mutateState(
-            "the end is sent without a silence",
+            "the quiet period is skipped",
             QuiesceInvariant.NO_LOSS_WHEN_THROTTLE_HONORED,
             QuiesceMutants::skipQuietPeriod),
         mutateState(
-            "the end is sent when the pause runs out",
+            "half-close happens as the throttle expires",
             QuiesceInvariant.NO_LOSS_WHEN_THROTTLE_HONORED,
             QuiesceMutants::extendThrottle),
         new Mutant<>(
-            "every response is stamped",
+            "every response is throttled",
             QuiesceInvariant.NO_REDUNDANT_THROTTLE,
             (Mutation) (state, event) -> throttleEveryResponse(state, event)),
         mutateQuiesceRequest(
-            "it is refused from the mark on",
+            "the grace period is skipped",
             QuiesceInvariant.NO_EARLY_REJECTION,
             requested ->
                 copyWith(
@@ -96,7 +96,7 @@ final class QuiesceMutants {
                         requested.options().deadline()),
                     requested.client())),
         new Mutant<>(
-            "every other request is forwarded after the grace",
+            "every other request is forwarded after the grace period",
             QuiesceInvariant.NO_FORWARDING_AFTER_REJECTION,
             (Mutation)
                 (state, event) ->
@@ -106,11 +106,11 @@ final class QuiesceMutants {
                         ? forceForward(original(state, event))
                         : original(state, event)),
         new Mutant<>(
-            "what is held is answered at once",
+            "deferred requests get an immediate response",
             QuiesceInvariant.LOCAL_RESPONSES_ARE_DELAYED,
             (Mutation) (state, event) -> respondImmediately(original(state, event))),
         new Mutant<>(
-            "it is switched while something is in flight",
+            "switched with requests in flight",
             QuiesceInvariant.NOTHING_IN_FLIGHT_AT_SWITCH,
             (Mutation)
                 (state, event) ->
@@ -118,7 +118,7 @@ final class QuiesceMutants {
                         ? switchImmediately(original(state, event))
                         : original(state, event)),
         mutateQuiesceRequest(
-            "a share consumer is taken for any other",
+            "share consumers are treated like other clients",
             QuiesceInvariant.SHARE_CONSUMERS_KEEP_UPSTREAM,
             requested ->
                 copyWith(
@@ -129,18 +129,18 @@ final class QuiesceMutants {
                         requested.client().roundTripNanos(),
                         false))),
         mutateQuiesceRequest(
-            "every client is suspected",
+            "known client traits are ignored",
             QuiesceInvariant.COMPLIANT_CLIENTS_ARE_READ,
             requested -> copyWith(requested, requested.options(), ClientTraits.UNKNOWN)),
         mutateActions(
-            "no response is stamped",
+            "no response is throttled",
             QuiesceInvariant.FAULT_FREE_DRAIN_IS_LOSSLESS,
             action ->
                 action instanceof QuiesceAction.ThrottleResponse(long sequence, _)
                     ? new QuiesceAction.ForwardResponse(sequence)
                     : action),
         mutateState(
-            "it is never silent",
+            "the quiet period never elapses",
             QuiesceInvariant.FAULT_FREE_DRAIN_IS_LOSSLESS,
             quiescing ->
                 withTimes(
@@ -149,14 +149,14 @@ final class QuiesceMutants {
                     quiescing.lastReadAt() + NANOS_PER_HOUR,
                     quiescing.lastActivityAt() + NANOS_PER_HOUR)),
         mutateState(
-            "who cannot be asked is waited for",
+            "waits to throttle an acks=0 producer",
             QuiesceInvariant.FAULT_FREE_DRAIN_IS_LOSSLESS,
             quiescing ->
                 quiescing.phase() == QuiescePhase.AWAITING_THROTTLE && quiescing.acksZeroCount() > 0
                     ? withPhaseSince(quiescing, quiescing.phaseSince() + NANOS_PER_HOUR)
                     : quiescing),
         mutateQuiesceRequest(
-            "everybody is taken for one who does not pause",
+            "all clients are assumed to ignore throttling",
             QuiesceInvariant.FAULT_FREE_DRAIN_IS_LOSSLESS,
             requested ->
                 copyWith(

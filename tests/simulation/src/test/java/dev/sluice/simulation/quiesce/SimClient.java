@@ -129,7 +129,7 @@ final class SimClient {
     var expected = inFlight.peek();
     QuiesceInvariant.RESPONSES_IN_ORDER.require(
         expected != null && expected == id,
-        () -> "answer to " + id + " while " + expected + " is next");
+        () -> "response to " + id + " arrived before " + expected);
     inFlight.remove();
     if (id == inFlightFetchId) {
       inFlightFetchId = NONE;

@@ -415,7 +415,7 @@ final class SimConnection {
   /** Passes the last byte of a response to the client channel. */
   private void queueResponse(TrackedRequest request) {
     if (request.responseQueued) {
-      throw QuiesceInvariant.RESPONSES_IN_ORDER.violation("a second answer to " + request.id);
+      throw QuiesceInvariant.RESPONSES_IN_ORDER.violation("duplicate response to " + request.id);
     }
     request.responseQueued = true;
     established |= request.sequence > 0;

@@ -44,7 +44,7 @@ final class ReloadInvariantChecker {
   void onSuperseded(long reloadId) {
     markCompleted(reloadId);
     ReloadInvariant.LATEST_RELOAD_RUNS.require(
-        reloadId < latestReloadId, () -> reloadId + " is superseded by none");
+        reloadId < latestReloadId, () -> reloadId + " was superseded without a newer reload");
   }
 
   /** Completes a reload that was still queued at shutdown. */
@@ -54,13 +54,13 @@ final class ReloadInvariantChecker {
 
   private void markCompleted(long reloadId) {
     ReloadInvariant.COMPLETED_ONCE.require(
-        pendingReloads.remove(reloadId), () -> "a second answer to " + reloadId);
+        pendingReloads.remove(reloadId), () -> "reload completed twice: " + reloadId);
   }
 
   void onStarted(SimReloadProxy.Submission request) {
     ReloadInvariant.LATEST_RELOAD_RUNS.require(
         request.reloadId() == latestReloadId,
-        () -> request.reloadId() + " starts, asked was " + latestReloadId);
+        () -> request.reloadId() + " started, but the latest reload is " + latestReloadId);
     previousConfigs.clear();
     unchanged.clear();
     releasingPorts.clear();
@@ -86,7 +86,7 @@ final class ReloadInvariantChecker {
 
   void onReloadCommand(String name) {
     ReloadInvariant.NO_ACTION_ON_UNCHANGED_CLUSTER.require(
-        !unchanged.contains(name), () -> name + " ran as configured");
+        !unchanged.contains(name), () -> name + " was unchanged");
   }
 
   /** Exempts a cluster from the unchanged check after an operator command. */
@@ -108,7 +108,7 @@ final class ReloadInvariantChecker {
             .isPresent();
     ReloadInvariant.PORTS_RELEASED_BEFORE_REUSE.require(
         !releasePending || !started,
-        () -> requester + " is prepared while " + owner + " holds its port, and leaves it");
+        () -> requester + " was prepared before " + owner + " released its port");
   }
 
   void onCompleted(SimReloadProxy.Submission request, ReloadState state) {
@@ -187,7 +187,7 @@ final class ReloadInvariantChecker {
           !(clusterState instanceof ClusterReloadState.Completed(_, ClusterOutcome.Switched _))
               && !(clusterState
                   instanceof ClusterReloadState.Completed(_, ClusterOutcome.Removed _)),
-          () -> clusterState + " beside " + retained);
+          () -> clusterState + " despite " + retained);
     }
   }
 
@@ -206,6 +206,6 @@ final class ReloadInvariantChecker {
 
   void checkAllCompleted() {
     ReloadInvariant.COMPLETED_ONCE.require(
-        pendingReloads.isEmpty(), () -> "no answer to " + pendingReloads);
+        pendingReloads.isEmpty(), () -> "incomplete reloads: " + pendingReloads);
   }
 }

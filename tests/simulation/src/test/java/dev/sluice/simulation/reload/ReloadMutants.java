@@ -46,16 +46,16 @@ final class ReloadMutants {
                         ? new Changed(name, EnumSet.of(ConfigSection.LIMITS), true, new TreeSet<>())
                         : change)),
         new Mutant<>(
-            "a failed cluster is not tried again",
+            "a failed cluster is not retried",
             ReloadInvariant.EVENTUALLY_CONVERGES,
             new MutatesChanges(
                 change -> change instanceof Retried(var name, _) ? new Unchanged(name) : change)),
         new Mutant<>(
-            "nobody waits for ports",
+            "port dependencies are ignored",
             ReloadInvariant.PORTS_RELEASED_BEFORE_REUSE,
             new MutatesChanges(ReloadMutants::withoutDependencies)),
         new Mutant<>(
-            "nobody waits for ports of one that only moves",
+            "port dependencies on changed clusters are ignored",
             ReloadInvariant.PORTS_RELEASED_BEFORE_REUSE,
             new WaitsOnlyForRemovals()),
         new Mutant<>(
@@ -71,43 +71,45 @@ final class ReloadMutants {
             ReloadInvariant.ATOMIC_IS_ALL_OR_NONE,
             new CommitsEarly()),
         new Mutant<>(
-            "what was prepared never takes over",
+            "a prepared generation is never activated",
             ReloadInvariant.EVENTUALLY_CONVERGES,
             new DropsAction(ReloadAction.Switch.class)),
         new Mutant<>(
-            "what was given up is not cancelled",
+            "an abandoned generation is not canceled",
             ReloadInvariant.RUNNING_CONFIG_MATCHES_OUTCOME,
             new DropsAction(ReloadAction.Cancel.class)),
         new Mutant<>(
-            "served is believed when it was prepared",
+            "prepared is treated as activated",
             ReloadInvariant.RUNNING_CONFIG_MATCHES_OUTCOME,
             new TreatsPreparedAsActivated()),
         new Mutant<>(
-            "a door is closed when it is left",
+            "a retired listener closes immediately",
             ReloadInvariant.ADVERTISED_LISTENERS_LINGER,
             new NeverLingers()),
         new Mutant<>(
-            "who lingers does not give way",
+            "a retired listener never yields its port",
             ReloadInvariant.LINGERING_LISTENERS_YIELD,
             new NeverYieldsListeners()),
         new Mutant<>(
-            "what lingers is never closed",
+            "a retired listener never closes",
             ReloadInvariant.LINGERING_LISTENERS_EXPIRE,
             new LingersForever()),
         new Mutant<>(
-            "retries do not yield", ReloadInvariant.NO_RETRY_DURING_RELOAD, new NeverDefersRetry()),
+            "retries are not deferred",
+            ReloadInvariant.NO_RETRY_DURING_RELOAD,
+            new NeverDefersRetry()),
         new Mutant<>(
-            "a retry that yielded is forgotten",
+            "a deferred retry is dropped",
             ReloadInvariant.NO_RETRY_IS_LOST,
             new DropsAction(ReloadAction.AllowRetry.class)),
         new Mutant<>(
             "reloads overlap", ReloadInvariant.NO_CONCURRENT_RELOADS, new OverlapsReloads()),
         new Mutant<>(
-            "the oldest of those that wait runs",
-            ReloadInvariant.LATEST_RELOAD_RUNS,
-            new KeepsOldest()),
+            "the oldest queued reload runs", ReloadInvariant.LATEST_RELOAD_RUNS, new KeepsOldest()),
         new Mutant<>(
-            "who waits is forgotten", ReloadInvariant.COMPLETED_ONCE, new DropsWaitingReload()));
+            "a queued reload is dropped",
+            ReloadInvariant.COMPLETED_ONCE,
+            new DropsWaitingReload()));
   }
 
   private static ClusterChange withoutDependencies(ClusterChange change) {

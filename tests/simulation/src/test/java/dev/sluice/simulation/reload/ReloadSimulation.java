@@ -114,17 +114,18 @@ public final class ReloadSimulation implements Simulation {
     proxy.submit(latestConfig, ReloadPolicy.DEFAULT);
     time.runUntil(time.now().plus(SETTLE_TIME));
     ReloadInvariant.EVENTUALLY_CONVERGES.require(
-        !proxy.isReloading(), () -> "a reload does not end");
+        !proxy.isReloading(), () -> "reload did not complete");
     latestConfig.forEach(
         (name, fingerprint) -> {
           var cluster = Optional.ofNullable(proxy.clusters().get(name));
           ReloadInvariant.EVENTUALLY_CONVERGES.require(
               cluster.filter(candidate -> hasConfig(candidate, fingerprint)).isPresent(),
-              () -> name + " rests as " + cluster.map(candidate -> candidate.toRunningCluster()));
+              () ->
+                  name + " is stuck in " + cluster.map(candidate -> candidate.toRunningCluster()));
         });
     ReloadInvariant.EVENTUALLY_CONVERGES.require(
         latestConfig.keySet().containsAll(proxy.servingClusterNames()),
-        () -> proxy.servingClusterNames() + " serve, configured are " + latestConfig.keySet());
+        () -> "serving " + proxy.servingClusterNames() + ", configured " + latestConfig.keySet());
     time.runUntil(time.now().plus(ListenerSet.LINGER_TIMEOUT));
     proxy.clusters().values().forEach(cluster -> cluster.listeners().checkNoneLingers());
   }

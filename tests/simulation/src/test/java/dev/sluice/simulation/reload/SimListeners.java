@@ -84,7 +84,7 @@ final class SimListeners {
                 key ->
                     !isReferenced(key)
                         && requested.stream().anyMatch(key.bindAddress()::conflictsWith)),
-        () -> owner + " keeps " + open + ", wanted are " + requested);
+        () -> owner + " keeps " + open + ", which conflicts with " + requested);
   }
 
   private void apply(ListenerSet.Update update, boolean yielding) {
@@ -96,7 +96,8 @@ final class SimListeners {
       ReloadInvariant.RELEASED_ONCE.require(
           open.remove(key), () -> owner + " closes " + key + ", which is not open");
       ReloadInvariant.ADVERTISED_LISTENERS_LINGER.require(
-          yielding || mayClose(key), () -> owner + " closes " + key + ", left at " + releasedAt);
+          yielding || mayClose(key),
+          () -> owner + " closes " + key + ", released at " + releasedAt);
       advertised.remove(key);
       releasedAt.remove(key);
     }
@@ -127,6 +128,6 @@ final class SimListeners {
   /** Checks that only referenced listeners remain. Call after the linger timeout. */
   void checkNoneLingers() {
     ReloadInvariant.LINGERING_LISTENERS_EXPIRE.require(
-        open.stream().allMatch(this::isReferenced), () -> owner + " listens at " + open + " still");
+        open.stream().allMatch(this::isReferenced), () -> owner + " still listens on " + open);
   }
 }

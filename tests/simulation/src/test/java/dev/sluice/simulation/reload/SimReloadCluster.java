@@ -104,7 +104,7 @@ final class SimReloadCluster {
             || snapshot.state() instanceof VirtualClusterState.Stopped;
     ReloadInvariant.RELEASED_ONCE.require(
         !inactive || isFullyReleased(),
-        () -> snapshot.name() + " " + snapshot.state() + " holds " + allocated + " or doors");
+        () -> snapshot.name() + " " + snapshot.state() + " holds " + allocated + " or listeners");
   }
 
   private void execute(LifecycleAction action) {
@@ -141,7 +141,7 @@ final class SimReloadCluster {
 
   private void allocate(int generation) {
     ReloadInvariant.RELEASED_ONCE.require(
-        allocated.add(generation), () -> "generation " + generation + " is set up over itself");
+        allocated.add(generation), () -> "generation " + generation + " was allocated twice");
   }
 
   private void release(int generation) {

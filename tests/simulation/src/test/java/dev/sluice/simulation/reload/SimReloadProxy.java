@@ -160,7 +160,7 @@ final class SimReloadProxy {
     var submission = new Submission(++lastReloadId, desired, reloadPolicy);
     submissions.put(submission.reloadId(), submission);
     checker.onSubmitted(submission.reloadId());
-    trace.append(time.now() + " asked " + submission);
+    trace.append(time.now() + " submitted " + submission);
     applyQueueUpdate(logic.submit(queue, submission.reloadId()));
   }
 
@@ -181,7 +181,7 @@ final class SimReloadProxy {
 
   private void start(Submission submission) {
     ReloadInvariant.NO_CONCURRENT_RELOADS.require(
-        running == null, () -> submission.reloadId() + " starts beside " + running);
+        running == null, () -> submission.reloadId() + " started concurrently with " + running);
     running = submission;
     var plan = logic.plan(runningClusters(), submission.desired());
     trace.append(time.now() + " " + plan);
