@@ -9,6 +9,7 @@ import dev.sluice.lifecycle.TransitionHistory;
 import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import java.time.Instant;
@@ -42,6 +43,11 @@ public record VirtualClusterJson(
 
   /** The reason for a state or transition. */
   public record Reason(String code, String message) {
+    /**
+     * Replaces the last event of a healthy cluster, which would otherwise be shown indefinitely.
+     */
+    private static final Reason SERVING = new Reason("serving", "Accepting connections.");
+
     static Reason of(TransitionReason reason) {
       return new Reason(reason.code().label(), reason.message());
     }
@@ -105,6 +111,7 @@ public record VirtualClusterJson(
       VirtualClusterStatus status, @Nullable List<HistoryEntry> history) {
     var snapshot = status.lifecycle();
     var state = snapshot.state();
+    boolean serving = state instanceof Serving;
     var gateways =
         status.config().gateways().stream()
             .map(gateway -> GatewayJson.of(gateway, status.gatewayTls().get(gateway.name())))
@@ -113,7 +120,7 @@ public record VirtualClusterJson(
         snapshot.name(),
         state.kind().label(),
         snapshot.since(),
-        Reason.of(snapshot.reason()),
+        serving && !state.isReloading() ? Reason.SERVING : Reason.of(snapshot.reason()),
         snapshot.generation(),
         gateways.stream().map(GatewayJson::bootstrapAddress).toList(),
         gateways,
@@ -130,7 +137,7 @@ public record VirtualClusterJson(
         status.retiredPorts().entrySet().stream()
             .map(port -> new RetiredPort(port.getKey(), port.getValue()))
             .toList(),
-        snapshot.lastFailure().map(Failure::of).orElse(null),
+        serving ? null : snapshot.lastFailure().map(Failure::of).orElse(null),
         snapshot.previous().map(Previous::of).orElse(null),
         history == null ? null : snapshot.history().total(),
         history);

@@ -3,6 +3,7 @@ package dev.sluice.app.proxy.api;
 import dev.sluice.app.config.ConfigValues;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.app.http.QueryFlag;
+import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.cluster.RestartMode;
@@ -59,6 +60,13 @@ final class VirtualClusterRoutes {
   private void execute(Context ctx, Operation operation, String requiredState) {
     var name = ctx.pathParam("name");
     var result = await(operation.submit(name).orElseThrow(() -> notFound(name)));
+    if (result.reason().code() == TransitionReason.Code.PREPARE_FAILED_NEXT_GENERATION) {
+      // The cluster is still healthy, so its status would not show the failure.
+      throw new ProblemException(
+          409,
+          "Conflict",
+          "Cannot restart virtual cluster " + name + ". " + result.reason().message());
+    }
     switch (result) {
       case TransitionResult.Rejected rejected ->
           throw conflict(name, requiredState, rejected.reason().message());

@@ -8,17 +8,26 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.app.LoopbackPorts;
 import dev.sluice.app.TestReloaders;
 import dev.sluice.app.proxy.config.ManagementConfig;
+import dev.sluice.filter.ApiSelector;
+import dev.sluice.filter.Filter;
+import dev.sluice.filter.FilterFactory;
+import dev.sluice.filter.FilterFactoryContext;
+import dev.sluice.filter.Setting;
+import dev.sluice.filter.Settings;
 import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.FailurePolicy.Serve;
 import dev.sluice.lifecycle.Readiness;
+import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.reload.ReloadRequest;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -39,8 +48,10 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -230,6 +241,51 @@ class ManagementServerTest {
   }
 
   @Test
+  void shouldNotShowOldFailureAfterRecovery() throws Exception {
+    conflictingSocket.close();
+
+    post("/api/v1/virtual-clusters/payments/retry");
+
+    await().atMost(TIMEOUT).until(() -> states().get(1).equals("serving"));
+    assertHealthy("payments");
+    assertThat(clusterStatus("payments").at("/history").toString()).contains("already in use");
+  }
+
+  @Test
+  void shouldNotShowInternalEventAfterRestart() throws Exception {
+    post("/api/v1/virtual-clusters/orders/restart");
+
+    await().atMost(TIMEOUT).until(() -> clusterStatus("orders").has("lastDrain"));
+    assertHealthy("orders");
+  }
+
+  @Test
+  void shouldReportFailedRestartInResponseButNotInStatus() throws Exception {
+    var orders = proxy.virtualCluster("orders").orElseThrow().config();
+    var filter =
+        new FilterConfig(
+            "once", new SingleUseFilterFactory(), Settings.of(List.of(), Map.of()), TIMEOUT);
+    var filtered =
+        new VirtualClusterConfig(
+            orders.name(),
+            orders.drain(),
+            orders.bootstrapServers(),
+            orders.gateways(),
+            orders.limits(),
+            List.of(filter));
+    proxy
+        .reload(new ReloadRequest(List.of(filtered), ReloadPolicy.DEFAULT))
+        .toCompletableFuture()
+        .get(60, TimeUnit.SECONDS);
+
+    var response = post("/api/v1/virtual-clusters/orders/restart");
+
+    assertThat(response.statusCode()).isEqualTo(409);
+    assertThat(json(response).at("/detail").asText()).contains("orders", "injected failure");
+    assertHealthy("orders");
+  }
+
+  @Test
   void shouldReturnConflictWhenRetryingServingCluster() throws Exception {
     var response = post("/api/v1/virtual-clusters/orders/retry");
 
@@ -386,6 +442,13 @@ class ManagementServerTest {
     return json(get("/api/v1/virtual-clusters/" + name));
   }
 
+  private void assertHealthy(String name) throws Exception {
+    var status = clusterStatus(name);
+    assertThat(status.at("/reason/code").asText()).isEqualTo("serving");
+    assertThat(status.at("/reason/message").asText()).isEqualTo("Accepting connections.");
+    assertThat(status.has("lastFailure")).isFalse();
+  }
+
   private List<String> states() {
     return proxy.lifecycles().stream().map(snapshot -> snapshot.state().kind().label()).toList();
   }
@@ -447,5 +510,28 @@ class ManagementServerTest {
 
   private JsonNode json(HttpResponse<String> response) throws IOException {
     return mapper.readTree(response.body());
+  }
+
+  /** Fails to create any filter after the first. */
+  private static final class SingleUseFilterFactory implements FilterFactory {
+    private final AtomicBoolean used = new AtomicBoolean();
+
+    @Override
+    public String type() {
+      return "SingleUse";
+    }
+
+    @Override
+    public List<Setting<?>> settings() {
+      return List.of();
+    }
+
+    @Override
+    public Filter create(Settings settings, FilterFactoryContext context) {
+      if (used.getAndSet(true)) {
+        throw new IllegalStateException("injected failure");
+      }
+      return () -> ApiSelector.NONE;
+    }
   }
 }
