@@ -53,7 +53,7 @@ public final class TopicPrefixFilterFactory implements FilterFactory {
     boolean firstIsLonger = first.startsWith(second);
     return firstIsLonger || second.startsWith(first)
         ? Optional.of(
-            ("the prefix '%s' starts with '%s', which would expose one tenant's resources to the other; end each prefix with a separator")
+            "the prefix '%s' starts with '%s', which would expose one tenant's resources to the other; end each prefix with a separator"
                 .formatted(firstIsLonger ? first : second, firstIsLonger ? second : first))
         : Optional.empty();
   }
