@@ -8,15 +8,15 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.virtual_cluster }} has failed and serves nobody"
-          description: "`sluice status {{ $labels.virtual_cluster }}` says why. Nothing of it is held any more; the others are not concerned."
+          summary: "Virtual cluster {{ $labels.virtual_cluster }} has failed and is not serving clients"
+          description: "Run `sluice status {{ $labels.virtual_cluster }}` to see the cause."
           runbook: docs/troubleshooting.md#a-virtual-cluster-has-failed
 
       - alert: SluiceVirtualClusterFailingRepeatedly
         expr: sum by (instance, virtual_cluster) (increase(sluice_virtual_cluster_transitions_total{to="failed"}[30m])) > 3
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.virtual_cluster }} has failed {{ $value | humanize }} times in half an hour"
+          summary: "{{ $labels.virtual_cluster }} has failed {{ $value | humanize }} times in 30 minutes"
           runbook: docs/troubleshooting.md#a-virtual-cluster-has-failed
 
       - alert: SluiceVirtualClusterInitializing
@@ -24,7 +24,7 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.virtual_cluster }} has been initializing for two minutes"
+          summary: "{{ $labels.virtual_cluster }} has been initializing for 2 minutes"
           runbook: docs/troubleshooting.md#a-virtual-cluster-stays-initializing
 
       - alert: SluiceVirtualClusterDraining
@@ -32,7 +32,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.virtual_cluster }} has been draining for ten minutes"
+          summary: "{{ $labels.virtual_cluster }} has been draining for 10 minutes"
           runbook: docs/troubleshooting.md#a-drain-takes-long
 
       - alert: SluiceUnavailable
@@ -40,7 +40,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "No virtual cluster of {{ $labels.instance }} serves"
+          summary: "No virtual cluster on {{ $labels.instance }} is serving"
           runbook: docs/troubleshooting.md#the-proxy-is-not-ready
 
       - alert: SluiceDown
@@ -49,15 +49,15 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} does not answer: it has ended, or cannot be reached"
-          description: "The last lines of its log say why it ended; with `serve: none` it does so when one virtual cluster has failed."
+          summary: "Proxy {{ $labels.instance }} is down or unreachable"
+          description: "Check the end of the proxy log. With `serve: none`, the proxy exits when any virtual cluster fails."
           runbook: docs/troubleshooting.md#the-proxy-ends-with-status-1
 
       - alert: SluiceDrainForceClosedConnections
         expr: sum by (instance, virtual_cluster) (increase(sluice_drain_connections_total{outcome="force_closed"}[15m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "A drain of {{ $labels.virtual_cluster }} cut connections with requests in flight"
+          summary: "A drain of {{ $labels.virtual_cluster }} force-closed connections with requests in flight"
           runbook: docs/troubleshooting.md#a-drain-closed-connections-by-force
 
       - alert: SluiceDrainUnansweredRequests
@@ -67,29 +67,29 @@ groups:
           or sum by (instance, virtual_cluster) (sluice_drain_unanswered_requests_total unless sluice_drain_unanswered_requests_total offset 15m) > 0
         labels: { severity: warning }
         annotations:
-          summary: "A drain of {{ $labels.virtual_cluster }} left requests without an answer"
+          summary: "A drain of {{ $labels.virtual_cluster }} closed connections before all responses were delivered"
           runbook: docs/troubleshooting.md#a-drain-closed-connections-by-force
 
       - alert: SluiceCertificateExpiring
         expr: sluice_gateway_certificate_expiration_timestamp_seconds - time() < 7 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "What {{ $labels.virtual_cluster }} shows its clients at gateway {{ $labels.gateway }} expires within a week"
-          description: "`sluice status {{ $labels.virtual_cluster }}` says when. A file that is replaced is taken within seconds; no restart is needed."
+          summary: "The TLS certificate of {{ $labels.virtual_cluster }} on gateway {{ $labels.gateway }} expires within a week"
+          description: "Run `sluice status {{ $labels.virtual_cluster }}` to see the expiration time. Replace the certificate files; no restart is needed."
           runbook: docs/troubleshooting.md#a-certificate-expires
 
       - alert: SluiceManagementCertificateExpiring
         expr: sluice_management_certificate_expiration_timestamp_seconds - time() < 7 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "What the management API of {{ $labels.instance }} shows its callers expires within a week"
+          summary: "The management API certificate of {{ $labels.instance }} expires within a week"
           runbook: docs/troubleshooting.md#a-certificate-expires
 
       - alert: SluiceReloadFailing
         expr: sum by (instance, outcome) (increase(sluice_reloads_total{outcome=~"partially_applied|failed|invalid|restart_required"}[15m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "A reload of {{ $labels.instance }} came to {{ $labels.outcome }}: what runs is not what is configured"
+          summary: "A reload of {{ $labels.instance }} was not fully applied (outcome: {{ $labels.outcome }})"
           runbook: docs/troubleshooting.md#a-reload-does-not-take-the-change
 
       - alert: SluiceKafkaUnreachable
@@ -97,7 +97,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "Clients of {{ $labels.virtual_cluster }} lose their connections, as brokers cannot be reached"
+          summary: "Clients of {{ $labels.virtual_cluster }} are being disconnected because the proxy cannot reach the brokers"
           runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
 
       - alert: SluiceTooManyConnections
@@ -105,7 +105,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.virtual_cluster }} has as many connections as it may have, and turns clients away"
+          summary: "{{ $labels.virtual_cluster }} has reached limits.maxConnections and is rejecting clients"
           runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
 
       - alert: SluiceConnectionsNearLimit
@@ -120,7 +120,7 @@ groups:
         expr: increase(sluice_accept_pauses_total[5m]) > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} could not accept connections: it is out of file descriptors, or memory"
+          summary: "{{ $labels.instance }} could not accept connections because it ran out of file descriptors or memory"
           runbook: docs/troubleshooting.md#clients-connect-and-nothing-follows
 
       - alert: SluiceBufferMemoryExhausted
@@ -128,15 +128,15 @@ groups:
         expr: sum by (instance) (increase(sluice_disconnects_total{cause="out_of_memory"}[15m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} cuts connections: it has no memory left for bytes on their way"
-          description: "Slow readers hold it. Raise -XX:MaxDirectMemorySize in JAVA_OPTS, or lower limits.maxConnections."
+          summary: "{{ $labels.instance }} is closing connections because it ran out of buffer memory"
+          description: "Slow clients can exhaust buffer memory. Raise -XX:MaxDirectMemorySize in JAVA_OPTS, or lower limits.maxConnections."
           runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
 
       - alert: SluiceEscalationLost
         expr: sum by (instance, outcome) (increase(sluice_escalations_total{outcome=~"failed|dropped"}[15m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "A message about a failed virtual cluster never arrived"
+          summary: "A webhook notification about a failed virtual cluster was not delivered"
           runbook: docs/troubleshooting.md#an-escalation-does-not-arrive
 
   - name: sluice-roll
@@ -145,7 +145,7 @@ groups:
         expr: sluice_roll_state{state="halted"} == 1 or sluice_roll_outcome{outcome="halted"} == 1
         labels: { severity: critical }
         annotations:
-          summary: "A roll of Kafka has halted: it is not safe to go on"
+          summary: "A Kafka rolling restart has halted because it is not safe to continue"
           runbook: docs/troubleshooting.md#a-roll-has-halted
 
       - alert: SluiceRollWaiting
@@ -153,7 +153,7 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: "A roll of Kafka has been waiting for half an hour"
+          summary: "A Kafka rolling restart has been waiting for 30 minutes"
           runbook: docs/troubleshooting.md#a-roll-waits
 
       - alert: SluiceRollBlockedByPartitions
@@ -161,7 +161,7 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} partitions have forbidden any action for half an hour"
+          summary: "{{ $value }} partitions have blocked the rolling restart for 30 minutes"
           runbook: docs/troubleshooting.md#a-roll-waits
 
       - alert: SluiceRollNodeNotReady
@@ -169,5 +169,5 @@ groups:
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: "Server {{ $labels.node_id }} has been {{ $labels.state }} for ten minutes"
+          summary: "Kafka node {{ $labels.node_id }} has been {{ $labels.state }} for 10 minutes"
           runbook: docs/troubleshooting.md#a-roll-has-halted

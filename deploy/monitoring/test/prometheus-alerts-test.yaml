@@ -2,7 +2,7 @@
 rule_files: [ ../prometheus-alerts.yaml ]
 evaluation_interval: 1m
 tests:
-  - name: a virtual cluster has failed for longer than a minute, its neighbour serves
+  - name: a virtual cluster has failed for longer than a minute while another is serving
     interval: 1m
     input_series:
       - { series: 'sluice_virtual_cluster_state{instance="a:9190",virtual_cluster="orders",state="failed"}', values: "0 1x10" }
@@ -14,11 +14,11 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: "a:9190", virtual_cluster: orders, state: failed }
             exp_annotations:
-              summary: "orders has failed and serves nobody"
-              description: "`sluice status orders` says why. Nothing of it is held any more; the others are not concerned."
+              summary: "Virtual cluster orders has failed and is not serving clients"
+              description: "Run `sluice status orders` to see the cause."
               runbook: docs/troubleshooting.md#a-virtual-cluster-has-failed
 
-  - name: a virtual cluster fails again and again
+  - name: a virtual cluster fails repeatedly
     interval: 5m
     input_series:
       - { series: 'sluice_virtual_cluster_transitions_total{instance="a:9190",virtual_cluster="orders",from="initializing",to="failed"}', values: "1+1x10" }
@@ -29,10 +29,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
-              summary: "orders has failed 6 times in half an hour"
+              summary: "orders has failed 6 times in 30 minutes"
               runbook: docs/troubleshooting.md#a-virtual-cluster-has-failed
 
-  - name: a virtual cluster is initializing, and one is draining, for longer than they should
+  - name: virtual clusters are stuck initializing and draining
     interval: 1m
     input_series:
       - { series: 'sluice_virtual_cluster_state{instance="a:9190",virtual_cluster="orders",state="initializing"}', values: "1x20" }
@@ -44,7 +44,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders, state: initializing }
             exp_annotations:
-              summary: "orders has been initializing for two minutes"
+              summary: "orders has been initializing for 2 minutes"
               runbook: docs/troubleshooting.md#a-virtual-cluster-stays-initializing
       - { alertname: SluiceVirtualClusterDraining, eval_time: 9m, exp_alerts: [] }
       - alertname: SluiceVirtualClusterDraining
@@ -52,10 +52,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: payments, state: draining }
             exp_annotations:
-              summary: "payments has been draining for ten minutes"
+              summary: "payments has been draining for 10 minutes"
               runbook: docs/troubleshooting.md#a-drain-takes-long
 
-  - name: nobody serves
+  - name: no virtual cluster is serving
     interval: 1m
     input_series:
       - { series: 'sluice_proxy_state{instance="a:9190",state="unavailable"}', values: "0 1x5" }
@@ -66,11 +66,11 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: "a:9190", state: unavailable }
             exp_annotations:
-              summary: "No virtual cluster of a:9190 serves"
+              summary: "No virtual cluster on a:9190 is serving"
               runbook: docs/troubleshooting.md#the-proxy-is-not-ready
 
   # The metrics disappear with the proxy. A target that was never a proxy must not fire the alert.
-  - name: a proxy ends, and so does something else
+  - name: a proxy and an unrelated target go down
     interval: 1m
     input_series:
       - { series: 'up{job="sluice",instance="a:9190"}', values: "1x4 0x10" }
@@ -85,11 +85,11 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: sluice, instance: "a:9190" }
             exp_annotations:
-              summary: "a:9190 does not answer: it has ended, or cannot be reached"
-              description: "The last lines of its log say why it ended; with `serve: none` it does so when one virtual cluster has failed."
+              summary: "Proxy a:9190 is down or unreachable"
+              description: "Check the end of the proxy log. With `serve: none`, the proxy exits when any virtual cluster fails."
               runbook: docs/troubleshooting.md#the-proxy-ends-with-status-1
 
-  - name: connections are cut for want of memory; elsewhere it only is kept to be used again
+  - name: buffer memory is exhausted on one proxy and only pooled on another
     interval: 1m
     input_series:
       - { series: 'sluice_disconnects_total{instance="a:9190",virtual_cluster="orders",cause="out_of_memory"}', values: "0x4 3x30" }
@@ -103,13 +103,13 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190" }
             exp_annotations:
-              summary: "a:9190 cuts connections: it has no memory left for bytes on their way"
-              description: "Slow readers hold it. Raise -XX:MaxDirectMemorySize in JAVA_OPTS, or lower limits.maxConnections."
+              summary: "a:9190 is closing connections because it ran out of buffer memory"
+              description: "Slow clients can exhaust buffer memory. Raise -XX:MaxDirectMemorySize in JAVA_OPTS, or lower limits.maxConnections."
               runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
       - { alertname: SluiceBufferMemoryExhausted, eval_time: 25m, exp_alerts: [] }
 
   # The series of an API is created by its first unanswered request, so its initial value counts.
-  - name: a drain cut connections and left a request unanswered, which is over after a quarter of an hour
+  - name: alerts for a forced drain resolve after 15 minutes
     interval: 1m
     input_series:
       - { series: 'sluice_drain_connections_total{instance="a:9190",virtual_cluster="orders",outcome="force_closed"}', values: "0x4 2x30" }
@@ -123,19 +123,19 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
-              summary: "A drain of orders cut connections with requests in flight"
+              summary: "A drain of orders force-closed connections with requests in flight"
               runbook: docs/troubleshooting.md#a-drain-closed-connections-by-force
       - alertname: SluiceDrainUnansweredRequests
         eval_time: 6m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
-              summary: "A drain of orders left requests without an answer"
+              summary: "A drain of orders closed connections before all responses were delivered"
               runbook: docs/troubleshooting.md#a-drain-closed-connections-by-force
       - { alertname: SluiceDrainForceClosedConnections, eval_time: 30m, exp_alerts: [] }
       - { alertname: SluiceDrainUnansweredRequests, eval_time: 30m, exp_alerts: [] }
 
-  - name: one reload is applied, one is refused
+  - name: one reload is applied, one is rejected
     interval: 1m
     input_series:
       - { series: 'sluice_reloads_total{instance="a:9190",outcome="applied"}', values: "0 1x10" }
@@ -147,10 +147,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", outcome: invalid }
             exp_annotations:
-              summary: "A reload of a:9190 came to invalid: what runs is not what is configured"
+              summary: "A reload of a:9190 was not fully applied (outcome: invalid)"
               runbook: docs/troubleshooting.md#a-reload-does-not-take-the-change
 
-  - name: brokers cannot be reached, and one has too many clients
+  - name: unreachable brokers and too many connections
     interval: 1m
     input_series:
       - { series: 'sluice_disconnects_total{instance="a:9190",virtual_cluster="orders",cause="upstream_unreachable"}', values: "0+3x20" }
@@ -163,17 +163,17 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
-              summary: "Clients of orders lose their connections, as brokers cannot be reached"
+              summary: "Clients of orders are being disconnected because the proxy cannot reach the brokers"
               runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
       - alertname: SluiceTooManyConnections
         eval_time: 10m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: payments }
             exp_annotations:
-              summary: "payments has as many connections as it may have, and turns clients away"
+              summary: "payments has reached limits.maxConnections and is rejecting clients"
               runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
 
-  - name: nearly as many connections as there may be, which is held against its own limit
+  - name: connections approach the virtual cluster's limit
     interval: 1m
     input_series:
       - { series: 'sluice_client_connections{instance="a:9190",virtual_cluster="orders"}', values: "95x10" }
@@ -189,7 +189,7 @@ tests:
               summary: "orders is at 95% of its limits.maxConnections"
               runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
 
-  - name: out of file descriptors once, and a message lost
+  - name: file descriptor exhaustion and a lost notification
     interval: 1m
     input_series:
       - { series: 'sluice_accept_pauses_total{instance="a:9190"}', values: "0 1x10" }
@@ -201,7 +201,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: "a:9190" }
             exp_annotations:
-              summary: "a:9190 could not accept connections: it is out of file descriptors, or memory"
+              summary: "a:9190 could not accept connections because it ran out of file descriptors or memory"
               runbook: docs/troubleshooting.md#clients-connect-and-nothing-follows
       - { alertname: SluiceCannotAccept, eval_time: 9m, exp_alerts: [] }
       - alertname: SluiceEscalationLost
@@ -209,7 +209,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", outcome: failed }
             exp_annotations:
-              summary: "A message about a failed virtual cluster never arrived"
+              summary: "A webhook notification about a failed virtual cluster was not delivered"
               runbook: docs/troubleshooting.md#an-escalation-does-not-arrive
 
   # The test clock starts at the epoch, and the certificate expires 8 days later.
@@ -225,18 +225,18 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders, gateway: tls }
             exp_annotations:
-              summary: "What orders shows its clients at gateway tls expires within a week"
-              description: "`sluice status orders` says when. A file that is replaced is taken within seconds; no restart is needed."
+              summary: "The TLS certificate of orders on gateway tls expires within a week"
+              description: "Run `sluice status orders` to see the expiration time. Replace the certificate files; no restart is needed."
               runbook: docs/troubleshooting.md#a-certificate-expires
       - alertname: SluiceManagementCertificateExpiring
         eval_time: 25h
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190" }
             exp_annotations:
-              summary: "What the management API of a:9190 shows its callers expires within a week"
+              summary: "The management API certificate of a:9190 expires within a week"
               runbook: docs/troubleshooting.md#a-certificate-expires
 
-  - name: a roll has halted, which its file tells when it is over
+  - name: the metrics file reports a halted roll
     interval: 1m
     input_series:
       - { series: 'sluice_roll_state{instance="r:9191",state="halted"}', values: "0 1x2 _x10" }
@@ -248,7 +248,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: "r:9191", state: halted }
             exp_annotations: &halted
-              summary: "A roll of Kafka has halted: it is not safe to go on"
+              summary: "A Kafka rolling restart has halted because it is not safe to continue"
               runbook: docs/troubleshooting.md#a-roll-has-halted
       - alertname: SluiceRollHalted
         eval_time: 12m
@@ -256,7 +256,7 @@ tests:
           - exp_labels: { severity: critical, instance: "n:9100", outcome: halted }
             exp_annotations: *halted
 
-  - name: a roll waits, blocked by partitions, with a server away
+  - name: a roll is blocked by partitions while a node is not ready
     interval: 1m
     input_series:
       - { series: 'sluice_roll_state{instance="r:9191",state="waiting"}', values: "1x40" }
@@ -270,14 +270,14 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: "r:9191", state: waiting }
             exp_annotations:
-              summary: "A roll of Kafka has been waiting for half an hour"
+              summary: "A Kafka rolling restart has been waiting for 30 minutes"
               runbook: docs/troubleshooting.md#a-roll-waits
       - alertname: SluiceRollBlockedByPartitions
         eval_time: 30m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "r:9191" }
             exp_annotations:
-              summary: "3 partitions have forbidden any action for half an hour"
+              summary: "3 partitions have blocked the rolling restart for 30 minutes"
               runbook: docs/troubleshooting.md#a-roll-waits
       - { alertname: SluiceRollNodeNotReady, eval_time: 9m, exp_alerts: [] }
       - alertname: SluiceRollNodeNotReady
@@ -285,5 +285,5 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: "r:9191", node_id: "2", state: not_ready }
             exp_annotations:
-              summary: "Server 2 has been not_ready for ten minutes"
+              summary: "Kafka node 2 has been not_ready for 10 minutes"
               runbook: docs/troubleshooting.md#a-roll-has-halted
