@@ -109,6 +109,6 @@ def consume(task):
 task = Task()
 status = (produce if task.role == "producer" else consume)(task)
 if status != 0:
-    emit("exception", text="kcat ended with status %d" % status)
+    emit("exception", text="kcat exited with status %d" % status)
 emit("done")
 sys.exit(0)

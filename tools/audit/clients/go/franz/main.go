@@ -30,7 +30,7 @@ func securityOptions(security *harness.Security) []kgo.Opt {
 		return nil
 	}
 	if security.Mechanism != "SCRAM-SHA-256" {
-		panic("expected SCRAM-SHA-256, found " + security.Mechanism)
+		panic("unsupported SASL mechanism: " + security.Mechanism)
 	}
 	auth := scram.Auth{User: security.User, Pass: security.Password}
 	return []kgo.Opt{kgo.DialTLSConfig(security.TLS()), kgo.SASL(auth.AsSha256Mechanism())}

@@ -100,11 +100,11 @@ public final class AuditClients {
   private void addExternalClient(ExternalClientType clientType) {
     Optional<Path> launcher = config.clientsDir().flatMap(clientType::launcher);
     if (launcher.isEmpty()) {
-      skipped.add(clientType.clientName() + ": not set up; run tools/audit/clients/setup");
+      skipped.add(clientType.clientName() + ": not installed; run tools/audit/clients/setup");
       return;
     }
     if (config.security().isPresent() && !clientType.supportsSecurity()) {
-      skipped.add(clientType.clientName() + ": its program speaks plain text only");
+      skipped.add(clientType.clientName() + ": this audit client does not support TLS or SASL");
       return;
     }
     ProducerTopic producerTopic = addProducerTopic(clientType.clientName());

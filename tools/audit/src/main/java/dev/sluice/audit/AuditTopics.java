@@ -128,12 +128,10 @@ final class AuditTopics implements AutoCloseable {
       return future.get(timeout.toSeconds(), TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       throw new IllegalStateException(
-          "Expected %s to do what an audit needs, found: %s"
-              .formatted(bootstrapServers, e.getCause()),
-          e);
+          "Admin request to %s failed: %s".formatted(bootstrapServers, e.getCause()), e);
     } catch (TimeoutException e) {
       throw new IllegalStateException(
-          "Expected an answer of %s within %d s, found none; is it a Kafka address?"
+          "No response from %s within %ds. Check the bootstrap address."
               .formatted(bootstrapServers, timeout.toSeconds()),
           e);
     }

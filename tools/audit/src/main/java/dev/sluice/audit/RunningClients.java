@@ -55,8 +55,7 @@ final class RunningClients {
         future.get();
       }
     } catch (ExecutionException e) {
-      throw new IllegalStateException(
-          "Expected a client to leave within its limit, found " + e.getCause(), e);
+      throw new IllegalStateException("Failed to stop a client: " + e.getCause(), e);
     }
   }
 }

@@ -79,7 +79,8 @@ public final class WarmUp {
       boolean sustained = tryRate(nextRate) || overloadedClients(nextRate).isEmpty();
       if (!sustained) {
         progressListener.accept(
-            "back to %d, since %d is not carried here".formatted(sustainedRate, nextRate));
+            "falling back to %d records/s because clients cannot sustain %d"
+                .formatted(sustainedRate, nextRate));
         tryRate(sustainedRate);
         return;
       }
@@ -94,12 +95,12 @@ public final class WarmUp {
       boolean progressed =
           await(timeouts.clientStart(), () -> pendingClient.ledger().incidents().hasProgressed());
       progressListener.accept(
-          "%d of %d aboard: %s%s"
+          "%d of %d started: %s%s"
               .formatted(
                   ++started,
                   pendingClients.size(),
                   pendingClient.ledger().client(),
-                  progressed ? "" : ", without progress yet"));
+                  progressed ? "" : ", no progress yet"));
     }
   }
 
@@ -109,11 +110,9 @@ public final class WarmUp {
     boolean stable = await(timeouts.step(), stabilityCondition(rate));
     List<String> laggingClients = laggingClients(rate);
     String problem =
-        laggingClients.isEmpty()
-            ? "kept up with too briefly"
-            : "behind are " + String.join(", ", laggingClients);
+        laggingClients.isEmpty() ? "not stable" : "lagging: " + String.join(", ", laggingClients);
     progressListener.accept(
-        "%d records a second each: %s".formatted(rate, stable ? "all keep up" : problem));
+        "%d records/s per producer: %s".formatted(rate, stable ? "stable" : problem));
     return stable;
   }
 

@@ -130,7 +130,7 @@ final class FaultRelayConnection {
       }
       case DescribeClusterResponseData cluster ->
           cluster.brokers().forEach(node -> node.setHost(HOST).setPort(port));
-      default -> throw new IllegalStateException("names no broker: " + request);
+      default -> throw new IllegalStateException("Response has no broker addresses: " + request);
     }
     return response(request, message);
   }

@@ -66,7 +66,7 @@ class WarmUpTest {
         .isEmpty();
 
     assertThat(events)
-        .startsWith("one starts", "1 of 2 aboard: one", "two starts", "2 of 2 aboard: two");
+        .startsWith("one starts", "1 of 2 started: one", "two starts", "2 of 2 started: two");
   }
 
   @Test
@@ -76,10 +76,10 @@ class WarmUpTest {
     assertThat(events)
         .containsSubsequence(
             "one at 50",
-            "50 records a second each: all keep up",
+            "50 records/s per producer: stable",
             "one at 100",
             "one at 200",
-            "200 records a second each: all keep up");
+            "200 records/s per producer: stable");
   }
 
   @Test
@@ -89,9 +89,9 @@ class WarmUpTest {
 
     assertThat(events)
         .contains(
-            "1 of 2 aboard: silent, without progress yet",
+            "1 of 2 started: silent, no progress yet",
             "two starts",
-            "200 records a second each: behind are silent");
+            "200 records/s per producer: lagging: silent");
   }
 
   @Test
@@ -102,11 +102,11 @@ class WarmUpTest {
 
     assertThat(events)
         .containsSubsequence(
-            "100 records a second each: all keep up",
-            "200 records a second each: behind are one",
-            "back to 100, since 200 is not carried here",
+            "100 records/s per producer: stable",
+            "200 records/s per producer: lagging: one",
+            "falling back to 100 records/s because clients cannot sustain 200",
             "one at 100",
-            "100 records a second each: all keep up");
+            "100 records/s per producer: stable");
   }
 
   private List<String> warmUp(Duration timeout, PendingClient... pendingClients)

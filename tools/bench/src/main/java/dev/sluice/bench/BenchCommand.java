@@ -28,18 +28,16 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "What a proxy costs, beside its peers: the same load, the same broker, the same minutes.",
-      "Prints a table for each workload and writes it into its place in docs/design/performance.md; what"
-          + " the page says of other workloads stays. Needs Linux and a JDK of at least 25; the variant"
-          + " of a peer is skipped where the peer is not there."
+      "Compare the overhead of Sluice and other proxies under the same load on the same broker.",
+      "Prints the results of each workload and updates its section of the report. Requires Linux and JDK 25 or later. Proxies that are not installed are skipped."
     },
     footer = {
       "",
       "Examples:",
-      "  tools/bench/run                                    everything, about 35 minutes on two cores",
-      "  tools/bench/run --workloads small,latency          these alone; the page keeps the others",
-      "  tools/bench/run --gb 0.2 --rounds 1 --report none  a quick look, about 4 minutes",
-      "  JAVA_OPTS=... tools/bench/run --variants sluice    with options for the JVM of the proxy"
+      "  tools/bench/run                                    all workloads (35 minutes on two cores)",
+      "  tools/bench/run --workloads small,latency          selected workloads",
+      "  tools/bench/run --gb 0.2 --rounds 1 --report none  a quick run (about 4 minutes)",
+      "  JAVA_OPTS=... tools/bench/run --variants sluice    with JVM options for the proxy"
     })
 final class BenchCommand implements Callable<Integer> {
 
@@ -50,17 +48,14 @@ final class BenchCommand implements Callable<Integer> {
       names = "--gb",
       paramLabel = "GB",
       defaultValue = "1",
-      description =
-          "How much each phase moves, in 10^9 bytes of records (default: ${DEFAULT-VALUE}).")
+      description = "Record data per phase, in units of 10^9 bytes (default: ${DEFAULT-VALUE}).")
   private double gigabytes;
 
   @Option(
       names = "--warmup-gb",
       paramLabel = "GB",
       defaultValue = "1",
-      description =
-          "How much of each workload each variant passes before anything counts (default:"
-              + " ${DEFAULT-VALUE}).")
+      description = "Warm-up data per workload and variant (default: ${DEFAULT-VALUE}).")
   private double warmUpGigabytes;
 
   @Option(
@@ -68,35 +63,34 @@ final class BenchCommand implements Callable<Integer> {
       paramLabel = "COUNT",
       defaultValue = "7",
       description =
-          "How often; with 7 an interval holds the median with 98 %% (default:"
-              + " ${DEFAULT-VALUE}).")
+          "Number of rounds; 7 give a 98%% confidence interval for the median (default: ${DEFAULT-VALUE}).")
   private int rounds;
 
   @Option(
       names = "--variants",
       split = ",",
       paramLabel = "VARIANT",
-      description = "What to compare (default: all that a workload has): ${COMPLETION-CANDIDATES}.")
+      description = "Variants to compare (default: all): ${COMPLETION-CANDIDATES}.")
   private List<Variant> variants = List.of(Variant.values());
 
   @Option(
       names = "--workloads",
       split = ",",
       paramLabel = "WORKLOAD",
-      description = "What to put them to (default: everything): ${COMPLETION-CANDIDATES}.")
+      description = "Workloads to run (default: all): ${COMPLETION-CANDIDATES}.")
   private List<Workload> workloads = List.of(Workload.values());
 
   @Option(
       names = "--seed",
       paramLabel = "NUMBER",
-      description = "Of the order of variants within a round (default: by chance).")
+      description = "Seed for the order of variants within a round (default: random).")
   private @Nullable Long seed;
 
   @Option(
       names = "--report",
       paramLabel = "FILE",
       defaultValue = "docs/design/performance.md",
-      description = "Where to write the table, or none (default: ${DEFAULT-VALUE}).")
+      description = "Markdown file to update, or none (default: ${DEFAULT-VALUE}).")
   private String reportFile = NO_REPORT;
 
   @Option(
@@ -104,8 +98,7 @@ final class BenchCommand implements Callable<Integer> {
       paramLabel = "COUNT",
       defaultValue = "10000",
       description =
-          "How many idle connections are many; each takes two file descriptors of a variant (default:"
-              + " ${DEFAULT-VALUE}).")
+          "Maximum idle connections; each uses two file descriptors in the proxy (default: ${DEFAULT-VALUE}).")
   private int idleConnections;
 
   @Option(
@@ -113,9 +106,7 @@ final class BenchCommand implements Callable<Integer> {
       paramLabel = "MS",
       defaultValue = "5",
       description =
-          "How long a producer's batch may wait for more in the open loop (default:"
-              + " ${DEFAULT-VALUE}, as Kafka's producers have it; what direct can do is found out"
-              + " with that, too).")
+          "Producer linger.ms for the latency workload and its calibration (default: ${DEFAULT-VALUE}).")
   private int lingerMs;
 
   /** The hidden options are set by the launcher script. */

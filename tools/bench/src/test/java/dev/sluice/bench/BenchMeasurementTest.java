@@ -79,7 +79,7 @@ class BenchMeasurementTest {
                 cpuSample(3, Variant.SLUICE, 7)));
     assertThat(result.ratio(BenchMetric.CPU, Variant.SLUICE, Variant.HAPROXY).orElseThrow())
         .isEqualTo(MedianConfidenceInterval.of(List.of(2.0, 3.0)));
-    assertThat(new ResultTables(result).markdown())
+    assertThat(new ResultTables(result, "Kroxylicious 0.12.0").markdown())
         .contains("7.000 (2.000–12.000)")
         .contains("× 2.50 (2.00–3.00)")
         .contains("≤ 1.25")
@@ -95,9 +95,23 @@ class BenchMeasurementTest {
             List.of(
                 new Sample(1, Variant.DIRECT, BenchMetric.P99, 2),
                 new Sample(1, Variant.SLUICE, BenchMetric.P99, 3)));
-    assertThat(new ResultTables(result).markdown())
+    assertThat(new ResultTables(result, "Kroxylicious 0.12.0").markdown())
         .contains("+1.00 (+1.00 to +1.00)")
         .contains("0.60 (0.60–0.60)");
+  }
+
+  @Test
+  void shouldNameKroxyliciousVersionNextToEveryRatio() {
+    var result =
+        new WorkloadResult(
+            Workload.SMALL,
+            List.of(
+                new Sample(1, Variant.SLUICE, BenchMetric.CPU, 1),
+                new Sample(1, Variant.KROXYLICIOUS, BenchMetric.CPU, 2)));
+
+    assertThat(new ResultTables(result, "Kroxylicious 0.12.0").markdown())
+        .contains("vs. Kroxylicious 0.12.0", "× Kroxylicious 0.12.0")
+        .doesNotContainPattern("(?i)kroxylicious(?! 0\\.12\\.0)");
   }
 
   @Test
@@ -105,8 +119,8 @@ class BenchMeasurementTest {
     var result =
         new WorkloadResult(
             Workload.LIFECYCLE, List.of(new Sample(1, Variant.SLUICE, BenchMetric.STATUS, 0.3)));
-    assertThat(new ResultTables(result).markdown())
-        .contains("| s for `sluice status` |")
+    assertThat(new ResultTables(result, "Kroxylicious 0.12.0").markdown())
+        .contains("| `sluice status` (s) |")
         .contains("0.30 (0.30–0.30)")
         .contains("| yes ");
   }

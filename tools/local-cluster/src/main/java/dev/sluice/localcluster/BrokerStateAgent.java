@@ -43,7 +43,7 @@ final class BrokerStateAgent {
               try {
                 listen(portFile);
               } catch (IOException e) {
-                System.err.println("No agent: " + e.getMessage());
+                System.err.println("Failed to start the broker state agent: " + e.getMessage());
               }
             });
   }

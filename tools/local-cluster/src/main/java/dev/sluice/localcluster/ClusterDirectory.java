@@ -51,7 +51,7 @@ record ClusterDirectory(Path root) {
           .sorted(Comparator.comparingInt(NodeDirectory::id))
           .toList();
     } catch (IOException e) {
-      throw new UncheckedIOException("Expected the folder of a cluster at " + root, e);
+      throw new UncheckedIOException("Cannot read cluster directory " + root, e);
     }
   }
 

@@ -121,8 +121,7 @@ final class ClusterLauncher {
     Files.createDirectories(configuredDir);
     try (Stream<Path> files = Files.list(configuredDir)) {
       if (files.findAny().isPresent()) {
-        throw new IllegalArgumentException(
-            "Expected an empty folder for a new cluster, found files in " + configuredDir);
+        throw new IllegalArgumentException("Cluster directory is not empty: " + configuredDir);
       }
     }
     return configuredDir.toAbsolutePath();

@@ -57,7 +57,7 @@ record ClusterPorts(
     Integer port = ports.get(id);
     if (port == null) {
       throw new IllegalArgumentException(
-          "Expected one of the servers %s, found %d".formatted(ports.keySet(), id));
+          "Unknown node ID %d. Known nodes: %s".formatted(id, ports.keySet()));
     }
     return port;
   }

@@ -48,7 +48,7 @@ public final class FreePorts {
       }
     }
     throw new IllegalStateException(
-        "Expected %d free ports in a row from %d to %d, found none in %d tries"
+        "Cannot find %d consecutive free ports between %d and %d after %d attempts"
             .formatted(count, MIN_PORT, EPHEMERAL_RANGE_START - 1, MAX_ATTEMPTS));
   }
 

@@ -81,7 +81,7 @@ final class JavaArguments {
       return Path.of(
           JavaArguments.class.getProtectionDomain().getCodeSource().getLocation().toURI());
     } catch (URISyntaxException e) {
-      throw new IllegalStateException("Expected this module to be loaded from a file", e);
+      throw new IllegalStateException("Cannot locate the local-cluster classes", e);
     }
   }
 

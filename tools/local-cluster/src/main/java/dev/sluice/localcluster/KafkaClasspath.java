@@ -49,7 +49,7 @@ public record KafkaClasspath(List<Path> entries) {
               .sorted()
               .toList());
     } catch (IOException e) {
-      throw new UncheckedIOException("Expected a folder with Kafka's jars at " + libDir, e);
+      throw new UncheckedIOException("Cannot list the Kafka JARs in " + libDir, e);
     }
   }
 
@@ -61,9 +61,8 @@ public record KafkaClasspath(List<Path> entries) {
             .anyMatch(name -> name != null && name.toString().startsWith(SERVER_JAR_PREFIX));
     if (!hasServerJar) {
       throw new IllegalStateException(
-          "Expected a jar of the Kafka server (kafka_2.13-*.jar), found %s; add".formatted(entries)
-              + " org.apache.kafka:kafka_2.13 to the class path, or name its folder with"
-              + " KafkaClasspath.of");
+          "No Kafka server JAR (kafka_2.13-*.jar) in %s. Add org.apache.kafka:kafka_2.13 to the class path or use KafkaClasspath.of."
+              .formatted(entries));
     }
     return this;
   }

@@ -113,7 +113,7 @@ public final class LocalCluster implements AutoCloseable {
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "Expected one of %s, found server %d".formatted(nodes, id)));
+                    "Unknown node ID %d. Known nodes: %s".formatted(id, nodes)));
   }
 
   /** Returns the process status of all nodes, ordered by ID. */

@@ -49,11 +49,11 @@ public record LocalClusterConfig(
     for (ProcessRole role : ProcessRole.values()) {
       if (nodes.stream().noneMatch(node -> node.hasRole(role))) {
         throw new IllegalArgumentException(
-            "Expected at least one %s, found servers %s".formatted(role.configValue(), nodes));
+            "A cluster needs at least one %s: %s".formatted(role.configValue(), nodes));
       }
     }
     if (nodes.stream().map(LocalNodeConfig::id).distinct().count() != nodes.size()) {
-      throw new IllegalArgumentException("Expected every server id once, found " + nodes);
+      throw new IllegalArgumentException("Node IDs must be unique: " + nodes);
     }
   }
 
@@ -176,7 +176,8 @@ public record LocalClusterConfig(
       int firstId, int count, Set<ProcessRole> roles) {
     if (count < 1 || count > MAX_NODES_PER_ROLE) {
       throw new IllegalArgumentException(
-          "Expected 1 to %d servers, found %d".formatted(MAX_NODES_PER_ROLE, count));
+          "The node count must be between 1 and %d, but is %d"
+              .formatted(MAX_NODES_PER_ROLE, count));
     }
     return IntStream.range(firstId, firstId + count).mapToObj(id -> new LocalNodeConfig(id, roles));
   }

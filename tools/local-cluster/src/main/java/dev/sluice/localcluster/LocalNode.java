@@ -81,7 +81,8 @@ public final class LocalNode {
     return supervisor.statuses().stream()
         .filter(status -> status.id() == id())
         .findFirst()
-        .orElseThrow(() -> new IllegalStateException("Expected facts of server " + id()));
+        .orElseThrow(
+            () -> new IllegalStateException("The supervisor has no status for node " + id()));
   }
 
   public boolean isAlive() {
@@ -165,6 +166,6 @@ public final class LocalNode {
 
   @Override
   public String toString() {
-    return "server " + id();
+    return "node " + id();
   }
 }

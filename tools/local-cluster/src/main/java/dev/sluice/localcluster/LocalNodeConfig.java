@@ -23,7 +23,7 @@ public record LocalNodeConfig(int id, Set<ProcessRole> roles, @Nullable KafkaCla
   public LocalNodeConfig {
     if (id < 0 || roles.isEmpty()) {
       throw new IllegalArgumentException(
-          "Expected a server id of 0 or more and at least one role, found " + id + " and " + roles);
+          "A node needs a non-negative ID and at least one role: id=" + id + ", roles=" + roles);
     }
     roles = Set.copyOf(roles);
   }

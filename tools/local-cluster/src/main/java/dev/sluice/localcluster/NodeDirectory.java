@@ -84,7 +84,7 @@ record NodeDirectory(int id, Path root) {
     try {
       return hash(Files.readAllBytes(argumentsFile()), Files.readAllBytes(propertiesFile()));
     } catch (IOException e) {
-      throw new UncheckedIOException("Expected the files of a server in " + root, e);
+      throw new UncheckedIOException("Cannot read the node configuration in " + root, e);
     }
   }
 
@@ -95,7 +95,7 @@ record NodeDirectory(int id, Path root) {
       digest.update(properties);
       return HexFormat.of().formatHex(digest.digest(), 0, REVISION_BYTES);
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("Every Java has SHA-256", e);
+      throw new IllegalStateException("SHA-256 is unavailable", e);
     }
   }
 

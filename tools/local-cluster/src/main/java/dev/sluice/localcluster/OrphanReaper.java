@@ -97,7 +97,7 @@ final class OrphanReaper implements AutoCloseable {
     try {
       startShell();
     } catch (IOException e) {
-      System.err.println("No guard for the servers: " + e.getMessage());
+      System.err.println("Failed to restart the orphan reaper: " + e.getMessage());
     }
   }
 

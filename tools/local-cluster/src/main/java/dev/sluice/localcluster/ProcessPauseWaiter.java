@@ -30,7 +30,8 @@ final class ProcessPauseWaiter {
     while (process.isAlive() && !allThreadsStopped(taskDir)) {
       if (System.nanoTime() - deadlineNanos > 0) {
         throw new IllegalStateException(
-            "Expected process %d to stop within %s of SIGSTOP".formatted(process.pid(), TIMEOUT));
+            "Process %d did not stop within %ds of SIGSTOP"
+                .formatted(process.pid(), TIMEOUT.toSeconds()));
       }
       Thread.sleep(POLL_INTERVAL);
     }

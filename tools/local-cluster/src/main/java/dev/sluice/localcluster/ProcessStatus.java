@@ -55,7 +55,7 @@ public record ProcessStatus(
   static ProcessStatus parse(String line) {
     String[] parts = line.split(" ", -1);
     if (parts.length != ProcessStatus.class.getRecordComponents().length) {
-      throw new IllegalStateException("Expected the facts of a server, found: " + line);
+      throw new IllegalStateException("Malformed process status: " + line);
     }
     return new ProcessStatus(
         Integer.parseInt(parts[0]),

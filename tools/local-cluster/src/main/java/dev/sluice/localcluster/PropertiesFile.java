@@ -22,14 +22,14 @@ final class PropertiesFile {
       properties.load(reader);
       return properties;
     } catch (IOException e) {
-      throw new UncheckedIOException("Expected a properties file at " + file, e);
+      throw new UncheckedIOException("Cannot read properties file " + file, e);
     }
   }
 
   static String readRequired(Path file, String name) {
     String value = read(file).getProperty(name);
     if (value == null) {
-      throw new IllegalStateException("Expected property %s in %s".formatted(name, file));
+      throw new IllegalStateException("Missing property %s in %s".formatted(name, file));
     }
     return value;
   }

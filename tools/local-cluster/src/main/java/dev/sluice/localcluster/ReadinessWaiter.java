@@ -27,7 +27,7 @@ final class ReadinessWaiter {
 
   private final SupervisorClient supervisor;
   private final Map<Integer, LocalNode> nodes;
-  private String lastStatus = "nothing yet";
+  private String lastStatus = "not checked yet";
 
   ReadinessWaiter(SupervisorClient supervisor, List<LocalNode> nodes) {
     this.supervisor = supervisor;
@@ -73,7 +73,7 @@ final class ReadinessWaiter {
       if (pendingAddresses.isEmpty()) {
         return;
       }
-      lastStatus = "no answer from " + pendingAddresses;
+      lastStatus = "no response from " + pendingAddresses;
       failIfExitedOrTimedOut(nodeIds, deadlineNanos, timeout);
       Thread.sleep(POLL_INTERVAL);
     }
@@ -104,12 +104,11 @@ final class ReadinessWaiter {
             .map(ProcessStatus::id)
             .toList();
     if (!exited.isEmpty()) {
-      throw notReadyException("Expected servers " + nodeIds + " to serve, but these ended", exited);
+      throw notReadyException("Nodes exited during startup", exited);
     }
     if (System.nanoTime() > deadlineNanos) {
       throw notReadyException(
-          "Expected servers %s to serve within %s, last seen: %s"
-              .formatted(nodeIds, timeout, lastStatus),
+          "Nodes were not ready within %dms (%s)".formatted(timeout.toMillis(), lastStatus),
           List.copyOf(nodeIds));
     }
   }
@@ -121,7 +120,7 @@ final class ReadinessWaiter {
       List<String> errors = node(id).lastErrorLines(LOG_LINES);
       portInUse |=
           errors.stream().anyMatch(line -> BIND_ERROR_MESSAGES.stream().anyMatch(line::contains));
-      message.append("\n--- last errors of server ").append(id);
+      message.append("\n--- last errors of node ").append(id);
       errors.forEach(line -> message.append("\n").append(line));
       message.append("\n--- last lines of ").append(node(id).logFile());
       node(id).lastLogLines(LOG_LINES).forEach(line -> message.append("\n").append(line));
@@ -133,7 +132,7 @@ final class ReadinessWaiter {
     LocalNode node = nodes.get(id);
     if (node == null) {
       throw new IllegalArgumentException(
-          "Expected one of the servers %s, found %d".formatted(nodes.keySet(), id));
+          "Unknown node ID %d. Known nodes: %s".formatted(id, nodes.keySet()));
     }
     return node;
   }

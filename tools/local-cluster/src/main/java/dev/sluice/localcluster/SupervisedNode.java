@@ -120,8 +120,8 @@ final class SupervisedNode {
       current.process.destroyForcibly();
       if (!current.process.waitFor(KILL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
         throw new IllegalStateException(
-            "Expected process %d to end within %s of SIGKILL"
-                .formatted(current.process.pid(), KILL_TIMEOUT));
+            "Process %d did not exit within %ds of SIGKILL"
+                .formatted(current.process.pid(), KILL_TIMEOUT.toSeconds()));
       }
       // Unwatch before the supervisor can exit, so that the reaper never kills a reused PID.
       reaper.unwatch(current.process.pid());
@@ -203,7 +203,7 @@ final class SupervisedNode {
     Process kill = new ProcessBuilder("/bin/sh", "-c", "kill -" + signalName + " " + pid).start();
     if (kill.waitFor() != 0 && current.process.isAlive()) {
       throw new IllegalStateException(
-          "Expected SIG%s to reach process %s".formatted(signalName, pid));
+          "Failed to send SIG%s to process %s".formatted(signalName, pid));
     }
     incarnation = current.withPaused(paused);
     if (paused) {

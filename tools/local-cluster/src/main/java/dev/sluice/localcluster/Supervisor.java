@@ -64,7 +64,8 @@ final class Supervisor {
       case KILL -> node.kill();
       case PAUSE -> node.pause();
       case RESUME -> node.resume();
-      case FACTS, END -> throw new IllegalStateException("Answered above");
+      case FACTS, END ->
+          throw new IllegalStateException("Not a node command: " + request.command());
     }
     return List.of(node.status().serialize());
   }
@@ -72,7 +73,7 @@ final class Supervisor {
   private SupervisedNode supervisedNode(int id) {
     NodeDirectory nodeDir = dir.node(id);
     if (!nodeDir.propertiesFile().toFile().exists()) {
-      throw new IllegalArgumentException("Expected the id of a server, found " + id);
+      throw new IllegalArgumentException("Unknown node ID " + id);
     }
     return nodes.computeIfAbsent(id, _ -> new SupervisedNode(nodeDir, reaper));
   }
@@ -89,7 +90,7 @@ final class Supervisor {
         dir.supervisorAddressFile().toFile().delete();
       }
     } catch (IOException e) {
-      System.err.println("Left to the guard: " + e.getMessage());
+      System.err.println("Cleanup failed; leaving it to the orphan reaper: " + e.getMessage());
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }

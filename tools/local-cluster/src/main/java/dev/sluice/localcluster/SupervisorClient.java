@@ -77,8 +77,8 @@ final class SupervisorClient {
       return parseResponse(request, response.lines().toList());
     } catch (IOException e) {
       throw new UncheckedIOException(
-          "Expected the supervisor of the servers (process %d, port %d) to answer '%s'; the cluster may have ended"
-              .formatted(address.pid(), address.port(), request.serialize()),
+          "Request '%s' to the local cluster's supervisor (process %d, port %d) failed. Check that the cluster is still running."
+              .formatted(request.serialize(), address.pid(), address.port()),
           e);
     }
   }
@@ -87,9 +87,9 @@ final class SupervisorClient {
       throws IOException {
     if (response.isEmpty() || !response.getFirst().equals(SupervisorServer.OK)) {
       throw new IOException(
-          "'%s' was answered with %s"
+          "Unexpected response to '%s': %s"
               .formatted(
-                  request.serialize(), response.isEmpty() ? "nothing" : response.getFirst()));
+                  request.serialize(), response.isEmpty() ? "(empty)" : response.getFirst()));
     }
     return response.subList(1, response.size());
   }

@@ -49,8 +49,8 @@ final class SupervisorProcess {
     while (!Files.exists(dir.supervisorAddressFile())) {
       if (!process.isAlive() || System.nanoTime() > deadlineNanos) {
         throw new IllegalStateException(
-            "Expected the supervisor of the servers to begin within %s, found %s; see %s: %s"
-                .formatted(START_TIMEOUT, process, dir.supervisorLogFile(), readLog()));
+            "The local cluster's supervisor did not start within %ds (%s). See %s: %s"
+                .formatted(START_TIMEOUT.toSeconds(), process, dir.supervisorLogFile(), readLog()));
       }
       Thread.sleep(POLL_INTERVAL);
     }

@@ -34,8 +34,7 @@ record SupervisorRequest(
   static SupervisorRequest parse(String line) {
     String[] parts = line.split(" ", -1);
     if (parts.length != FIELD_COUNT) {
-      throw new IllegalArgumentException(
-          "Expected verb, server id, limit and starts, found: " + line);
+      throw new IllegalArgumentException("Malformed supervisor request: " + line);
     }
     return new SupervisorRequest(
         SupervisorCommand.valueOf(parts[0].toUpperCase(Locale.ROOT)),

@@ -83,7 +83,7 @@ final class SupervisorServer implements AutoCloseable {
         connection.getOutputStream().write(response.getBytes(StandardCharsets.UTF_8));
       }
     } catch (IOException e) {
-      System.err.println("A request was not answered: " + e.getMessage());
+      System.err.println("Failed to handle a request: " + e.getMessage());
     } finally {
       connectionPermits.release();
     }
@@ -110,7 +110,7 @@ final class SupervisorServer implements AutoCloseable {
     StringBuilder line = new StringBuilder();
     for (int b = in.read(); b >= 0 && b != '\n'; b = in.read()) {
       if (line.length() == MAX_LINE_BYTES) {
-        throw new IOException("Expected a line of at most %d bytes".formatted(MAX_LINE_BYTES));
+        throw new IOException("Request line exceeds %d bytes".formatted(MAX_LINE_BYTES));
       }
       line.append((char) b);
     }

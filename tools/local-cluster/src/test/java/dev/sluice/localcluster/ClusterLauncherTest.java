@@ -57,7 +57,7 @@ class ClusterLauncherTest {
 
     assertThatThrownBy(() -> LocalCluster.start(config))
         .isInstanceOf(NodesNotReadyException.class)
-        .hasMessageContaining("these ended: [1]")
+        .hasMessageContaining("exited during startup: [1]")
         .hasMessageContaining("Invalid value none for configuration num.io.threads");
     assertThat(dir.resolve("supervisor.properties")).doesNotExist();
   }
@@ -70,7 +70,7 @@ class ClusterLauncherTest {
 
     assertThatThrownBy(launcher::launch)
         .isInstanceOf(NodesNotReadyException.class)
-        .hasMessageContaining("within PT0.1S, last seen: no answer from [127.0.0.1:");
+        .hasMessageContaining("within 100ms (no response from [127.0.0.1:");
   }
 
   @Test
@@ -110,7 +110,7 @@ class ClusterLauncherTest {
 
     assertThatThrownBy(() -> LocalCluster.start(config))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageStartingWith("Expected an empty folder for a new cluster");
+        .hasMessageStartingWith("Cluster directory is not empty");
     assertThat(dir.resolve("precious")).exists();
   }
 
@@ -120,7 +120,7 @@ class ClusterLauncherTest {
 
     assertThatThrownBy(() -> LocalCluster.start(config))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageStartingWith("Expected a jar of the Kafka server");
+        .hasMessageStartingWith("No Kafka server JAR");
   }
 
   @Test

@@ -46,7 +46,7 @@ class LocalClusterModelTest {
 
     assertThat(SupervisorRequest.parse(request.serialize())).isEqualTo(request);
     assertThatThrownBy(() -> SupervisorRequest.parse("stop 3"))
-        .hasMessage("Expected verb, server id, limit and starts, found: stop 3");
+        .hasMessage("Malformed supervisor request: stop 3");
   }
 
   @Test
@@ -76,9 +76,9 @@ class LocalClusterModelTest {
     var combined = new LocalNodeConfig(1, Set.of(ProcessRole.values()));
 
     assertThatThrownBy(() -> LocalClusterConfig.of(List.of(broker)))
-        .hasMessageStartingWith("Expected at least one controller");
+        .hasMessageStartingWith("A cluster needs at least one controller");
     assertThatThrownBy(() -> LocalClusterConfig.of(List.of(broker, combined)))
-        .hasMessageStartingWith("Expected every server id once");
+        .hasMessageStartingWith("Node IDs must be unique");
   }
 
   @Test

@@ -114,7 +114,9 @@ class LocalClusterTest {
       assertThat(kill.waitFor()).isZero();
     }
 
-    assertThat(cluster.node(2).pause().paused()).as("the supervisor still obeys").isTrue();
+    assertThat(cluster.node(2).pause().paused())
+        .as("the supervisor still handles commands")
+        .isTrue();
     assertThat(cluster.node(2).resume().paused()).isFalse();
     assertThat(cluster.node(1).pid()).isEqualTo(nodePid);
     assertThat(cluster.node(1).isAlive()).isTrue();
@@ -174,7 +176,7 @@ class LocalClusterTest {
         .isEqualTo("rw-------");
     assertThatThrownBy(unauthorizedClient::statuses)
         .isInstanceOf(UncheckedIOException.class)
-        .hasRootCauseMessage("'facts -1 0 -1' was answered with nothing");
+        .hasRootCauseMessage("Unexpected response to 'facts -1 0 -1': (empty)");
   }
 
   @Test
@@ -184,8 +186,7 @@ class LocalClusterTest {
             SupervisorAddress.read(cluster.dir().resolve("supervisor.properties")));
 
     assertThatThrownBy(() -> client.send(SupervisorCommand.START, 77, Duration.ZERO))
-        .hasRootCauseMessage(
-            "'start 77 0 -1' was answered with failed Expected the id of a server, found 77");
+        .hasRootCauseMessage("Unexpected response to 'start 77 0 -1': failed Unknown node ID 77");
   }
 
   @Test

@@ -39,11 +39,8 @@ import picocli.CommandLine.TypeConversionException;
 @Command(
     name = "audit",
     description = {
-      "Run real clients through any bootstrap address and prove what was lost, duplicated,"
-          + " reordered or noticed.",
-      "Clients begin one by one at a tenth of the rate, until all keep up with all of it. Then comes"
-          + " a baseline without event, then the window in which the event is yours to cause"
-          + " (a reload, a roll). Exit status 0 only if everything stayed within the limits."
+      "Run real Kafka clients and report lost, duplicated or reordered records and client errors.",
+      "The audit warms up the clients, measures a baseline, and then enters the event phase, during which you run the operation to test, such as a reload or a roll. Exits with status 0 if every client stays within the --max-* limits."
     },
     footer = {
       "",
@@ -52,7 +49,7 @@ import picocli.CommandLine.TypeConversionException;
       "  sluice audit --bootstrap-server localhost:9192 --clients java-plain,kafkajs"
           + " --max-pause 500ms-above-baseline",
       "",
-      "Clients in other languages are set up once by tools/audit/clients/setup."
+      "To use non-Java clients, first run tools/audit/clients/setup."
     })
 public final class AuditCommand implements Callable<Integer> {
 
@@ -68,14 +65,14 @@ public final class AuditCommand implements Callable<Integer> {
       names = "--bootstrap-server",
       required = true,
       paramLabel = "HOST:PORT",
-      description = "Where the clients begin.")
+      description = "Bootstrap address of the proxy or cluster to test.")
   private String bootstrapServer = "";
 
   @Option(
       names = "--direct-bootstrap-server",
       paramLabel = "HOST:PORT",
       description =
-          "Another way to the same cluster, past what is audited: topics are made and read there.")
+          "Address of the same cluster that bypasses the proxy, used to create and verify topics.")
   private @Nullable String directBootstrapServer;
 
   @Option(
@@ -83,42 +80,42 @@ public final class AuditCommand implements Callable<Integer> {
       paramLabel = "DURATION",
       defaultValue = "60s",
       converter = DurationConverter.class,
-      description =
-          "How long the load lasts once all clients are warm (default: ${DEFAULT-VALUE}).")
+      description = "How long to run after the warm-up (default: ${DEFAULT-VALUE}).")
   private Duration duration = Duration.ofSeconds(60);
 
   @Option(
       names = "--baseline",
       paramLabel = "DURATION",
       converter = DurationConverter.class,
-      description = "How much of it is the baseline (default: a third).")
+      description = "Length of the baseline phase (default: a third of --duration).")
   private @Nullable Duration baseline;
 
   @Option(
       names = "--clients",
       paramLabel = "NAMES",
       defaultValue = "java",
-      description = "all, java, others, or names parted by commas (default: ${DEFAULT-VALUE}).")
+      description =
+          "Clients to run: all, java, others, or comma-separated names (default: ${DEFAULT-VALUE}).")
   private String clients = "java";
 
   @Option(
       names = "--clients-dir",
       paramLabel = "DIR",
-      description = "Where tools/audit/clients/setup put clients in other languages.")
+      description = "Directory in which tools/audit/clients/setup installed the non-Java clients.")
   private Path clientsDir = DEFAULT_CLIENTS_DIR;
 
   @Option(
       names = "--rate",
       paramLabel = "RECORDS",
       defaultValue = "200",
-      description = "Records per second of each producer (default: ${DEFAULT-VALUE}).")
+      description = "Records per second for each producer (default: ${DEFAULT-VALUE}).")
   private int rate;
 
   @Option(
       names = "--record-size",
       paramLabel = "BYTES",
       defaultValue = "200",
-      description = "Bytes of each value (default: ${DEFAULT-VALUE}).")
+      description = "Size of each record value (default: ${DEFAULT-VALUE}).")
   private int recordSize;
 
   public AuditCommand(Terminal terminal) {
@@ -139,13 +136,13 @@ public final class AuditCommand implements Callable<Integer> {
       runPhase(audit, AuditPhase.BASELINE, baselineDuration);
       audit.enterPhase(AuditPhase.EVENT);
       runPhase(audit, AuditPhase.EVENT, duration.minus(baselineDuration));
-      terminal.err().println("The load has ended; reading everything once more ...");
+      terminal.err().println("Stopping the clients and verifying every record ...");
       var report = audit.finish();
       return printReport(report, thresholds.evaluate(report));
     } catch (IllegalStateException e) {
       throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     } catch (InterruptedException e) {
-      throw new CommandFailedException("Interrupted before the end: nothing is proven.", e);
+      throw new CommandFailedException("The audit was interrupted and has no result.", e);
     }
   }
 
@@ -240,7 +237,7 @@ public final class AuditCommand implements Callable<Integer> {
         return Duration.parse("PT" + text);
       } catch (DateTimeParseException e) {
         throw new TypeConversionException(
-            "Expected a duration like 90s or 1m30s, found '%s'".formatted(text));
+            "'%s' is not a duration such as 90s or 1m30s".formatted(text));
       }
     }
   }

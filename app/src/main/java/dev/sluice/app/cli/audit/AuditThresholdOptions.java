@@ -11,71 +11,83 @@ final class AuditThresholdOptions {
 
   private static final String ZERO = "0";
 
-  @Option(names = "--max-lost", paramLabel = "N", defaultValue = ZERO, description = "Default: 0.")
+  @Option(
+      names = "--max-lost",
+      paramLabel = "N",
+      defaultValue = ZERO,
+      description = "Maximum lost records per client (default: 0).")
   private long maxLost;
 
   @Option(
       names = "--max-duplicated",
       paramLabel = "N",
       defaultValue = ZERO,
-      description = "Default: 0.")
+      description = "Maximum duplicated records per client (default: 0).")
   private long maxDuplicated;
 
   @Option(
       names = "--max-reordered",
       paramLabel = "N",
       defaultValue = ZERO,
-      description = "Default: 0.")
+      description = "Maximum reordered records per client (default: 0).")
   private long maxReordered;
 
   @Option(
       names = "--max-corrupted",
       paramLabel = "N",
       defaultValue = ZERO,
-      description = "Default: 0.")
+      description = "Maximum corrupted records per client (default: 0).")
   private long maxCorrupted;
 
   @Option(
       names = "--max-exceptions",
       paramLabel = "N",
       defaultValue = ZERO,
-      description = "Errors that reached the application after the warm-up. Default: 0.")
+      description = "Maximum exceptions per client after the warm-up (default: 0).")
   private long maxExceptions;
 
   @Option(
       names = "--max-cancelled",
       paramLabel = "N",
-      description = "Requests cancelled in flight. Default: no limit.")
+      description = "Maximum canceled in-flight requests per client (default: no limit).")
   private @Nullable Long maxCancelled;
 
   @Option(
       names = "--max-warnings",
       paramLabel = "N",
-      description = "WARN lines in the log of a client. Default: no limit.")
+      description = "Maximum WARN log lines per client (default: no limit).")
   private @Nullable Long maxWarnings;
 
   @Option(
       names = "--max-errors",
       paramLabel = "N",
-      description = "ERROR lines in the log of a client. Default: no limit.")
+      description = "Maximum ERROR log lines per client (default: no limit).")
   private @Nullable Long maxErrors;
 
-  @Option(names = "--max-rebootstraps", paramLabel = "N", description = "Default: no limit.")
+  @Option(
+      names = "--max-rebootstraps",
+      paramLabel = "N",
+      description = "Maximum rebootstraps per client (default: no limit).")
   private @Nullable Long maxRebootstraps;
 
-  @Option(names = "--max-rebalances", paramLabel = "N", description = "Default: no limit.")
+  @Option(
+      names = "--max-rebalances",
+      paramLabel = "N",
+      description = "Maximum rebalances per consumer (default: no limit).")
   private @Nullable Long maxRebalances;
 
   @Option(
       names = "--max-pause",
       paramLabel = "PAUSE",
-      description = "Like 2s, or 500ms-above-baseline. Default: no limit.")
+      description =
+          "Maximum time without progress, such as 2s or 500ms-above-baseline (default: no limit).")
   private @Nullable String maxPause;
 
   @Option(
       names = "--max-skipped",
       paramLabel = "N",
-      description = "Clients that cannot run. Default: no limit.")
+      description =
+          "Maximum number of clients skipped because they cannot run (default: no limit).")
   private @Nullable Integer maxSkipped;
 
   /**

@@ -47,8 +47,8 @@ public record ClientSelection(Set<String> names) {
       default -> {
         if (!ALL.names().contains(token)) {
           throw new IllegalArgumentException(
-              "Expected all, java, others or some of %s, found '%s'"
-                  .formatted(String.join(", ", ALL.names()), token));
+              "Unknown client '%s'. Valid values: all, java, others, %s"
+                  .formatted(token, String.join(", ", ALL.names())));
         }
         yield List.of(token);
       }

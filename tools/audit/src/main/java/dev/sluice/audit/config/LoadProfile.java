@@ -19,12 +19,13 @@ public record LoadProfile(int recordsPerSecond, int valueBytes) {
   public LoadProfile {
     if (recordsPerSecond < 1 || recordsPerSecond > MAX_RECORDS_PER_SECOND) {
       throw new IllegalArgumentException(
-          "Expected 1 to %d records per second, found %d"
+          "The rate must be between 1 and %d records per second, but is %d"
               .formatted(MAX_RECORDS_PER_SECOND, recordsPerSecond));
     }
     if (valueBytes < 1 || valueBytes > MAX_VALUE_BYTES) {
       throw new IllegalArgumentException(
-          "Expected values of 1 to %d bytes, found %d".formatted(MAX_VALUE_BYTES, valueBytes));
+          "The record size must be between 1 and %d bytes, but is %d"
+              .formatted(MAX_VALUE_BYTES, valueBytes));
     }
   }
 

@@ -54,7 +54,7 @@ public record AuditThresholds(
     var ignoredDuringWarmup = new ArrayList<String>();
     var violations = new ArrayList<String>(report.verificationErrors());
     if (report.clients().isEmpty()) {
-      violations.add("no client ran: nothing is proven");
+      violations.add("no client ran, so the audit is inconclusive");
     }
     for (ClientReport client : report.clients()) {
       checkProgress(client).ifPresent(violations::add);
@@ -75,7 +75,7 @@ public record AuditThresholds(
     return client.total(progressMetric) > client.count(progressMetric, AuditPhase.WARM_UP)
         ? Optional.empty()
         : Optional.of(
-            "%s: %s 0 after the warm-up: its zeros prove nothing"
+            "%s: no records %s after the warm-up, so the audit is inconclusive"
                 .formatted(client.client(), progressMetric.label()));
   }
 
@@ -114,7 +114,7 @@ public record AuditThresholds(
     return longestPause.compareTo(allowed) <= 0
         ? List.of()
         : List.of(
-            "%s: pause %d ms, allowed %d ms"
+            "%s: pause %dms, allowed %dms"
                 .formatted(client.client(), longestPause.toMillis(), allowed.toMillis()));
   }
 }

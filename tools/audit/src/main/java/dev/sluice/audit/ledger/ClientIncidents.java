@@ -14,7 +14,7 @@ public final class ClientIncidents {
   static final int MAX_DISTINCT_MESSAGES = 50;
 
   private static final int MAX_MESSAGE_LENGTH = 240;
-  private static final String OVERFLOW_KEY = "further kinds";
+  private static final String OVERFLOW_KEY = "other messages";
   private static final long NEVER = Long.MIN_VALUE;
 
   private final AuditCounters counts = new AuditCounters();

@@ -19,7 +19,8 @@ public record PauseLimit(Duration allowed, boolean aboveBaseline) {
     Matcher matcher = PATTERN.matcher(text);
     if (!matcher.matches()) {
       throw new IllegalArgumentException(
-          "Expected a pause like 500ms, 2s or 500ms-above-baseline, found " + text);
+          "Invalid pause '%s'. Use a value such as 500ms, 2s or 500ms-above-baseline."
+              .formatted(text));
     }
     long number = Long.parseLong(matcher.group(1));
     Duration allowed =

@@ -32,8 +32,8 @@ public final class ProducedSequences {
   public synchronized void recordSent(long sequence) {
     if (!SequenceSet.isInRange(sequence)) {
       throw new IllegalArgumentException(
-          "Expected fewer than %d records of one producer, found number %d; audit for a shorter time or at a lower rate"
-              .formatted(SequenceSet.MAX_RECORDS, sequence));
+          "Sequence number %d is outside the limit of %d records per producer. Reduce the duration or rate."
+              .formatted(sequence, SequenceSet.MAX_RECORDS));
     }
     nextSequence = Math.max(nextSequence, sequence + 1);
   }

@@ -53,8 +53,8 @@ final class SequenceSet {
   private static int toIndex(long sequence) {
     if (!isInRange(sequence)) {
       throw new IllegalArgumentException(
-          "Expected a record number from 0 to %d, found %d; audit for a shorter time or at a lower rate"
-              .formatted(MAX_RECORDS - 1, sequence));
+          "Sequence number %d is not between 0 and %d. Reduce the duration or rate."
+              .formatted(sequence, MAX_RECORDS - 1));
     }
     return (int) sequence;
   }

@@ -22,7 +22,7 @@ public final class ReportTable {
     List<String> incidents = formatIncidents(report);
     if (!incidents.isEmpty()) {
       lines.add("");
-      lines.add("Noticed:");
+      lines.add("Client incidents:");
       lines.addAll(incidents);
     }
     report.skipped().forEach(client -> lines.add("SKIPPED: " + client));
@@ -76,7 +76,7 @@ public final class ReportTable {
 
   private static List<String> formatVerdict(AuditVerdict verdict) {
     var lines = new ArrayList<String>();
-    verdict.ignoredDuringWarmup().forEach(line -> lines.add("NOT JUDGED: " + line));
+    verdict.ignoredDuringWarmup().forEach(line -> lines.add("IGNORED: " + line));
     if (verdict.passed()) {
       lines.add("PASSED: within all limits");
     }

@@ -26,6 +26,6 @@ class ClientSelectionTest {
   void shouldListValidNamesWhenClientIsUnknown() {
     assertThatThrownBy(() -> ClientSelection.parse("java-plane"))
         .hasMessageContaining("java-plain")
-        .hasMessageContaining("found 'java-plane'");
+        .hasMessageContaining("Unknown client 'java-plane'");
   }
 }

@@ -23,7 +23,8 @@ class AuditThresholdsTest {
   @Test
   void shouldFailWithoutTraffic() {
     assertThat(AuditThresholds.DEFAULT.evaluate(report()).violations())
-        .containsExactly("p: acknowledged 0 after the warm-up: its zeros prove nothing");
+        .containsExactly(
+            "p: no records acknowledged after the warm-up, so the audit is inconclusive");
     assertThat(
             AuditThresholds.DEFAULT
                 .evaluate(new AuditReport(List.of(), List.of(), List.of()))
@@ -34,11 +35,10 @@ class AuditThresholdsTest {
   @Test
   void shouldFailOnVerificationError() {
     produceAfterWarmUp(3);
-    var report =
-        new AuditReport(report().clients(), List.of(), List.of("p: the witness could not read it"));
+    var report = new AuditReport(report().clients(), List.of(), List.of("p: verification failed"));
 
     assertThat(AuditThresholds.DEFAULT.evaluate(report).violations())
-        .containsExactly("p: the witness could not read it");
+        .containsExactly("p: verification failed");
   }
 
   @Test
@@ -121,14 +121,14 @@ class AuditThresholdsTest {
 
     assertThat(evaluateWithPauseLimit("500ms-above-baseline").passed()).isTrue();
     assertThat(evaluateWithPauseLimit("400ms-above-baseline").violations())
-        .containsExactly("p: pause 650 ms, allowed 600 ms");
+        .containsExactly("p: pause 650ms, allowed 600ms");
     assertThat(evaluateWithPauseLimit("600ms").passed()).isFalse();
     assertThat(evaluateWithPauseLimit("1s").passed()).isTrue();
   }
 
   @Test
   void shouldRejectInvalidPauseLimit() {
-    assertThatThrownBy(() -> PauseLimit.parse("fast")).hasMessageContaining("found fast");
+    assertThatThrownBy(() -> PauseLimit.parse("fast")).hasMessageContaining("Invalid pause 'fast'");
   }
 
   @Test

@@ -41,7 +41,7 @@ class ClientIncidentsTest {
 
     assertThat(incidents.messageCounts(AuditPhase.WARM_UP))
         .hasSizeLessThan(60)
-        .containsKey("further kinds");
+        .containsKey("other messages");
     assertThat(incidents.count(AuditMetric.WARNINGS, AuditPhase.WARM_UP)).isEqualTo(1_000);
   }
 

@@ -40,7 +40,7 @@ public final class CpuClock {
           ? time.getAtIndex(JAVA_LONG, 0) + time.getAtIndex(JAVA_LONG, 1) / NANOS_PER_SECOND
           : Double.NaN;
     } catch (Throwable t) {
-      throw new IllegalStateException("Expected clock_gettime to be called", t);
+      throw new IllegalStateException("Failed to call clock_gettime", t);
     }
   }
 }

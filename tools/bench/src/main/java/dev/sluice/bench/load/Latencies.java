@@ -16,7 +16,7 @@ public final class Latencies {
   /** Takes ownership of a non-empty array and sorts it in place. */
   public static Latencies of(long[] nanos) {
     if (nanos.length == 0) {
-      throw new IllegalArgumentException("Expected at least one latency, found none");
+      throw new IllegalArgumentException("At least one latency sample is required");
     }
     Arrays.sort(nanos);
     return new Latencies(nanos);

@@ -155,7 +155,7 @@ final class LoadGenerator {
     long expected = (long) request.amount() * request.records().bytes();
     if (records != request.amount() || bytes != expected) {
       throw new IllegalStateException(
-          "expected %d records of %d bytes in all, found %d of %d"
+          "Produced %d records (%d bytes) but consumed %d (%d bytes)"
               .formatted(request.amount(), expected, records, bytes));
     }
   }

@@ -81,7 +81,7 @@ public record LoadRequest(
     String[] fields = line.split(" ", -1);
     if (fields.length != FIELD_COUNT) {
       throw new IllegalArgumentException(
-          "Expected %d words, found '%s'".formatted(FIELD_COUNT, line));
+          "A load request must have %d fields: '%s'".formatted(FIELD_COUNT, line));
     }
     return new LoadRequest(
         Operation.valueOf(fields[0]),

@@ -11,8 +11,7 @@ public record SendSchedule(double recordsPerSecond) {
 
   public SendSchedule {
     if (!(recordsPerSecond > 0)) {
-      throw new IllegalArgumentException(
-          "Expected some records in a second, found " + recordsPerSecond);
+      throw new IllegalArgumentException("recordsPerSecond must be positive: " + recordsPerSecond);
     }
   }
 

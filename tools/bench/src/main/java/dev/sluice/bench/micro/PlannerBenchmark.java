@@ -63,7 +63,7 @@ public class PlannerBenchmark {
         snapshot.partitions() instanceof Observed.Known(var partitions, _)
             ? partitions.sizeInBytes()
             : 0;
-    return "%n# View of %,d servers and %,d partitions: %,d bytes retained, of them %,d of compact partitions"
+    return "%n# Snapshot of %,d nodes and %,d partitions: %,d bytes retained, including %,d in the partition table"
         .formatted(CLUSTER.brokers(), CLUSTER.partitions(), retainedBytes, partitionTableBytes);
   }
 

@@ -63,8 +63,8 @@ record SyntheticCluster(int brokers, int partitions, long seed) {
             NOW.minus(Duration.ofDays(1)),
             true,
             "",
-            "as it runs",
-            "as it should be",
+            "running-revision",
+            "desired-revision",
             List.of());
     return new NodeStatus(
         id,

@@ -35,7 +35,7 @@ public record BenchConfig(
     workloads = List.copyOf(workloads);
     if (!(gigabytes > 0) || !(warmUpGigabytes > 0) || rounds < 1) {
       throw new IllegalArgumentException(
-          "Expected sizes above 0 and at least one round, found %s GB, %s GB to warm, %d rounds"
+          "--gb (%s), --warmup-gb (%s) and --rounds (%d) must be positive"
               .formatted(gigabytes, warmUpGigabytes, rounds));
     }
   }
@@ -70,6 +70,6 @@ public record BenchConfig(
         ? "broker, stub and clients on CPU 0, the variant on CPU "
             + variantCpu.getAsInt()
             + " (taskset)"
-        : "nothing is pinned: taskset or a second CPU is missing";
+        : "none (requires taskset and two CPUs)";
   }
 }

@@ -18,7 +18,7 @@ public record MedianConfidenceInterval(
 
   public static MedianConfidenceInterval of(List<Double> values) {
     if (values.isEmpty()) {
-      throw new IllegalArgumentException("Expected at least one number, found none");
+      throw new IllegalArgumentException("At least one value is required");
     }
     var sorted = values.stream().sorted().toList();
     int count = sorted.size();

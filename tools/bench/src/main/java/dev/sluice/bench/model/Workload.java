@@ -34,7 +34,7 @@ public enum Workload {
       List.of(DIRECT, DIRECT2, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
   /** TLS on both the client and broker side. */
   TLS(
-      "1,000-byte records, TLS in and out",
+      "1,000-byte records, TLS to clients and to the broker",
       new RecordProfile(1_000, 1, 0.4),
       BackendType.TLS_BROKER,
       List.of(DIRECT, SLUICE, HAPROXY, KROXYLICIOUS)),
@@ -46,28 +46,25 @@ public enum Workload {
       List.of(SLUICE, FILTERED)),
   /** Open-loop latency, measured from the scheduled send time. */
   LATENCY(
-      "open loop at 35 % of what direct can do, 1,000-byte records",
+      "open loop at 35% of direct throughput, 1,000-byte records",
       new RecordProfile(1_000, 1, 1),
       BackendType.BROKER,
       List.of(DIRECT, DIRECT2, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
   /** The variant's own cost, without a broker or Kafka client. */
   STUB(
-      "a stub that answers at once, Produce requests of 64 KiB and of 1 KiB, five in flight",
+      "stub broker, 64 KiB and 1 KiB Produce requests, five in flight",
       RecordProfile.NONE,
       BackendType.STUB,
       List.of(DIRECT, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
   /** Memory per idle connection. */
   IDLE(
-      "idle connections, variants started anew for each round",
+      "idle connections, with new processes in each round",
       RecordProfile.NONE,
       BackendType.STUB,
       List.of(RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
   /** Startup, reload and drain times. */
   LIFECYCLE(
-      "the proxy's own life: starting, changing one of 500 clusters, draining",
-      RecordProfile.NONE,
-      BackendType.STUB,
-      List.of(SLUICE));
+      "proxy startup, reload and drain", RecordProfile.NONE, BackendType.STUB, List.of(SLUICE));
 
   /**
    * The records that a workload produces.

@@ -64,7 +64,7 @@ public final class BenchProxyProcess implements AutoCloseable {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (!isReady()) {
       if (!process.isAlive() || System.nanoTime() > deadline) {
-        throw new IOException("Expected a proxy that serves, it said: " + process.logTail());
+        throw new IOException("The proxy did not become ready. Log: " + process.logTail());
       }
       Thread.sleep(POLL_INTERVAL);
     }
@@ -99,7 +99,8 @@ public final class BenchProxyProcess implements AutoCloseable {
     while (!condition.test(body)) {
       if (System.nanoTime() > deadline) {
         throw new IOException(
-            "Expected %s within %s, found %s".formatted(description, TIMEOUT, body));
+            "Timed out after %ds waiting for %s. Last status: %s"
+                .formatted(TIMEOUT.toSeconds(), description, body));
       }
       Thread.sleep(POLL_INTERVAL);
       body = get("/api/v1/virtual-clusters/c0");
@@ -127,7 +128,7 @@ public final class BenchProxyProcess implements AutoCloseable {
     var response = http.send(request, BodyHandlers.ofString());
     if (response.statusCode() != OK) {
       throw new IOException(
-          "Expected %s to be answered by 200, found %d: %s"
+          "%s returned HTTP %d: %s"
               .formatted(request.uri(), response.statusCode(), response.body()));
     }
     return response.body();

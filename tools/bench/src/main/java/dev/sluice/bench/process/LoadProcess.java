@@ -46,8 +46,9 @@ public final class LoadProcess implements AutoCloseable {
     String response = responses.readLine();
     if (response == null || !response.startsWith(LoadMain.DONE)) {
       throw new IOException(
-          "Expected '%s' to be done, found: %s"
-              .formatted(request.toLine(), response == null ? "the clients have ended" : response));
+          "Load request '%s' failed: %s"
+              .formatted(
+                  request.toLine(), response == null ? "the load generator exited" : response));
     }
     return LoadResult.parse(response.substring(LoadMain.DONE.length()));
   }

@@ -54,8 +54,7 @@ public final class OwnedProcess implements AutoCloseable {
     var handle = pid == null ? null : ProcessHandle.of(Long.parseLong(pid.strip())).orElse(null);
     if (handle == null) {
       shell.getOutputStream().close();
-      throw new IOException(
-          "Expected %s to begin, found that it has ended: %s".formatted(program, logTail(output)));
+      throw new IOException("%s exited during startup: %s".formatted(program, logTail(output)));
     }
     return new OwnedProcess(shell, handle, output);
   }
@@ -78,7 +77,7 @@ public final class OwnedProcess implements AutoCloseable {
       return String.join(
           "\n", lines.subList(Math.max(0, lines.size() - LOG_TAIL_LINES), lines.size()));
     } catch (IOException e) {
-      return "(its output cannot be read: " + e + ")";
+      return "(cannot read the process output: " + e + ")";
     }
   }
 

@@ -23,8 +23,6 @@ public final class ProcStatusReader {
         .mapToLong(kib -> Long.parseLong(kib) * BYTES_PER_KIB)
         .findFirst()
         .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "Expected a line VmRSS in the status of a live process, found " + status));
+            () -> new IllegalArgumentException("No VmRSS line in process status: " + status));
   }
 }

@@ -30,8 +30,8 @@ public record RunningVariant(
         String logTail = process.logTail();
         process.close();
         throw new IOException(
-            "Expected %s to listen on port %d within %s, found that it does not; it said: %s"
-                .formatted(variant.label(), port, START_TIMEOUT, logTail));
+            "%s did not listen on port %d within %ds. Log: %s"
+                .formatted(variant.label(), port, START_TIMEOUT.toSeconds(), logTail));
       }
       Thread.sleep(POLL_INTERVAL);
     }
@@ -69,7 +69,7 @@ public record RunningVariant(
               .start()
               .waitFor();
       if (exitCode != 0) {
-        throw new IOException("Expected %s to end with 0, found %d".formatted(command, exitCode));
+        throw new IOException("%s exited with status %d".formatted(command, exitCode));
       }
     }
   }

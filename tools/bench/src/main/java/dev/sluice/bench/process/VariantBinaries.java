@@ -72,7 +72,7 @@ public record VariantBinaries(Path sluice, Optional<Path> haproxy, Optional<Path
       return Optional.of("haproxy is not installed");
     }
     if (variant == Variant.KROXYLICIOUS && kroxylicious.isEmpty()) {
-      return Optional.of("it has not been fetched; run tools/bench/peers/fetch");
+      return Optional.of("Kroxylicious is not installed; run tools/bench/peers/fetch");
     }
     if ((variant == Variant.SLUICE || variant == Variant.FILTERED) && !Files.isExecutable(sluice)) {
       return Optional.of("there is no distribution at " + sluice + "; build module app");

@@ -66,7 +66,8 @@ public record VariantLauncher(
               "-f",
               configs.writeHaproxyConfig(port).toString());
       case KROXYLICIOUS -> kroxyliciousCommand(configs, port);
-      case DIRECT, DIRECT2 -> throw new IllegalArgumentException("Expected a variant, found none");
+      case DIRECT, DIRECT2 ->
+          throw new IllegalArgumentException("A direct connection has no process to launch");
     };
   }
 

@@ -17,7 +17,7 @@ public record BenchReport(BenchConfig config, VariantBinaries binaries, String r
   /** Describes the machine and software versions. */
   public String header() throws IOException {
     return """
-        * machine: %s; broker's files on %s
+        * machine: %s; broker data on %s
         * pinning: %s
         * versions: Sluice %s, Kafka %s, Netty %s, JDK %s, %s, %s
         * date of the last run: %s
@@ -45,13 +45,13 @@ public record BenchReport(BenchConfig config, VariantBinaries binaries, String r
         `%s`: **%s**
 
         %s
-        * %s, Sluice %s; load average %s before and %s after (the run itself makes 1 to 2)
+        * %s, Sluice %s; load average %s before and %s after (the benchmark itself adds 1 to 2)
         * `%s`
         """
         .formatted(
             result.workload().label(),
             result.workload().title(),
-            new ResultTables(result).markdown(),
+            new ResultTables(result, binaries.kroxyliciousVersion()).markdown(),
             today(),
             revision,
             loadBefore,

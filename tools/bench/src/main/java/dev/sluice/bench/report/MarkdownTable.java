@@ -15,7 +15,7 @@ final class MarkdownTable {
   void addRow(List<String> row) {
     if (row.size() != rows.getFirst().size()) {
       throw new IllegalArgumentException(
-          "Expected %d cells, found %s".formatted(rows.getFirst().size(), row));
+          "A row must have %d cells: %s".formatted(rows.getFirst().size(), row));
     }
     rows.add(List.copyOf(row));
   }

@@ -27,25 +27,25 @@ record PerformanceGoal(
   static final List<PerformanceGoal> ALL =
       List.of(
           maxRatio(
-              "CPU s/GB, both ways, × haproxy",
+              "combined CPU s/GB, × haproxy",
               Workload.SMALL,
               BenchMetric.CPU,
               Variant.HAPROXY,
               1.25),
           maxRatio(
-              "CPU s/GB, both ways, × kroxylicious",
+              "combined CPU s/GB, × kroxylicious",
               Workload.SMALL,
               BenchMetric.CPU,
               Variant.KROXYLICIOUS,
               0.5),
           new PerformanceGoal(
-              "throughput, both ways, × haproxy",
+              "combined throughput, × haproxy",
               Workload.SMALL,
               result -> result.ratio(BenchMetric.RATE, Variant.SLUICE, Variant.HAPROXY),
               false,
               0.97),
           maxRatio(
-              "CPU s/GB, both ways, × relay", Workload.LARGE, BenchMetric.CPU, Variant.RELAY, 1.1),
+              "combined CPU s/GB, × relay", Workload.LARGE, BenchMetric.CPU, Variant.RELAY, 1.1),
           new PerformanceGoal(
               "p99 above 1.05 × direct + 0.3 ms, in ms",
               Workload.LATENCY,
@@ -69,10 +69,10 @@ record PerformanceGoal(
               BenchMetric.IDLE_MEMORY_10K,
               Variant.RELAY,
               1.5),
+          lifecycleGoal("startup with 1 virtual cluster (s)", BenchMetric.STARTUP_ONE_CLUSTER, 1.5),
+          lifecycleGoal("`sluice status` (s)", BenchMetric.STATUS, 0.4),
           lifecycleGoal(
-              "s until the proxy serves one cluster", BenchMetric.STARTUP_ONE_CLUSTER, 1.5),
-          lifecycleGoal("s for `sluice status`", BenchMetric.STATUS, 0.4),
-          lifecycleGoal("ms of a drain after the last answer", BenchMetric.DRAIN_OVERHEAD, 500));
+              "drain time after the last response (ms)", BenchMetric.DRAIN_OVERHEAD, 500));
 
   private static double excessP99Ms(double proxyMs, double directMs) {
     return proxyMs - (P99_FACTOR * directMs + P99_ALLOWANCE_MS);

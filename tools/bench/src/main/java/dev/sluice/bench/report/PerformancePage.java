@@ -26,7 +26,7 @@ public final class PerformancePage {
     int end = page.indexOf(endMarker);
     if (start < 0 || end < start) {
       throw new IllegalArgumentException(
-          "Expected the lines '%s' and '%s', in this order, found a page without them; add them"
+          "The report must contain the line '%s', followed by '%s'"
               .formatted(startMarker, endMarker));
     }
     return page.substring(0, start + startMarker.length())

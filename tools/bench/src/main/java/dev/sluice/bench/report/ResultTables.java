@@ -20,10 +20,12 @@ public final class ResultTables {
       List.of(Variant.DIRECT2, Variant.RELAY, Variant.SLUICE, Variant.FILTERED);
 
   private final WorkloadResult result;
+  private final String kroxyliciousVersion;
   private final List<Variant> variants;
   private final List<BenchMetric> metrics;
 
-  public ResultTables(WorkloadResult result) {
+  public ResultTables(WorkloadResult result, String kroxyliciousVersion) {
+    this.kroxyliciousVersion = kroxyliciousVersion;
     this.result = result;
     this.variants =
         Stream.of(Variant.values())
@@ -49,7 +51,7 @@ public final class ResultTables {
   /** Shows metrics as rows for a single variant, and as columns otherwise. */
   private MarkdownTable valuesTable() {
     if (variants.size() == 1) {
-      var table = new MarkdownTable(List.of("what", variants.getFirst().label()));
+      var table = new MarkdownTable(List.of("metric", withVersion(variants.getFirst().label())));
       metrics.forEach(
           metric ->
               table.addRow(List.of(metric.title(), formatValue(variants.getFirst(), metric))));
@@ -61,7 +63,7 @@ public final class ResultTables {
     for (var variant : variants) {
       table.addRow(
           Stream.concat(
-                  Stream.of(variant.label()),
+                  Stream.of(withVersion(variant.label())),
                   metrics.stream().map(metric -> formatValue(variant, metric)))
               .toList());
     }
@@ -77,8 +79,8 @@ public final class ResultTables {
 
   private MarkdownTable comparisonsTable() {
     var baselines = baselines();
-    var headers = new ArrayList<>(List.of("compared", "variant"));
-    baselines.forEach(baseline -> headers.add("with " + baseline.label()));
+    var headers = new ArrayList<>(List.of("metric", "variant"));
+    baselines.forEach(baseline -> headers.add("vs. " + withVersion(baseline.label())));
     var table = new MarkdownTable(headers);
     for (var metric : metrics) {
       for (var variant : COMPARED_VARIANTS) {
@@ -123,7 +125,7 @@ public final class ResultTables {
   }
 
   private MarkdownTable goalsTable() {
-    var table = new MarkdownTable(List.of("target", "bound", "found", "reached"));
+    var table = new MarkdownTable(List.of("goal", "limit", "measured", "met"));
     for (var goal : PerformanceGoal.ALL) {
       if (goal.workload() == result.workload()) {
         goal.measurement()
@@ -132,13 +134,18 @@ public final class ResultTables {
                 value ->
                     table.addRow(
                         List.of(
-                            goal.description(),
+                            withVersion(goal.description()),
                             (goal.atMost() ? "≤ " : "≥ ") + formatThreshold(goal.threshold()),
                             value.format(RATIO_DECIMALS),
                             goal.isMetBy(value) ? "yes" : "**no**")));
       }
     }
     return table;
+  }
+
+  /** Names the measured Kroxylicious release, because results may not apply to newer ones. */
+  private String withVersion(String label) {
+    return label.replace(Variant.KROXYLICIOUS.label(), kroxyliciousVersion);
   }
 
   private static String formatThreshold(double threshold) {

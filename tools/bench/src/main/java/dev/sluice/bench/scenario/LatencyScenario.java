@@ -50,7 +50,7 @@ public final class LatencyScenario implements Scenario {
     double capacity = MedianConfidenceInterval.of(rates).median();
     out.printf(
         Locale.ROOT,
-        "direct can do %.0f records/s; open loop at %.0f%n",
+        "Direct throughput is %.0f records/s; running the open loop at %.0f%n",
         capacity,
         LOAD_FACTOR * capacity);
     return new LatencyScenario(loadDriver, config, LOAD_FACTOR * capacity);

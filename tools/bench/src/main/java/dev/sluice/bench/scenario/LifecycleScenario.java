@@ -76,7 +76,7 @@ public record LifecycleScenario(
     try {
       return drainTask.get();
     } catch (ExecutionException e) {
-      throw new IOException("Expected late answers to come before the end of the drain", e);
+      throw new IOException("Failed to receive the delayed responses during the drain", e);
     }
   }
 
@@ -141,7 +141,7 @@ public record LifecycleScenario(
     int exitCode = process.waitFor();
     double seconds = (System.nanoTime() - startNanos) / NANOS_PER_SECOND;
     if (exitCode != 0) {
-      throw new IOException("Expected %s to end with 0, found %d".formatted(command, exitCode));
+      throw new IOException("%s exited with status %d".formatted(command, exitCode));
     }
     return seconds;
   }

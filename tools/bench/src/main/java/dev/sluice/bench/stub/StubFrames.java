@@ -76,8 +76,7 @@ public final class StubFrames {
       case METADATA -> response(key, version, metadata(port));
       case PRODUCE -> produceResponse();
       case HEARTBEAT -> response(key, version, new HeartbeatResponseData());
-      default ->
-          throw new IllegalArgumentException("Expected what the stub answers, found " + key.name);
+      default -> throw new IllegalArgumentException("The stub broker does not support " + key.name);
     };
   }
 
@@ -124,7 +123,7 @@ public final class StubFrames {
   public static void readFully(SocketChannel channel, ByteBuffer buffer) throws IOException {
     while (buffer.hasRemaining()) {
       if (channel.read(buffer) < 0) {
-        throw new EOFException("expected an answer, found the end");
+        throw new EOFException("Connection closed before the response was complete");
       }
     }
   }

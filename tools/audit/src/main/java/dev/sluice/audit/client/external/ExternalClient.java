@@ -56,7 +56,7 @@ public final class ExternalClient implements AuditedClient {
           ledger, startCommand, new ProcessBuilder(launcher.toString()).start());
     } catch (IOException e) {
       throw new UncheckedIOException(
-          "Expected %s to start; run tools/audit/clients/setup again".formatted(launcher), e);
+          "Cannot start %s. Run tools/audit/clients/setup again.".formatted(launcher), e);
     }
   }
 
@@ -100,7 +100,7 @@ public final class ExternalClient implements AuditedClient {
         incidents()
             .record(
                 AuditMetric.EXCEPTIONS,
-                "did not leave within %d s".formatted(STOP_TIMEOUT.toSeconds()));
+                "did not exit within %ds".formatted(STOP_TIMEOUT.toSeconds()));
         process.destroyForcibly();
       }
       eventReader.join(STOP_TIMEOUT);
@@ -113,7 +113,7 @@ public final class ExternalClient implements AuditedClient {
       commands.write('\n');
       commands.flush();
     } catch (IOException e) {
-      incidents().record(AuditMetric.EXCEPTIONS, "ended by itself: " + lastError);
+      incidents().record(AuditMetric.EXCEPTIONS, "exited unexpectedly: " + lastError);
     }
   }
 
@@ -127,7 +127,7 @@ public final class ExternalClient implements AuditedClient {
         stderrReader.join(STDERR_TIMEOUT);
         incidents()
             .record(
-                AuditMetric.EXCEPTIONS, "ended with status %d: %s".formatted(exitCode, lastError));
+                AuditMetric.EXCEPTIONS, "exited with status %d: %s".formatted(exitCode, lastError));
       }
     } catch (IOException | InterruptedException e) {
       incidents().recordException(e);
@@ -155,9 +155,9 @@ public final class ExternalClient implements AuditedClient {
           incidents().record(AuditMetric.EXCEPTIONS, failed.text());
       case ExternalClientEvent.Logged logged -> handleLog(logged);
       case ExternalClientEvent.Rebalanced _ ->
-          incidents().record(AuditMetric.REBALANCES, "assigned again");
+          incidents().record(AuditMetric.REBALANCES, "partitions reassigned");
       case ExternalClientEvent.Done _ -> {}
-      default -> throw new IllegalArgumentException("Expected no such event here: " + event);
+      default -> throw new IllegalArgumentException("Unexpected client event: " + event);
     }
   }
 

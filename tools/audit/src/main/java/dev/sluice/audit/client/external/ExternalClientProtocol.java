@@ -125,7 +125,6 @@ public final class ExternalClientProtocol {
 
   private static IllegalArgumentException protocolError(String line) {
     return new IllegalArgumentException(
-        "Expected an event of tools/audit/clients/README.md, found: "
-            + line.substring(0, Math.min(line.length(), MAX_QUOTED_LENGTH)));
+        "Invalid client event: " + line.substring(0, Math.min(line.length(), MAX_QUOTED_LENGTH)));
   }
 }

@@ -64,7 +64,7 @@ final class GroupPoller implements Poller {
     @Override
     public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
       if (assignedBefore.getAndSet(true)) {
-        ledger.incidents().record(AuditMetric.REBALANCES, "assigned again");
+        ledger.incidents().record(AuditMetric.REBALANCES, "partitions reassigned");
       }
     }
 

@@ -86,7 +86,7 @@ public final class JavaClientFactory {
       dir.toFile().deleteOnExit();
       return dir;
     } catch (IOException e) {
-      throw new UncheckedIOException("Expected to make a temporary folder, could not", e);
+      throw new UncheckedIOException("Cannot create a temporary directory", e);
     }
   }
 

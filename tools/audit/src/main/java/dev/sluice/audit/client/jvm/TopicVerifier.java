@@ -69,9 +69,11 @@ public final class TopicVerifier {
       }
       return reachedEnd && readToEnd(consumer, deadlineNanos)
           ? List.of()
-          : List.of("the witness did not reach the end within %d s".formatted(TIMEOUT.toSeconds()));
+          : List.of(
+              "verification did not reach the end of the topics within %ds"
+                  .formatted(TIMEOUT.toSeconds()));
     } catch (KafkaException e) {
-      return List.of("the witness could not read: " + e);
+      return List.of("verification could not read the topics: " + e);
     }
   }
 

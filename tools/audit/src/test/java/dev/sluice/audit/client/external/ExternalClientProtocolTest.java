@@ -40,7 +40,7 @@ class ExternalClientProtocolTest {
   void shouldRejectInvalidEvent(String line) {
     assertThatThrownBy(() -> ExternalClientProtocol.parseEvent(line))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("found: " + line);
+        .hasMessageContaining("Invalid client event: " + line);
   }
 
   @Test

@@ -35,7 +35,7 @@ class ExternalClientTest {
   void shouldRecordEventsInLedger() throws Exception {
     run(
         """
-        read order
+        read command
         echo '{"event":"sent","seq":0}'
         echo '{"event":"acked","seq":0}'
         echo '{"event":"log","level":"WARN","text":"slow"}'
@@ -52,29 +52,29 @@ class ExternalClientTest {
 
   @Test
   void shouldReportStderrWhenProcessFails() throws Exception {
-    run("read order; echo '{\"event\":\"sent\",\"seq\":0}'; echo 'cannot go on' >&2; exit 7");
+    run("read command; echo '{\"event\":\"sent\",\"seq\":0}'; echo 'fatal error' >&2; exit 7");
 
     assertThat(producerTopic.incidents().messageCounts(AuditPhase.WARM_UP).toString())
-        .contains("ended with status 7: cannot go on");
+        .contains("exited with status 7: fatal error");
   }
 
   @Test
   void shouldWaitForStderrWrittenAfterExit() throws Exception {
     run(
         """
-        read order
+        read command
         echo '{"event":"sent","seq":0}'
-        (exec >&-; sleep 0.5; echo 'cannot go on' >&2) &
+        (exec >&-; sleep 0.5; echo 'fatal error' >&2) &
         exit 7
         """);
 
     assertThat(producerTopic.incidents().messageCounts(AuditPhase.WARM_UP).toString())
-        .contains("ended with status 7: cannot go on");
+        .contains("exited with status 7: fatal error");
   }
 
   @Test
   void shouldCountInvalidOutputAsException() throws Exception {
-    run("read order; echo '{\"event\":\"sent\",\"seq\":0}'; echo Traceback; read stop");
+    run("read command; echo '{\"event\":\"sent\",\"seq\":0}'; echo Traceback; read stop");
 
     assertThat(producerTopic.report().total(AuditMetric.EXCEPTIONS)).isEqualTo(1);
   }
