@@ -41,7 +41,7 @@ async function send(method, path) {
     try {
       response = await fetch(path, { method, headers: token ? { Authorization: `Bearer ${token}` } : {} });
     } catch {
-      throw new ApiError(0, "The proxy does not answer. Is it still running?");
+      throw new ApiError(0, "Cannot connect to Sluice. Check that it is still running.");
     }
     if (response.status !== 401 || declined) {
       return response;
@@ -58,7 +58,7 @@ async function request(method, path) {
   const text = await response.text();
   const body = text && response.headers.get("content-type")?.includes("json") ? JSON.parse(text) : {};
   if (!response.ok) {
-    throw new ApiError(response.status, body.detail ?? `${method} ${path} was answered ${response.status}.`, body);
+    throw new ApiError(response.status, body.detail ?? `${method} ${path} returned HTTP ${response.status}.`, body);
   }
   return body;
 }

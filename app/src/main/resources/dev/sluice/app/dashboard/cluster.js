@@ -13,20 +13,20 @@ const ACTIONS = {
 };
 
 const ACTION_DESCRIPTIONS = {
-  restart: "Everything behind its clients is made anew; they keep their connections.",
-  drain: "What is in flight is answered, then it is stopped until it is started again.",
-  retry: "It is set up again, now.",
-  start: "It is set up again, as configured.",
+  restart: "Recreates the virtual cluster with its current configuration. Clients stay connected where possible.",
+  drain: "Waits for in-flight requests, closes client connections and stops the virtual cluster.",
+  retry: "Tries to start the failed virtual cluster again now.",
+  start: "Starts the virtual cluster with its last configuration.",
 };
 
 /** The maximum number of connections that a card lists as blocking a drain. */
 const MAX_CARD_BLOCKERS = 2;
 
 const DRAIN_PURPOSE_LABELS = {
-  manual: "Drains, as asked",
-  reload: "Drains for a reload",
-  removal: "Drains, as it is configured no more",
-  shutdown: "Drains, as the proxy shuts down",
+  manual: "Draining on request",
+  reload: "Draining for a reload",
+  removal: "Draining for removal",
+  shutdown: "Draining for shutdown",
 };
 
 export const describeAction = (action) => ACTION_DESCRIPTIONS[action];
@@ -90,23 +90,23 @@ function renderActions(cluster, onAction) {
 /** Warns about brokers that are not advertised to clients. */
 const renderUnmappedNodes = ({ unmappedNodeIds = [] }) =>
   unmappedNodeIds.length > 0 &&
-  element("p", { class: "warning" }, `Clients wait in vain for what broker ${unmappedNodeIds.join(", ")} leads: no nodeIdRanges include it.`);
+  element("p", { class: "warning" }, `Clients cannot reach these brokers: ${unmappedNodeIds.join(", ")}. Add their IDs to nodeIdRanges.`);
 
 /** Renders the progress of draining the virtual cluster or its previous generation. */
 function renderDrain(cluster, limit = Infinity) {
   const { purpose, mode, deadline, initialConnections = 0, remainingConnections = cluster.connections, blockedBy = [] } =
     cluster.drain;
   const seconds = Math.max(0, Math.round((Date.parse(deadline) - Date.now()) / 1000));
-  const label = purpose ? DRAIN_PURPOSE_LABELS[purpose] : `Leaves the former generation (${mode})`;
+  const label = purpose ? DRAIN_PURPOSE_LABELS[purpose] : `Draining the previous generation (${mode})`;
   return element(
     "div",
     { class: "drain" },
-    element("p", {}, `${label}: ${pluralize(remainingConnections, "connection")} left, ${seconds} s at most.`),
+    element("p", {}, `${label}: ${pluralize(remainingConnections, "connection")} left, timeout in ${seconds}s.`),
     initialConnections > 0 &&
       element("progress", {
         max: initialConnections,
         value: Math.max(0, initialConnections - remainingConnections),
-        "aria-label": "connections that are quiet",
+        "aria-label": "drained connections",
       }),
     blockedBy.length > 0 && renderBlockers(blockedBy.map(({ message }) => message), limit),
   );
@@ -117,7 +117,7 @@ function renderBlockers(messages, limit) {
   return element(
     "div",
     {},
-    "Waits for",
+    "Waiting for",
     element("ul", { class: "blockers" }, ...messages.slice(0, limit).map((message) => element("li", {}, message))),
     omitted > 0 && `and ${omitted} more.`,
   );
@@ -138,8 +138,8 @@ function renderLastDrain({ mode, since, durationMs, connections, outcomes }) {
 function renderFailure(cluster) {
   const retry = cluster.retry ?? {};
   const next = retry.at
-    ? `Tried again at ${new Date(retry.at).toLocaleTimeString()}.`
-    : "Not tried again by itself: mend the cause, then retry.";
+    ? `Next retry at ${new Date(retry.at).toLocaleTimeString()}.`
+    : "No automatic retry is scheduled. Fix the cause, then retry.";
   return element(
     "div",
     { class: "failure" },
@@ -163,9 +163,9 @@ export function renderDetails(cluster, onAction) {
       ["generation", cluster.generation],
       ["connections", cluster.connections],
       ["in flight", cluster.requestsInFlight],
-      ["clients bootstrap from", cluster.bootstrapAddresses?.join(", ")],
-      ["leads to", cluster.targetBootstrapServers?.join(", ")],
-      ["ports left and still open", cluster.retiredPorts?.map(({ port }) => port).join(", ")],
+      ["bootstrap address", cluster.bootstrapAddresses?.join(", ")],
+      ["target cluster", cluster.targetBootstrapServers?.join(", ")],
+      ["retired ports still open", cluster.retiredPorts?.map(({ port }) => port).join(", ")],
     ]),
     cluster.drain && renderDrain(cluster),
     renderUnmappedNodes(cluster),

@@ -41,7 +41,7 @@ export function renderDiagram(state) {
   });
   return svgElement(
     "svg",
-    { class: "diagram", viewBox: "0 0 380 250", role: "img", "aria-label": `The states; it is ${state}.` },
+    { class: "diagram", viewBox: "0 0 380 250", role: "img", "aria-label": `Lifecycle diagram. Current state: ${state}.` },
     svgElement("defs", {}, arrow),
     ...Object.entries(TRANSITION_PATHS).map(([transition, d]) => svgElement("path", { d, "data-transition": transition })),
     ...boxes,

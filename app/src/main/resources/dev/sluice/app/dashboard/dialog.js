@@ -59,6 +59,6 @@ function openPrompt(title, body, confirmLabel) {
 /** Resolves to the token entered, or to undefined if the user cancels. */
 export async function showTokenDialog(reason) {
   const input = element("input", { type: "password", "aria-label": "token", autocomplete: "off", form: "prompt-form", autofocus: true });
-  const confirmed = await confirm("A token is needed", "Send it", element("p", {}, reason), input);
+  const confirmed = await confirm("Management token required", "Submit", element("p", {}, reason), input);
   return confirmed ? input.value : undefined;
 }

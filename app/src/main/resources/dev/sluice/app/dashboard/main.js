@@ -24,10 +24,10 @@ const refresh = subscribe({
   onReload: () => proxyStatus && showReloads(byId("reloads"), byId("reload-body")),
   onConnectionChange: (connected, finished) => {
     if (!connected && !finished && byId("live").dataset.live === "yes") {
-      showToast(`Nothing is heard any more: what is shown is how it was at ${new Date().toLocaleTimeString()}.`);
+      showToast(`Connection lost. Showing the status as of ${new Date().toLocaleTimeString()}.`);
     }
     byId("live").dataset.live = finished ? "finished" : connected ? "yes" : "no";
-    byId("live").textContent = finished ? "over: nothing changes here any more" : connected ? "live" : "not live, connecting again";
+    byId("live").textContent = finished ? "roll ended" : connected ? "live" : "reconnecting";
   },
 });
 
@@ -184,7 +184,7 @@ function onDetailsError(name, error) {
   if (!dialog.open) {
     selectedCluster = undefined;
   }
-  showToast(removed ? `There is no virtual cluster ${name} any more.` : dialog.open ? `Not renewed: ${error.message}` : error.message);
+  showToast(removed ? `Virtual cluster ${name} no longer exists.` : dialog.open ? `Refresh failed: ${error.message}` : error.message);
 }
 
 byId("details").addEventListener("close", () => {
@@ -199,7 +199,7 @@ async function confirmAndRun(action, cluster) {
   }
   try {
     await post(`${clusterPath(cluster.name)}/${action}`);
-    showToast(`${cluster.name}: ${action} asked.`);
+    showToast(`${cluster.name}: ${action} requested.`);
   } catch (error) {
     showToast(error.message);
   }

@@ -31,26 +31,26 @@ export const badge = (state, label = state) =>
 /** Formats the time elapsed since an ISO 8601 timestamp. */
 export function formatAge(at, now = Date.now()) {
   const durationMs = now - Date.parse(at);
-  return durationMs < 1000 ? "less than 1 s" : formatDuration(Math.floor(durationMs / 1000) * 1000);
+  return durationMs < 1000 ? "less than 1s" : formatDuration(Math.floor(durationMs / 1000) * 1000);
 }
 
 export function formatDuration(durationMs) {
   if (durationMs < 1000) {
-    return `${Math.round(durationMs)} ms`;
+    return `${Math.round(durationMs)}ms`;
   }
   if (durationMs < 10_000 && durationMs % 1000 !== 0) {
-    return `${(durationMs / 1000).toFixed(1)} s`;
+    return `${(durationMs / 1000).toFixed(1)}s`;
   }
   const seconds = Math.floor(durationMs / 1000);
   const parts = [
     [Math.floor(seconds / 86400), "d"],
     [Math.floor(seconds / 3600) % 24, "h"],
-    [Math.floor(seconds / 60) % 60, "min"],
+    [Math.floor(seconds / 60) % 60, "m"],
     [seconds % 60, "s"],
   ].filter(([count]) => count > 0);
   return parts
     .slice(0, 2)
-    .map(([count, unit]) => `${count} ${unit}`)
+    .map(([count, unit]) => `${count}${unit}`)
     .join(" ");
 }
 

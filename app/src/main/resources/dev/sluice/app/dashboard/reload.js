@@ -18,7 +18,7 @@ export async function showReloads(section, body) {
     const last = await getOptional(`${RELOADS_PATH}last`).catch(() => undefined);
     return last
       ? [...renderReload(last), ...(await loadHistory(last.number)).map(renderCollapsed)]
-      : [element("p", {}, "None since this proxy was started.")];
+      : [element("p", {}, "No reloads since the proxy started.")];
   });
   if (children) {
     section.hidden = false;
@@ -57,19 +57,19 @@ export async function planAndReload(confirm, showMessage) {
     if (!error.body?.outcome) {
       throw error;
     }
-    await showMessage("This would not be taken", element("p", {}, error.message), ...renderReload(error.body));
+    await showMessage("Cannot apply this configuration", element("p", {}, error.message), ...renderReload(error.body));
     return undefined;
   }
   const changed = (plan.virtualClusters ?? []).filter(({ change }) => change !== "unchanged");
   if (changed.length === 0) {
-    return "The configuration file says what runs already: nothing to do.";
+    return "The configuration file matches the running configuration.";
   }
-  const intent = element("p", {}, `This is what ${plan.source} would change. Nothing is done yet.`);
+  const intent = element("p", {}, `Reloading ${plan.source} would make these changes. Nothing has been applied yet.`);
   if (!(await confirm("Reload the configuration?", "Reload", intent, ...renderChanges(plan)))) {
     return undefined;
   }
   const result = await post("api/v1/reload");
-  return `The reload is ${result.outcome}.`;
+  return `Reload result: ${result.outcome}.`;
 }
 
 const renderReload = (reload) => [element("p", {}, ...renderHeadline(reload)), ...renderChanges(reload)];
@@ -78,7 +78,7 @@ const renderHeadline = ({ outcome, at, trigger, source, durationMs }) => [
   element("strong", { "data-outcome": outcome, class: SUCCESS_OUTCOMES.has(outcome) ? "success" : "failure" }, outcome),
   " · ",
   timeElement(at),
-  ` · asked by ${trigger} · from ${source} · ${formatDuration(durationMs)}`,
+  ` · triggered by ${trigger} · from ${source} · ${formatDuration(durationMs)}`,
 ];
 
 function renderChanges(reload) {
@@ -89,8 +89,8 @@ function renderChanges(reload) {
     ...(reload.warnings ?? []).map((warning) => element("p", { class: "warning" }, warning)),
     reload.issues?.length > 0 &&
       table(
-        "what was found in the configuration",
-        ["line", "where", "found"],
+        "configuration issues",
+        ["line", "key", "problem"],
         reload.issues.map(({ line, column, path, severity, message }) => [
           `${line}:${column}`,
           path,
@@ -98,14 +98,14 @@ function renderChanges(reload) {
         ]),
       ),
     reload.sections?.length > 0 &&
-      element("p", { class: "failure" }, `Holds for as long as the process runs: ${reload.sections.join(", ")}.`),
+      element("p", { class: "failure" }, `These changes require a proxy restart: ${reload.sections.join(", ")}.`),
     changed.length > 0 &&
       table(
-        "what became of each virtual cluster",
-        ["virtual cluster", "change", "reason", "mode", "outcome", "took", "connections"],
+        "changes by virtual cluster",
+        ["virtual cluster", "change", "reason", "mode", "outcome", "duration", "connections"],
         changed.map(clusterRow),
       ),
-    unchangedCount > 0 && element("p", {}, unchangedCount === 1 ? "One is left as it is." : `${unchangedCount} are left as they are.`),
+    unchangedCount > 0 && element("p", {}, unchangedCount === 1 ? "1 virtual cluster is unchanged." : `${unchangedCount} virtual clusters are unchanged.`),
   ].filter(Boolean);
 }
 

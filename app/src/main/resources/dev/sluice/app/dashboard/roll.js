@@ -29,7 +29,7 @@ export async function showRoll(section, body, finalStatus) {
     } catch {
       return undefined;
     }
-    return roll ? renderRoll(roll) : [element("p", {}, "It has not looked at the servers yet.")];
+    return roll ? renderRoll(roll) : [element("p", {}, "Waiting for the first check of the cluster.")];
   });
   if (children) {
     section.hidden = false;
@@ -62,12 +62,12 @@ function renderRoll(roll) {
     ),
     renderLogTails(result?.logTail),
     definitionList([
-      ["began", new Date(report.startedAt).toLocaleTimeString()],
-      ["lasting", formatDuration(report.durationSeconds * 1000)],
+      ["started", new Date(report.startedAt).toLocaleTimeString()],
+      ["elapsed", formatDuration(report.durationSeconds * 1000)],
       ["batches done", report.batches.length - (restarting.length > 0 ? 1 : 0)],
-      ["to come", result ? undefined : upcoming.length],
-      ["these take about", seconds > 0 ? formatDuration(seconds * 1000) : undefined],
-      ["partitions seen below their minimum", report.underMinIsr.length],
+      ["batches remaining", result ? undefined : upcoming.length],
+      ["estimated time for remaining batches", seconds > 0 ? formatDuration(seconds * 1000) : undefined],
+      ["partitions seen below min ISR", report.underMinIsr.length],
     ]),
     renderProgress(nodes),
     element("h3", {}, "Batches"),
@@ -79,15 +79,15 @@ function renderRoll(roll) {
     ),
     ...renderBlockers(blocked, restarting, upcoming),
     ...renderBatchLimits(upcoming, report.batches.length),
-    element("h3", {}, "Servers"),
+    element("h3", {}, "Nodes"),
     table(
-      "servers",
-      ["server", "roles", "state", "needs", "why"],
+      "nodes",
+      ["node", "roles", "state", "required action", "reason"],
       nodes.map((item) => [
         String(item.nodeId),
         item.roles.join(", "),
         badge(NODE_STATE_COLORS[item.state], item.state),
-        item.requiredAction === NO_ACTION ? "nothing" : localizeTimestamps(item.requiredAction),
+        item.requiredAction === NO_ACTION ? "none" : localizeTimestamps(item.requiredAction),
         item.state === "ready" ? "" : localizeTimestamps(item.reason),
       ]),
     ),
@@ -106,7 +106,7 @@ const upcomingSteps = (steps, restarting) => steps.filter(({ targets }) => !Obje
 
 function renderProgress(nodes) {
   const readyCount = nodes.filter(({ requiredAction, state }) => requiredAction === NO_ACTION && state === "ready").length;
-  const label = `${readyCount} of ${nodes.length} servers are steady and need nothing more`;
+  const label = `${readyCount} of ${nodes.length} nodes are ready and up to date`;
   return element(
     "label",
     { class: "progress" },
@@ -116,7 +116,7 @@ function renderProgress(nodes) {
 }
 
 const renderNodeChip = (nodeId, status, detail) =>
-  element("li", { class: "chip", "data-status": status }, element("b", {}, `server ${nodeId}`), ` ${detail}`);
+  element("li", { class: "chip", "data-status": status }, element("b", {}, `node ${nodeId}`), ` ${detail}`);
 
 function renderBatch(status, title, timing, chips) {
   return element(
@@ -133,8 +133,8 @@ function renderStartedBatch({ at, stage, nodes }, number, active) {
     if (failure) {
       return renderNodeChip(nodeId, "failed", `failed: ${failure}`);
     }
-    const restartTime = durationSeconds === undefined ? "" : `back after ${formatDuration(durationSeconds * 1000)}`;
-    return renderNodeChip(nodeId, restartTime || !active ? "done" : "active", restartTime || (active ? "under way" : action));
+    const restartTime = durationSeconds === undefined ? "" : `ready after ${formatDuration(durationSeconds * 1000)}`;
+    return renderNodeChip(nodeId, restartTime || !active ? "done" : "active", restartTime || (active ? "in progress" : action));
   });
   return renderBatch(active ? "active" : "done", `${number} · ${stage}`, [active ? "since " : "at ", timeElement(at)], chips);
 }
@@ -144,21 +144,21 @@ const renderPlannedBatch = ({ stage, targets, estimateSeconds }, number) =>
     "planned",
     `${number} · ${stage}`,
     [`about ${formatDuration(estimateSeconds * 1000)}`],
-    Object.keys(targets).map((nodeId) => renderNodeChip(nodeId, "planned", "to come")),
+    Object.keys(targets).map((nodeId) => renderNodeChip(nodeId, "planned", "pending")),
   );
 
 /** Explains why no other node can be restarted now. */
 function renderBlockers(blocked, restarting, upcoming) {
   const waitMessage =
     restarting.length > 0 && upcoming.length > 0
-      ? `${upcoming.length === 1 ? "One batch waits" : `${upcoming.length} batches wait`} until ${restarting.length === 1 ? "server" : "servers"} ${restarting.join(", ")} ${restarting.length === 1 ? "is" : "are"} steady again.`
+      ? `${upcoming.length === 1 ? "One batch waits" : `${upcoming.length} batches wait`} until ${restarting.length === 1 ? "node" : "nodes"} ${restarting.join(", ")} ${restarting.length === 1 ? "is" : "are"} ready again.`
       : undefined;
   return waitMessage || blocked.length > 0
     ? [
-        element("h3", {}, "What waits on what"),
+        element("h3", {}, "Why the roll is waiting"),
         waitMessage && element("p", {}, waitMessage),
         blocked.length > 0 &&
-          table("what is blocked", ["server", "rule", "why"], blocked.map((item) => [String(item.nodeId), item.rule, item.reason])),
+          table("blocked nodes", ["node", "rule", "reason"], blocked.map((item) => [String(item.nodeId), item.rule, item.reason])),
       ]
     : [];
 }
@@ -166,7 +166,7 @@ function renderBlockers(blocked, restarting, upcoming) {
 function renderBatchLimits(upcoming, startedCount) {
   const rows = upcoming.flatMap(({ conflicts }, index) => conflicts.map((message) => [String(startedCount + index + 1), message]));
   return rows.length > 0
-    ? [element("h3", {}, "What keeps batches small"), table("partitions that keep batches small", ["batch", "why"], rows)]
+    ? [element("h3", {}, "Batch size limits"), table("partitions that limit batch size", ["batch", "reason"], rows)]
     : [];
 }
 
@@ -179,7 +179,7 @@ function renderLogTails(logTails) {
       "div",
       {},
       ...entries.flatMap(([nodeId, lines]) => [
-        element("h3", {}, `The last that server ${nodeId} said`),
+        element("h3", {}, `Last log lines of node ${nodeId}`),
         element("pre", { class: "log-tail", tabindex: "0" }, lines.join("\n")),
       ]),
     )

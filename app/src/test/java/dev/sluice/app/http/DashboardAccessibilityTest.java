@@ -32,7 +32,7 @@ class DashboardAccessibilityTest {
       """
       window.originalFetch ??= window.fetch;
       window.fetch = (path, init) => init.method === 'GET' && String(path).includes('/orders')
-          ? Promise.resolve(new Response('{"detail":"It is busy."}',
+          ? Promise.resolve(new Response('{"detail":"The proxy is busy."}',
               { status: %d, headers: { 'content-type': 'application/problem+json' } }))
           : window.originalFetch.call(window, path, init);
       """;
@@ -45,7 +45,7 @@ class DashboardAccessibilityTest {
         if (init.method === 'POST') {
           window.sentAuthorization = init.headers.Authorization;
           if (!window.sentAuthorization) {
-            return Promise.resolve(new Response('{"detail":"It wants a token."}',
+            return Promise.resolve(new Response('{"detail":"A token is required."}',
                 { status: 401, headers: { 'content-type': 'application/problem+json' } }));
           }
         }
@@ -75,7 +75,7 @@ class DashboardAccessibilityTest {
     assertThat(tabTo("Plan a reload…"))
         .as("in the order in which they are seen")
         .containsSubsequence(
-            "Skip to what is going on",
+            "Skip to main content",
             "2 serving",
             "orders",
             "restart orders",
@@ -118,11 +118,11 @@ class DashboardAccessibilityTest {
     fixture.writeConfig("7s", fixture.basePort());
     tabTo("Plan a reload…");
     browser.press(HeadlessBrowser.Key.ENTER);
-    browser.awaitText("#prompt[open]", "It wants a token.");
+    browser.awaitText("#prompt[open]", "A token is required.");
     awaitFocus("token");
     browser.type("let me in");
     browser.press(HeadlessBrowser.Key.ENTER);
-    browser.awaitText("#prompt[open]", "Nothing is done yet.");
+    browser.awaitText("#prompt[open]", "Nothing has been applied yet.");
     tabTo("Reload");
     browser.press(HeadlessBrowser.Key.ENTER);
     browser.awaitText("#reload-body strong", "applied");
@@ -136,10 +136,10 @@ class DashboardAccessibilityTest {
     browser.click("[data-cluster=orders] h3 button");
     browser.awaitText("#details[open] #details-body", "History");
     browser.evaluate(STUB_STATUS_SCRIPT.formatted(503));
-    browser.awaitText("#details[open] .toast", "Not renewed: It is busy.");
+    browser.awaitText("#details[open] .toast", "Refresh failed: The proxy is busy.");
     assertThat(browser.text("#details-body")).contains("History");
     browser.evaluate(STUB_STATUS_SCRIPT.formatted(404));
-    browser.awaitText("#toast", "There is no virtual cluster orders any more.");
+    browser.awaitText("#toast", "Virtual cluster orders no longer exists.");
     assertThat(browser.evaluate("document.getElementById('details').open").asBoolean()).isFalse();
     awaitFocus("orders");
   }
@@ -152,7 +152,7 @@ class DashboardAccessibilityTest {
             "heading Virtual clusters",
             "heading Reloads",
             "heading orders",
-            "group Show only those in a state",
+            "group Filter by state",
             "searchbox Name contains",
             "button restart payments",
             "list ",
@@ -172,7 +172,8 @@ class DashboardAccessibilityTest {
     browser.click("[data-cluster=orders] h3 button");
     browser.awaitText("#details[open] #details-title", "orders");
     assertThat(accessibleNodes())
-        .contains("dialog orders", "button Close", "image The states; it is serving.");
+        .contains(
+            "dialog orders", "button Close", "image Lifecycle diagram. Current state: serving.");
   }
 
   private List<String> accessibleNodes() throws Exception {

@@ -36,11 +36,11 @@ class DashboardReloadTest {
 
   @Test
   void shouldShowPlannedAppliedRejectedAndFailedReloads() throws Exception {
-    browser.awaitText("#reload-body", "None since this proxy was started.");
+    browser.awaitText("#reload-body", "No reloads since the proxy started.");
     fixture.writeConfig("7s", fixture.basePort());
     planReload("Reload the configuration?");
     assertThat(browser.text("#prompt-body tbody")).contains("orders", "drainTimeout", "in_place");
-    assertThat(browser.text("#prompt-body")).contains("One is left as it is.");
+    assertThat(browser.text("#prompt-body")).contains("1 virtual cluster is unchanged.");
     assertThat(generation()).as("nothing is done yet").isEqualTo("1");
     browser.screenshot(SCREENSHOT_DIR.resolve("reload-plan.png"));
     browser.click("#prompt-confirm");
@@ -48,7 +48,7 @@ class DashboardReloadTest {
     browser.awaitText("[data-cluster=orders] .stats dd", "2");
 
     fixture.writeConfig("soon", fixture.basePort());
-    planReload("This would not be taken");
+    planReload("Cannot apply this configuration");
     assertThat(browser.text("#prompt-body tbody"))
         .contains("virtualClusters[0].drainTimeout", "4:");
     assertThat(browser.evaluate("document.getElementById('prompt-confirm').hidden").asBoolean())

@@ -63,23 +63,23 @@ class DashboardRollTest {
     try (var browser = HeadlessBrowser.startFor(DashboardRollTest.class, directory);
         var server = RollStatusServer.start(0, Optional.empty(), tracker, () -> "")) {
       browser.open("http://127.0.0.1:" + server.port() + "/");
-      browser.awaitText("#roll-body", "It has not looked at the servers yet.");
+      browser.awaitText("#roll-body", "Waiting for the first check of the cluster.");
       browser.awaitText("#live[data-live=yes]", "live");
 
       runNextBatch(server);
-      browser.awaitText(".batch[data-status=active]", "under way");
+      browser.awaitText(".batch[data-status=active]", "in progress");
       var secondBatch = runNextBatch(server);
       now = now.plus(POLL_INTERVAL);
       decide(server, observe(Set.copyOf(secondBatch)));
 
-      browser.awaitText(".batch[data-status=done]", "back after");
-      browser.awaitText(".batch[data-status=active]", secondBatch.getFirst() + " under way");
+      browser.awaitText(".batch[data-status=done]", "ready after");
+      browser.awaitText(".batch[data-status=active]", secondBatch.getFirst() + " in progress");
       assertThat(browser.text(".batch[data-status=planned]"))
-          .contains("3 · broker", "to come", "about");
-      assertThat(browser.text("#roll-body")).contains("What waits on what", "are steady again");
-      assertThat(browser.text("[aria-label='partitions that keep batches small']"))
+          .contains("3 · broker", "pending", "about");
+      assertThat(browser.text("#roll-body")).contains("Why the roll is waiting", "are ready again");
+      assertThat(browser.text("[aria-label='partitions that limit batch size']"))
           .contains("cannot join this batch because of", "orders");
-      assertThat(browser.text(".progress")).contains("2 of 9 servers are steady");
+      assertThat(browser.text(".progress")).contains("2 of 9 nodes are ready");
       browser.resize(1280, 1250);
       browser.screenshot(SCREENSHOT_DIR.resolve("roll.png"));
       browser.setColorScheme("dark");

@@ -160,7 +160,7 @@ public final class AuditCommand implements Callable<Integer> {
   private void runPhase(Audit audit, AuditPhase phase, Duration phaseDuration)
       throws InterruptedException {
     long deadlineNanos = System.nanoTime() + phaseDuration.toNanos();
-    terminal.err().printf("%s: %d s%n", phase.label(), phaseDuration.toSeconds());
+    terminal.err().printf("Starting %s phase (%ds)%n", phase.label(), phaseDuration.toSeconds());
     for (long remainingNanos = phaseDuration.toNanos();
         remainingNanos > 0;
         remainingNanos = deadlineNanos - System.nanoTime()) {

@@ -87,7 +87,7 @@ class DashboardIT {
       clickAndConfirm("orders", "drain");
       browser.awaitText("[data-cluster=orders] .badge", "draining");
       browser.awaitText("[data-cluster=orders] .drain", "connections left");
-      browser.awaitText("[data-cluster=orders] .drain", "Waits for");
+      browser.awaitText("[data-cluster=orders] .drain", "Waiting for");
       browser.screenshot(SCREENSHOTS_DIR.resolve("draining.png"));
       browser.click("[data-cluster=orders] h3 button");
       browser.awaitText("#details-body .diagram .current", "draining");
@@ -138,13 +138,13 @@ class DashboardIT {
       var matcher = DASHBOARD_URL.matcher(roll.output());
       assertThat(matcher.find()).as(roll.output()).isTrue();
       browser.awaitPage(matcher.group(1));
-      browser.awaitText(".batch[data-status=active]", "under way");
-      browser.awaitText(".batch[data-status=planned]", "to come");
+      browser.awaitText(".batch[data-status=active]", "in progress");
+      browser.awaitText(".batch[data-status=planned]", "pending");
       browser.awaitText("#roll-body table", "new certificates");
       browser.screenshot(SCREENSHOTS_DIR.resolve("rolling.png"));
       assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
       browser.awaitText("[data-roll]", "finished");
-      assertThat(browser.text(".progress")).contains("3 of 3 servers");
+      assertThat(browser.text(".progress")).contains("3 of 3 nodes");
       assertThat(
               browser
                   .evaluate("document.querySelectorAll('.batch[data-status=done]').length")

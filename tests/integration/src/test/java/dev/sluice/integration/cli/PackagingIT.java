@@ -168,7 +168,7 @@ class PackagingIT {
    */
   private static String assertStartsAndStops(Path script, List<String> arguments) throws Exception {
     try (var proxy = SluiceProcess.start(script, arguments.toArray(String[]::new))) {
-      proxy.awaitAnyOutput("Management API listens");
+      proxy.awaitAnyOutput("Management API is listening");
       var java =
           ProcessHandle.of(proxy.pid()).flatMap(handle -> handle.info().command()).orElse("");
       assertThat(java).endsWith("/java");

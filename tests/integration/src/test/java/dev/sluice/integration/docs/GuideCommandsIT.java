@@ -100,7 +100,7 @@ class GuideCommandsIT {
     var management = "http://127.0.0.1:" + (port + RELOAD_PORTS - 1);
     var shell = GuideShell.create(dir).withManagementUrl(management);
     try (var proxy = SluiceProcess.start("proxy", "-c", file.toString())) {
-      proxy.awaitAnyOutput("Management API listens");
+      proxy.awaitAnyOutput("Management API is listening");
       proxy.awaitAnyOutput("virtualCluster=\"orders\" from=\"initializing\" to=\"serving\"");
       for (var example : GuidePage.read("docs/proxy/reload.md").examples()) {
         if (!example.command().contains("next.yaml")) {
@@ -151,7 +151,7 @@ class GuideCommandsIT {
           var file = dir.resolve("sluice.yaml").toString();
           proxies.add(SluiceProcess.start("proxy", "-c", file));
           proxies.getLast().awaitAnyOutput("to=\"serving\"");
-          proxies.getLast().awaitAnyOutput("Management API listens");
+          proxies.getLast().awaitAnyOutput("Management API is listening");
         } else {
           verifyExample(shell, name, example);
         }

@@ -151,7 +151,7 @@ class TlsGuideIT {
             Path.of(command.getFirst()),
             command.subList(1, command.size()).toArray(String[]::new))) {
       proxy.awaitAnyOutput("to=\"serving\"");
-      proxy.awaitAnyOutput("Management API listens");
+      proxy.awaitAnyOutput("Management API is listening");
       for (var following : followingBlocks) {
         if (following.language().equals("text")) {
           verifyJavaClientConfig(following);

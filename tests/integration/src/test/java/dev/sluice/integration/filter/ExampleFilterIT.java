@@ -75,7 +75,7 @@ class ExampleFilterIT {
   void shouldFailWhenFiltersDirectoryDoesNotExist() throws Exception {
     try (var validate = startWithFilters("nowhere", "validate", "-c", "x.yaml")) {
       assertThat(validate.awaitExit()).isEqualTo(1);
-      assertThat(validate.output()).contains("Expected SLUICE_FILTERS to name a folder with jars");
+      assertThat(validate.output()).contains("does not exist. Create it or unset SLUICE_FILTERS");
     }
   }
 

@@ -40,7 +40,7 @@ class DeliveryAuditIT {
       System.err.println(
           "SKIPPED: clients of other languages: run tools/audit/clients/setup first");
     }
-    assumeTrue(available, "clients of other languages are not set up");
+    assumeTrue(available, "non-Java clients are not installed");
     try (var proxy = EmbeddedProxy.startFor(kafka, "orders")) {
       var plan =
           AuditConfig.of(proxy.bootstrapServers("orders")).withClients(ClientSelection.EXTERNAL);

@@ -175,7 +175,7 @@ class ClientImpactIT {
       System.err.println(
           "SKIPPED: clients of other languages: run tools/audit/clients/setup first");
     }
-    assumeTrue(available, "clients of other languages are not set up");
+    assumeTrue(available, "non-Java clients are not installed");
   }
 
   @Test

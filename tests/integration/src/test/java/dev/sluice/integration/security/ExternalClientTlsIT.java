@@ -81,7 +81,7 @@ class ExternalClientTlsIT {
       System.err.println(
           "SKIPPED: clients of other languages: run tools/audit/clients/setup first");
     }
-    assumeTrue(available, "clients of other languages are not set up");
+    assumeTrue(available, "non-Java clients are not installed");
     try (var _ =
         TlsIT.startProxy(
             TlsProxyConfigs.withUpstreamTls(virtualClusterConfig(kafka), kafka.upstreamTls()))) {
