@@ -2,7 +2,7 @@ package dev.sluice.app.logging;
 
 import ch.qos.logback.classic.pattern.ClassicConverter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.encoder.JsonEscapeUtil;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 
 /**
  * Formats key-value pairs as {@code key="value"}. Unlike Logback's {@code %kvp}, it escapes quotes
@@ -18,7 +18,7 @@ public final class EscapedKeyValueConverter extends ClassicConverter {
     }
     var text = new StringBuilder();
     for (var pair : pairs) {
-      var value = JsonEscapeUtil.jsonEscapeString(String.valueOf(pair.value));
+      var value = JsonStringEncoder.getInstance().quoteAsString(String.valueOf(pair.value));
       text.append(' ').append(pair.key).append("=\"").append(value).append('"');
     }
     return text.toString();
