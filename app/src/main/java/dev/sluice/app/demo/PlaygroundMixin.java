@@ -56,7 +56,7 @@ final class PlaygroundMixin {
       }
     } catch (PortInUseException e) {
       throw new CommandFailedException(
-          e.getMessage() + " Use --base-port and --management-port to choose other ports.", e);
+          e.getMessage() + " See --base-port and --management-port.", e);
     }
   }
 

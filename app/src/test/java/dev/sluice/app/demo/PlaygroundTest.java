@@ -86,7 +86,7 @@ class PlaygroundTest {
             () ->
                 PortInUseException.checkAvailable(
                     List.of(new RequiredPort("192.0.2.1", 0, "the management API"))))
-        .withMessageContaining("address of this machine")
+        .withMessageContaining("bind address is local")
         .withMessageContaining("192.0.2.1")
         .withMessageNotContaining("in use");
   }
