@@ -106,7 +106,9 @@ public final class HeadlessBrowser implements AutoCloseable {
 
   private static int awaitDevToolsPort(Path profile) {
     var portFile = profile.resolve("DevToolsActivePort");
-    Awaitility.await("Chromium tells its port").atMost(TIMEOUT).until(() -> Files.exists(portFile));
+    Awaitility.await("Chromium's DevTools port file exists")
+        .atMost(TIMEOUT)
+        .until(() -> Files.exists(portFile));
     return Awaitility.await("the port is in the file")
         .atMost(TIMEOUT)
         .until(
@@ -139,7 +141,7 @@ public final class HeadlessBrowser implements AutoCloseable {
             Map.of("expression", expression, "returnByValue", true, "awaitPromise", true));
     if (response.has("exceptionDetails")) {
       throw new AssertionError(
-          "Expected " + expression + " to be evaluated, found " + response.get("exceptionDetails"));
+          "Failed to evaluate " + expression + ": " + response.get("exceptionDetails"));
     }
     return response.at("/result/value");
   }
@@ -204,7 +206,7 @@ public final class HeadlessBrowser implements AutoCloseable {
 
   /** Waits until the first matching element contains the text. */
   public void awaitText(String selector, String text) {
-    Awaitility.await(selector + " says " + text)
+    Awaitility.await(selector + " contains " + text)
         .atMost(TIMEOUT)
         // Evaluation fails while the page is navigating.
         .ignoreExceptionsInstanceOf(ExecutionException.class)

@@ -122,7 +122,8 @@ class MonitoringTest {
             .matcher(Optional.ofNullable(selector.group(2)).orElse(""))
             .results()
             .filter(matcher -> !canMatch(metric.get(), matcher))
-            .forEach(matcher -> errors.add(query.location() + ": never " + matcher.group()));
+            .forEach(
+                matcher -> errors.add(query.location() + ": no value matches " + matcher.group()));
       }
     }
     Stream.concat(

@@ -117,8 +117,14 @@ public final class ConfigSchema {
               "must be "
                   + subschema.path("title").asText(error.getMessage())
                   + ", but is "
+                  + (isUnexpectedString(error) ? "the string " : "")
                   + document.displayValue(path, error.getInstanceNode()));
     }
+  }
+
+  /** A quoted number looks valid unless the message names its type. */
+  private static boolean isUnexpectedString(Error error) {
+    return error.getKeyword().equals("type") && error.getInstanceNode().isTextual();
   }
 
   private static String presentAlternatives(

@@ -58,7 +58,7 @@ class CommandLineFactoryTest {
 
     assertThat(run("roll", "plan", "-c", file)).isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString())
-        .contains(file + ":1:22: platform.process: expected the key 'dir', which is missing");
+        .contains(file + ":1:22: platform.process: missing required key 'dir'");
   }
 
   @Test
@@ -79,7 +79,7 @@ class CommandLineFactoryTest {
 
     assertThat(run("validate", "-c", file)).isEqualTo(ExitStatus.FAILURE);
     assertThat(out.toString())
-        .contains(file + ":2:11: virtualClusters[0].name: expected a DNS label")
+        .contains(file + ":2:11: virtualClusters[0].name: must be a DNS label")
         .contains(": not valid, 1 error");
   }
 
@@ -93,9 +93,9 @@ class CommandLineFactoryTest {
   void shouldReportUsageErrorWhenPortIsOutOfRange() {
     assertThat(run("up", "--base-port", "70000")).isEqualTo(ExitStatus.USAGE_ERROR);
     assertThat(err.toString())
-        .contains("found 70000")
+        .contains("Invalid --base-port 70000")
         .contains("Try 'sluice up --help'.")
-        .doesNotContain("unexpectedly");
+        .doesNotContain("Unexpected error");
   }
 
   @Test
@@ -109,7 +109,7 @@ class CommandLineFactoryTest {
     assertThat(run("status", "--management-url", "http://127.0.0.1:1"))
         .isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString())
-        .contains("Expected a running proxy at http://127.0.0.1:1")
+        .contains("Cannot connect to the management API at http://127.0.0.1:1")
         .contains("sluice up")
         .doesNotContain("\tat ");
   }

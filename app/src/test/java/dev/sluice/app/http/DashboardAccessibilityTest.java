@@ -73,7 +73,7 @@ class DashboardAccessibilityTest {
   @Test
   void shouldOperateClustersByKeyboardAndRestoreFocus() throws Exception {
     assertThat(tabTo("Plan a reload…"))
-        .as("in the order in which they are seen")
+        .as("tab order matches visual order")
         .containsSubsequence(
             "Skip to main content",
             "2 serving",
@@ -165,7 +165,7 @@ class DashboardAccessibilityTest {
     browser.awaitText("#prompt[open] #prompt-title", "drain orders?");
     assertThat(accessibleNodes())
         .contains("dialog drain orders?", "button Cancel", "button drain")
-        .as("what lies beneath is out of reach")
+        .as("content behind the dialog is inert")
         .doesNotContain("button restart payments");
     browser.click("#prompt-cancel");
 
@@ -191,7 +191,7 @@ class DashboardAccessibilityTest {
   private List<String> tabTo(String name) throws Exception {
     var visited = new ArrayList<String>();
     while (!focusedName().equals(name)) {
-      assertThat(visited).as("on the way to " + name).hasSizeLessThan(MAX_TABS);
+      assertThat(visited).as("tab stops before " + name).hasSizeLessThan(MAX_TABS);
       browser.press(HeadlessBrowser.Key.TAB);
       visited.add(focusedName());
     }

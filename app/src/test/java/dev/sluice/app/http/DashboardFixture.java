@@ -103,7 +103,7 @@ final class DashboardFixture {
   void close() throws Exception {
     try {
       server.close();
-      proxy.stop("the test is over").toCompletableFuture().get(60, TimeUnit.SECONDS);
+      proxy.stop("test finished").toCompletableFuture().get(60, TimeUnit.SECONDS);
     } finally {
       browser.close();
     }

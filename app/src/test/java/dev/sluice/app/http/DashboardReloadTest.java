@@ -41,7 +41,7 @@ class DashboardReloadTest {
     planReload("Reload the configuration?");
     assertThat(browser.text("#prompt-body tbody")).contains("orders", "drainTimeout", "in_place");
     assertThat(browser.text("#prompt-body")).contains("1 virtual cluster is unchanged.");
-    assertThat(generation()).as("nothing is done yet").isEqualTo("1");
+    assertThat(generation()).as("generation after the dry run").isEqualTo("1");
     browser.screenshot(SCREENSHOT_DIR.resolve("reload-plan.png"));
     browser.click("#prompt-confirm");
     browser.awaitText("#reload-body strong", "applied");
@@ -64,7 +64,7 @@ class DashboardReloadTest {
     }
     assertThat(browser.text("#reload-body tbody"))
         .contains("previous_retained", "" + (fixture.basePort() + 4));
-    assertThat(generation()).as("what ran runs on").isEqualTo("2");
+    assertThat(generation()).as("generation after the failed reload").isEqualTo("2");
     browser.awaitText("#reload-body summary", "applied");
     browser.click("#reload-body summary");
     browser.resize(1280, 1100);

@@ -115,11 +115,11 @@ class DashboardRollTest {
         }
         case RollDecision.Wait hold -> history = history.after(hold);
         case RollDecision decision ->
-            throw new AssertionError("Expected an act, found " + decision.message());
+            throw new AssertionError("Unexpected decision: " + decision.message());
       }
       now = now.plus(POLL_INTERVAL);
     }
-    throw new AssertionError("Expected an act, found that it only waits");
+    throw new AssertionError("The planner never returned an action");
   }
 
   private RollDecision decide(RollStatusServer server, Observation observation) {

@@ -79,7 +79,9 @@ class DashboardTest {
     browser.awaitText("[data-cluster=payments] .failure", Integer.toString(basePort + 2));
     browser.awaitText("#proxy", "partial");
     browser.awaitText("#live[data-live=yes]", "live");
-    assertThat(browser.text("#cards li")).as("trouble comes first").contains("payments");
+    assertThat(browser.text("#cards li"))
+        .as("failed clusters are listed first")
+        .contains("payments");
     browser.screenshot(SCREENSHOT_DIR.resolve("failed.png"));
 
     conflictingSocket.close();
@@ -178,7 +180,7 @@ class DashboardTest {
             Clock.systemUTC(),
             (_, _, _) -> {});
     resources.add(
-        () -> proxy.stop("the test is over").toCompletableFuture().get(60, TimeUnit.SECONDS));
+        () -> proxy.stop("test finished").toCompletableFuture().get(60, TimeUnit.SECONDS));
     var server =
         ManagementServer.start(
             ManagementConnector.create(

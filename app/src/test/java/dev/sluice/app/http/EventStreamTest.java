@@ -51,7 +51,9 @@ class EventStreamTest {
     for (int i = 1; i <= EventStream.QUEUE_CAPACITY; i++) {
       stream.offer(new Event(i, "update", ""));
     }
-    assertThat(writer.isAlive()).as("as many as may wait are no reason to drop it").isTrue();
+    assertThat(writer.isAlive())
+        .as("the client stays connected until the queue overflows")
+        .isTrue();
     stream.offer(new Event(EventStream.QUEUE_CAPACITY + 1, "update", ""));
 
     assertThat(writer.join(TIMEOUT)).isTrue();

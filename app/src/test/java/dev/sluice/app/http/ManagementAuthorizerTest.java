@@ -75,7 +75,7 @@ class ManagementAuthorizerTest {
   @AfterEach
   void tearDown() throws Exception {
     server.close();
-    proxy.stop("the test is over").toCompletableFuture().get(60, TimeUnit.SECONDS);
+    proxy.stop("test finished").toCompletableFuture().get(60, TimeUnit.SECONDS);
     http.close();
   }
 

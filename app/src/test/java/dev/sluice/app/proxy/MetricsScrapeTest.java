@@ -119,7 +119,7 @@ class MetricsScrapeTest {
 
   @AfterEach
   void tearDown() throws Exception {
-    server.proxy().stop("the test is over");
+    server.proxy().stop("test finished");
     assertThat(server.awaitShutdown()).isPresent();
     server.close();
     webhookServer.stop(0);
@@ -130,8 +130,10 @@ class MetricsScrapeTest {
 
   @Test
   void shouldExposeExactlyTheDefinedMetrics() throws Exception {
-    await("the escalation of payments").atMost(TIMEOUT).until(() -> scrape().contains("delivered"));
-    await("orders serves").atMost(TIMEOUT).until(() -> isServing("orders"));
+    await("the webhook notification is delivered")
+        .atMost(TIMEOUT)
+        .until(() -> scrape().contains("delivered"));
+    await("orders is serving").atMost(TIMEOUT).until(() -> isServing("orders"));
     try (var client = new Socket(InetAddress.getLoopbackAddress(), basePort)) {
       client.getOutputStream().write(heartbeat(1));
       assertThat(new DataInputStream(client.getInputStream()).readInt()).isEqualTo(6);
@@ -143,16 +145,16 @@ class MetricsScrapeTest {
           .until(
               () -> scrape().contains("sluice_requests_in_flight{virtual_cluster=\"orders\"} 1.0"));
       post("/api/v1/virtual-clusters/orders/drain", "");
-      await("the drain has ended")
+      await("the drain has completed")
           .atMost(TIMEOUT)
           .until(
               () -> scrape().contains("sluice_drain_unanswered_requests_total{api=\"Heartbeat\""));
     }
-    await("all that is defined is seen")
+    await("all defined metrics are exposed")
         .atMost(TIMEOUT)
         .untilAsserted(() -> assertThat(missingSeries(scrape())).isEmpty());
 
-    assertThat(undefinedSamples(scrape())).as("what ExposedMetrics does not list").isEmpty();
+    assertThat(undefinedSamples(scrape())).as("samples missing from ExposedMetrics").isEmpty();
   }
 
   private static Set<String> missingSeries(String scraped) {

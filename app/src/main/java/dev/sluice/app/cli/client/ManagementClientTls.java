@@ -59,12 +59,10 @@ public final class ManagementClientTls {
   }
 
   private static String replaceKeysWithOptions(String message) {
-    var rewritten =
-        message
-            .replace("tls.trust.storeFile", "--ca")
-            .replace("tls.key.storeFile", "--client-key")
-            .replace("tls.key", "--client-key");
-    return Character.toUpperCase(rewritten.charAt(0)) + rewritten.substring(1) + ".";
+    return message
+        .replace("tls.trust.storeFile", "--ca")
+        .replace("tls.key.storeFile", "--client-key")
+        .replace("tls.key", "--client-key");
   }
 
   /**

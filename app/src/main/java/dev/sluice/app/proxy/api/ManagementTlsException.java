@@ -8,6 +8,6 @@ public final class ManagementTlsException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   ManagementTlsException(TlsMaterialException cause) {
-    super("management: " + cause.message() + ".", cause);
+    super("management: " + cause.message(), cause);
   }
 }

@@ -30,13 +30,12 @@ import org.junit.jupiter.api.Test;
 /** Tests the virtual cluster commands against a management API with scripted responses. */
 class ClusterCommandsTest {
 
-  private static final String INITIALIZING =
-      cluster("initializing", "It is tried again, as asked.");
+  private static final String INITIALIZING = cluster("initializing", "Retry requested.");
 
   /** Shorter than the JDK client's 30-second keep-alive timeout. */
   private static final int SOCKET_TIMEOUT_MS = 20_000;
 
-  private static final String FAILED = cluster("failed", "port 9192 is taken");
+  private static final String FAILED = cluster("failed", "port 9192 is in use");
 
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
@@ -65,41 +64,41 @@ class ClusterCommandsTest {
   @Test
   void shouldWaitUntilServingAfterRetry() {
     responses.addAll(
-        List.of(FAILED, INITIALIZING, INITIALIZING, cluster("serving", "It is set up.")));
+        List.of(FAILED, INITIALIZING, INITIALIZING, cluster("serving", "Accepting connections.")));
 
     assertThat(run("retry")).isEqualTo(ExitStatus.SUCCESS);
-    assertThat(out.toString()).contains("orders is serving: It is set up.");
+    assertThat(out.toString()).contains("orders is serving: Accepting connections.");
     assertThat(responses).isEmpty();
   }
 
   @Test
   void shouldFailWithReasonWhenRetryFails() {
-    responses.addAll(List.of(FAILED, INITIALIZING, cluster("failed", "port 9192 is taken")));
+    responses.addAll(List.of(FAILED, INITIALIZING, cluster("failed", "port 9192 is in use")));
 
     assertThat(run("retry")).isEqualTo(ExitStatus.FAILURE);
-    assertThat(err.toString()).contains("orders is failed: port 9192 is taken");
+    assertThat(err.toString()).contains("orders is failed: port 9192 is in use");
   }
 
   @Test
   void shouldPrintDrainProgressAndReport() {
     responses.addAll(
         List.of(
-            cluster("serving", "It is set up."),
+            cluster("serving", "Accepting connections."),
             withDrainProgress("draining", 3),
             withDrainProgress("draining", 1),
-            cluster("stopped", "No connection is left."),
+            cluster("stopped", "All connections closed."),
             withDrainReport("stopped")));
 
     assertThat(run("drain")).isEqualTo(ExitStatus.SUCCESS);
     assertThat(err.toString())
-        .as("no line for every change without a terminal")
-        .contains("orders: 3 of 3 connections left")
-        .doesNotContain("orders: 1 of 3 connections left");
+        .as("progress is rate-limited without a terminal")
+        .contains("orders: 3 of 3 connections remaining")
+        .doesNotContain("orders: 1 of 3 connections remaining");
     assertThat(out.toString().lines())
         .containsExactly(
-            "orders is stopped: It is told.",
-            "  3 connections in 0.3 s: 2 quiesced, 1 forced",
-            "  requests answered early 4, refused 0, unanswered 2 (2 FETCH)");
+            "orders is stopped: Completed.",
+            "  3 connections in 0.3s: 2 quiesced, 1 forced",
+            "  requests: completed early 4, rejected 0, unanswered 2 (2 FETCH)");
     assertThat(responses).isEmpty();
   }
 
@@ -107,19 +106,21 @@ class ClusterCommandsTest {
   void shouldWaitForPreviousGenerationOnRestart() {
     responses.addAll(
         List.of(
-            cluster("serving", "It is set up."),
+            cluster("serving", "Accepting connections."),
             withDrainProgress("serving", 2),
             withDrainReport("serving")));
 
     assertThat(run("restart")).isEqualTo(ExitStatus.SUCCESS);
-    assertThat(out.toString()).startsWith("orders is serving: It is told.");
+    assertThat(out.toString()).startsWith("orders is serving: Completed.");
   }
 
   @Test
   void shouldWaitUntilServingAfterStart() {
     responses.addAll(
         List.of(
-            cluster("stopped", "No connection is left."), INITIALIZING, cluster("serving", "Up.")));
+            cluster("stopped", "All connections closed."),
+            INITIALIZING,
+            cluster("serving", "Up.")));
 
     assertThat(run("start")).isEqualTo(ExitStatus.SUCCESS);
   }
@@ -135,7 +136,7 @@ class ClusterCommandsTest {
       serverThread.join();
       try (var socket = sockets.remove()) {
         assertThat(socket.getInputStream().readAllBytes())
-            .as("a connection kept for further requests would make the end of the JVM wait")
+            .as("a keep-alive connection would delay JVM exit")
             .isEmpty();
       }
     }
@@ -143,7 +144,8 @@ class ClusterCommandsTest {
 
   @Test
   void shouldPrintFinalStatusAsJson() {
-    responses.addAll(List.of(cluster("serving", "It is set up."), withDrainReport("stopped")));
+    responses.addAll(
+        List.of(cluster("serving", "Accepting connections."), withDrainReport("stopped")));
 
     assertThat(run("drain", "-o", "json")).isEqualTo(ExitStatus.SUCCESS);
     assertThat(out.toString()).startsWith("{").contains("\"durationMs\" : 310");
@@ -160,7 +162,7 @@ class ClusterCommandsTest {
       }
       var body =
           withFields(
-              cluster("serving", "It is set up."),
+              cluster("serving", "Accepting connections."),
               "\"name\":\"orders\",\"since\":\"2026-01-01T00:00:00Z\"");
       var head = "HTTP/1.1 200 OK\r\nContent-Length: " + body.length() + "\r\n\r\n";
       socket.getOutputStream().write((head + body).getBytes(US_ASCII));
@@ -184,13 +186,13 @@ class ClusterCommandsTest {
 
   private static String withDrainProgress(String state, int remaining) {
     return withFields(
-        cluster(state, "It goes."),
+        cluster(state, "Draining."),
         "\"drain\":{\"initialConnections\":3,\"remainingConnections\":%d}".formatted(remaining));
   }
 
   private static String withDrainReport(String state) {
     return withFields(
-        cluster(state, "It is told."),
+        cluster(state, "Completed."),
         """
         "lastDrain":{"connections":3,"durationMs":310,"outcomes":{"quiesced":2,"forced":1},
         "earlyResponses":4,"rejected":{},"unanswered":{"FETCH":2}}""");

@@ -15,17 +15,17 @@ class ReloadTableTest {
             format(
                 """
                 {"outcome":"partially_applied","durationMs":412,"source":"proxy.yaml","virtualClusters":[
-                 {"name":"audit","change":"unchanged","reason":"It runs as configured."},
-                 {"name":"orders","change":"changed","reason":"It changes in limits.","outcome":"switched",
+                 {"name":"audit","change":"unchanged","reason":"Unchanged."},
+                 {"name":"orders","change":"changed","reason":"Changed limits.","outcome":"switched",
                   "succeeded":true,"mode":"in_place","message":"-","durationMs":12},
-                 {"name":"payments","change":"changed","reason":"It changes in gateways.","outcome":"previous_retained",
-                  "succeeded":false,"message":"Port 9192 is taken.","durationMs":3}]}
+                 {"name":"payments","change":"changed","reason":"Changed gateways.","outcome":"previous_retained",
+                  "succeeded":false,"message":"Port 9192 is in use.","durationMs":3}]}
                 """))
         .isEqualTo(
             """
-            VIRTUAL CLUSTER  CHANGE   OUTCOME            MODE      TOOK  REASON
-            orders           changed  switched           in_place  12ms  It changes in limits.
-            payments         changed  previous_retained  -         3ms   Port 9192 is taken.
+            VIRTUAL CLUSTER  CHANGE   OUTCOME            MODE      DURATION  REASON
+            orders           changed  switched           in_place  12ms      Changed limits.
+            payments         changed  previous_retained  -         3ms       Port 9192 is in use.
             Reload partially_applied: 2 of 3 virtual clusters affected, 412ms, from proxy.yaml.""");
   }
 
@@ -35,10 +35,10 @@ class ReloadTableTest {
             format(
                 """
                 {"outcome":"planned","durationMs":1,"source":"proxy.yaml","virtualClusters":[],
-                 "warnings":["It looks like a rename."],
+                 "warnings":["Possible rename."],
                  "issues":[{"severity":"warning","path":"a.b","line":3,"column":7,"message":"m"}]}
                 """))
-        .startsWith("proxy.yaml:3:7: warning: a.b: m\nWarning: It looks like a rename.\n");
+        .startsWith("proxy.yaml:3:7: warning: a.b: m\nWarning: Possible rename.\n");
   }
 
   @Test
@@ -47,12 +47,12 @@ class ReloadTableTest {
             format(
                 """
                 {"outcome":"planned","durationMs":1,"source":"next.yaml","virtualClusters":[
-                 {"name":"orders","change":"changed","reason":"It changes in upstream addresses.",
+                 {"name":"orders","change":"changed","reason":"Changed upstream addresses.",
                   "modes":["in_place","drain"]}]}
                 """))
         .contains("in_place or drain");
-    assertThat(format("{\"outcome\":\"invalid\",\"detail\":\"Nothing was touched.\"}"))
-        .isEqualTo("Nothing was touched.");
+    assertThat(format("{\"outcome\":\"invalid\",\"detail\":\"No changes were made.\"}"))
+        .isEqualTo("No changes were made.");
   }
 
   private static String format(String json) throws IOException {

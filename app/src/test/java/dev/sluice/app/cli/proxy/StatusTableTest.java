@@ -19,11 +19,11 @@ class StatusTableTest {
             format(
                 """
                 {"name":"orders","state":"draining","since":"2026-01-01T00:00:00Z",
-                 "reason":{"message":"A person asked for the drain."},
+                 "reason":{"message":"Drain requested."},
                  "drain":{"initialConnections":12,"remainingConnections":3}}"""))
         .last()
         .asString()
-        .endsWith("A person asked for the drain. 3 of 12 connections left.");
+        .endsWith("Drain requested. (3 of 12 connections remaining)");
   }
 
   @Test
@@ -32,11 +32,12 @@ class StatusTableTest {
             format(
                 """
                 {"name":"orders","state":"draining","since":"2026-01-01T00:00:00Z",
-                 "reason":{"message":"A person asked for the drain."},
+                 "reason":{"message":"Drain requested."},
                  "drain":{"initialConnections":12,"remainingConnections":3,
                           "blockedBy":[{"message":"billing at 10.0.0.7:5000 (FETCH: late)"}]}}"""))
         .endsWith(
-            "orders: waits for billing at 10.0.0.7:5000 (FETCH: late)", "orders: waits for 2 more");
+            "orders: drain blocked by billing at 10.0.0.7:5000 (FETCH: late)",
+            "orders: drain blocked by 2 more");
   }
 
   @Test
@@ -45,11 +46,11 @@ class StatusTableTest {
             format(
                 """
                 {"name":"orders","state":"serving","since":"2026-01-01T00:00:00Z",
-                 "reason":{"message":"It is set up."},"unmappedNodeIds":[4]}"""))
+                 "reason":{"message":"Accepting connections."},"unmappedNodeIds":[4]}"""))
         .hasSize(3)
         .last()
         .isEqualTo(
-            "orders: clients wait in vain for what broker 4 leads: no nodeIdRanges include it.");
+            "orders: broker 4 is not in nodeIdRanges, so clients cannot use the partitions it leads.");
   }
 
   @Test
@@ -57,14 +58,13 @@ class StatusTableTest {
     var cluster =
         """
         {"name":"orders","state":"serving","since":"2026-01-01T00:00:00Z",
-         "reason":{"message":"It is set up."},"retiredPorts":[%s]}""";
+         "reason":{"message":"Accepting connections."},"retiredPorts":[%s]}""";
     var port = "{\"port\":%d,\"until\":\"2026-01-01T00:0%d:00Z\"}";
 
     assertThat(format(cluster.formatted(port.formatted(9192, 7) + "," + port.formatted(9193, 5))))
         .last()
         .isEqualTo(
-            "orders: stays at ports that it has left (9192, 9193) for clients that still know them,"
-                + " until 2026-01-01T00:07:00Z at the latest.");
+            "orders: previous ports (9192, 9193) stay open for clients with stale metadata until 2026-01-01T00:07:00Z at the latest.");
     var ports = IntStream.range(0, 9).mapToObj(i -> port.formatted(9192 + i, 5));
     assertThat(format(cluster.formatted(ports.collect(Collectors.joining(",")))))
         .last()
@@ -77,24 +77,22 @@ class StatusTableTest {
     var cluster =
         """
         {"name":"orders","state":"serving","since":"2026-01-01T00:00:00Z",
-         "reason":{"message":"It is set up."},"gateways":[{"name":"tls","tls":{
+         "reason":{"message":"Accepting connections."},"gateways":[{"name":"tls","tls":{
            "clientAuth":"REQUIRED","protocols":["TLSv1.3"],"certificate":{"subject":"CN=orders",
            "names":["a.example","b.example"],"notAfter":"%s"}}},{"name":"plain"}]}""";
 
     assertThat(format(cluster.formatted("1970-01-03T00:00:00Z")))
         .last()
         .isEqualTo(
-            "orders, gateway tls: the certificate that clients are shown expires at"
-                + " 1970-01-03T00:00:00Z; renew it.");
+            "orders, gateway tls: the server certificate expires at 1970-01-03T00:00:00Z; renew it.");
     assertThat(format(cluster.formatted("1969-01-03T00:00:00Z")))
         .last()
         .asString()
-        .contains("has expired");
+        .contains("certificate expired at");
     assertThat(format(cluster.formatted("1970-03-03T00:00:00Z"))).hasSize(2);
     assertThat(TlsFormatter.format(parse(cluster.formatted("1970-03-03T00:00:00Z"))))
         .containsExactly(
-            "orders, gateway tls: TLSv1.3; clients have to show a certificate; shows CN=orders for"
-                + " a.example, b.example, good until 1970-03-03T00:00:00Z");
+            "orders, gateway tls: TLSv1.3; client certificate required; server certificate CN=orders for a.example, b.example, valid until 1970-03-03T00:00:00Z");
   }
 
   private static List<String> format(String cluster) throws Exception {

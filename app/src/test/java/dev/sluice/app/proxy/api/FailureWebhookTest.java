@@ -107,7 +107,7 @@ class FailureWebhookTest {
       var failure = new InitializationFailure(NOW, 1, 1, "port_busy", "the port is busy");
       var failed = before.handle(new PrepareFailed(failure, retryDecision), NOW);
       webhook.onFailed(failed.snapshot(), (Failed) failed.snapshot().state());
-      await("everything was delivered or given up")
+      await("all deliveries have completed")
           .atMost(Duration.ofSeconds(60))
           .until(
               () ->

@@ -54,7 +54,7 @@ class LifecycleMetricsTest {
                               .value())
                       .isEqualTo(1));
     } finally {
-      proxy.stop("the test is over").toCompletableFuture().get(60, TimeUnit.SECONDS);
+      proxy.stop("test finished").toCompletableFuture().get(60, TimeUnit.SECONDS);
     }
   }
 

@@ -100,7 +100,7 @@ class ManagementServerTest {
             proxy,
             TestReloaders.withoutFile(proxy),
             registry::scrape);
-    await("orders serves, payments has failed")
+    await("orders is serving and payments has failed")
         .atMost(TIMEOUT)
         .until(() -> states().equals(List.of("serving", "failed")));
   }
@@ -109,7 +109,7 @@ class ManagementServerTest {
   void tearDown() throws Exception {
     server.close();
     conflictingSocket.close();
-    proxy.stop("the test is over").toCompletableFuture().get(60, TimeUnit.SECONDS);
+    proxy.stop("test finished").toCompletableFuture().get(60, TimeUnit.SECONDS);
     http.close();
   }
 
@@ -136,7 +136,7 @@ class ManagementServerTest {
   void shouldDrainAndStartCluster() throws Exception {
     var drained = json(post("/api/v1/virtual-clusters/orders/drain"));
     assertThat(drained.at("/state").asText()).isIn("draining", "stopped");
-    await("it is stopped, and what it came to is told")
+    await("the drain has completed")
         .atMost(TIMEOUT)
         .until(() -> !clusterStatus("orders").at("/lastDrain/mode").isMissingNode());
     assertThat(clusterStatus("orders").at("/state").asText()).isEqualTo("stopped");
@@ -144,7 +144,9 @@ class ManagementServerTest {
 
     var started = json(post("/api/v1/virtual-clusters/orders/start"));
     assertThat(started.at("/state").asText()).isIn("initializing", "serving");
-    await("it serves again").atMost(TIMEOUT).until(() -> states().getFirst().equals("serving"));
+    await("orders is serving again")
+        .atMost(TIMEOUT)
+        .until(() -> states().getFirst().equals("serving"));
     assertThat(clusterStatus("orders").at("/previous/stopReason").asText()).isEqualTo("drained");
   }
 
@@ -154,7 +156,7 @@ class ManagementServerTest {
 
     assertThat(restarted.at("/state").asText()).isEqualTo("serving");
     assertThat(restarted.at("/generation").asInt()).isEqualTo(2);
-    await("the former generation is left")
+    await("the previous generation is drained")
         .atMost(TIMEOUT)
         .until(() -> clusterStatus("orders").at("/lastDrain/mode").asText().equals("in_place"));
     assertThat(clusterStatus("orders").at("/drain").isMissingNode()).isTrue();
@@ -169,7 +171,7 @@ class ManagementServerTest {
 
     assertThat(json(post(restart + "?closeConnections=true")).at("/generation").asInt())
         .isEqualTo(2);
-    await("the former generation is left")
+    await("the previous generation is drained")
         .atMost(TIMEOUT)
         .until(() -> clusterStatus("orders").at("/lastDrain/mode").asText().equals("handover"));
   }
@@ -182,8 +184,7 @@ class ManagementServerTest {
       assertThat(response.statusCode()).as(operation).isEqualTo(409);
       assertThat(response.headers().firstValue("Content-Type"))
           .contains("application/problem+json");
-      assertThat(json(response).at("/detail").asText())
-          .startsWith("Expected a virtual cluster that ");
+      assertThat(json(response).at("/detail").asText()).startsWith("This operation requires a ");
     }
   }
 
@@ -237,7 +238,7 @@ class ManagementServerTest {
     conflictingSocket.close();
 
     assertThat(post("/api/v1/virtual-clusters/payments/retry").statusCode()).isEqualTo(200);
-    await("payments serves").atMost(TIMEOUT).until(() -> states().get(1).equals("serving"));
+    await("payments is serving").atMost(TIMEOUT).until(() -> states().get(1).equals("serving"));
   }
 
   @Test
@@ -314,7 +315,7 @@ class ManagementServerTest {
   @Test
   void shouldAcceptLocalStopWhenNoTokenIsConfigured() throws Exception {
     assertThat(post("/api/v1/stop").statusCode()).isEqualTo(202);
-    await("it stops").atMost(TIMEOUT).until(proxy::isStopping);
+    await("the proxy is shutting down").atMost(TIMEOUT).until(proxy::isStopping);
   }
 
   @Test
@@ -360,7 +361,8 @@ class ManagementServerTest {
 
     var response = http.send(request, BodyHandlers.ofString());
     assertThat(response.statusCode()).isEqualTo(413);
-    assertThat(json(response).at("/detail").asText()).contains("16384 bytes, found 100000");
+    assertThat(json(response).at("/detail").asText())
+        .contains("100000 bytes exceeds the limit of 16384 bytes");
     assertThat(proxy.isStopping()).isFalse();
   }
 
@@ -477,7 +479,7 @@ class ManagementServerTest {
         return line;
       }
     }
-    throw new AssertionError("Expected a line that starts with '" + prefix + "', found the end");
+    throw new AssertionError("The stream ended without a line starting with '" + prefix + "'");
   }
 
   private HttpResponse<String> get(String path) throws Exception {

@@ -79,7 +79,7 @@ class ManagementTlsTest {
   @AfterEach
   void tearDown() throws Exception {
     if (server != null) {
-      server.proxy().stop("the test is over").toCompletableFuture().get(60, TimeUnit.SECONDS);
+      server.proxy().stop("test finished").toCompletableFuture().get(60, TimeUnit.SECONDS);
       server.close();
     }
   }
@@ -98,8 +98,7 @@ class ManagementTlsTest {
     start(firstCert, "");
 
     assertThat(runCommand("status")).isEqualTo(ExitStatus.FAILURE);
-    assertThat(err.toString())
-        .contains("an authority that this machine does not know", "--ca FILE");
+    assertThat(err.toString()).contains("signed by an unknown CA", "--ca FILE");
   }
 
   @Test
@@ -108,7 +107,7 @@ class ManagementTlsTest {
 
     assertThat(runCommand("status", "--ca", writeCaFile(untrustedCa)))
         .isEqualTo(ExitStatus.FAILURE);
-    assertThat(err.toString()).contains("none in --ca has signed");
+    assertThat(err.toString()).contains("not signed by any CA in --ca");
   }
 
   @Test
@@ -116,7 +115,9 @@ class ManagementTlsTest {
     start(wrongHostCert, "");
 
     assertThat(runCommand("status", "--ca", writeCaFile(rootCa))).isEqualTo(ExitStatus.FAILURE);
-    assertThat(err.toString()).contains("not for '127.0.0.1'", "by a name", "--management-url");
+    assertThat(err.toString())
+        .contains(
+            "not valid for '127.0.0.1'", "Use a hostname from the certificate", "--management-url");
   }
 
   @Test
@@ -153,7 +154,8 @@ class ManagementTlsTest {
         .as(err.toString())
         .isEqualTo(ExitStatus.SUCCESS);
     assertThat(runCommand("status", "--ca", writeCaFile(rootCa))).isEqualTo(ExitStatus.FAILURE);
-    assertThat(err.toString()).contains("asks for a certificate", "--client-key FILE");
+    assertThat(err.toString())
+        .contains("requires a trusted client certificate", "--client-key FILE");
   }
 
   @Test
@@ -173,7 +175,7 @@ class ManagementTlsTest {
         assertThat(response)
             .as(target)
             .startsWith("HTTP/1.1 400")
-            .contains("application/problem+json", "Expected TLS, found plain HTTP")
+            .contains("application/problem+json", "This port requires TLS")
             .doesNotContain(TOKEN);
       }
     }
@@ -187,7 +189,7 @@ class ManagementTlsTest {
     assertThat(
             execute("status", "--management-url", "http://127.0.0.1:" + server().managementPort()))
         .isEqualTo(ExitStatus.FAILURE);
-    assertThat(err.toString()).contains("call https://");
+    assertThat(err.toString()).contains("use https://");
   }
 
   @Test
@@ -195,7 +197,7 @@ class ManagementTlsTest {
     start(Optional.empty());
 
     assertThat(runCommand("status", "--ca", writeCaFile(rootCa))).isEqualTo(ExitStatus.FAILURE);
-    assertThat(err.toString()).contains("speaks no TLS", "http://");
+    assertThat(err.toString()).contains("does not use TLS", "http://");
   }
 
   @Test
@@ -203,7 +205,9 @@ class ManagementTlsTest {
     var token = Files.writeString(dir.resolve("t"), TOKEN).toString();
 
     execute("status", "--management-url", "http://sluice.invalid:1", "--token-file", token);
-    assertThat(err.toString()).contains("warning: expected https://").doesNotContain(TOKEN);
+    assertThat(err.toString())
+        .contains("warning: the token is sent unencrypted")
+        .doesNotContain(TOKEN);
   }
 
   @Test
@@ -252,8 +256,7 @@ class ManagementTlsTest {
         .isEqualTo(ExitStatus.SUCCESS);
     assertThat(out.toString())
         .contains(
-            "orders, gateway tls: TLSv1.3, TLSv1.2; clients have to show a certificate; shows"
-                + " CN=first for 127.0.0.1, localhost, good until "
+            "orders, gateway tls: TLSv1.3, TLSv1.2; client certificate required; server certificate CN=first for 127.0.0.1, localhost, valid until "
                 + notAfter);
     assertThat(runCommand("status", "orders", "--ca", writeCaFile(rootCa), "-o", "json"))
         .isEqualTo(ExitStatus.SUCCESS);
@@ -289,12 +292,12 @@ class ManagementTlsTest {
 
       assertThat(runCommand("reload", "--ca", writeCaFile(rootCa))).isEqualTo(ExitStatus.SUCCESS);
       assertThat(serverCertificate(http))
-          .as("to who is there")
+          .as("certificate of the existing connection")
           .isEqualTo(firstCert.chain().getFirst());
     }
     try (var http = client()) {
       assertThat(serverCertificate(http))
-          .as("to who comes")
+          .as("certificate of a new connection")
           .isEqualTo(secondCert.chain().getFirst());
     }
   }

@@ -70,13 +70,15 @@ class ReloadRoutesTest {
             proxy,
             reloader,
             registry::scrape);
-    await("both serve").atMost(TIMEOUT).until(() -> states().equals("serving serving"));
+    await("both virtual clusters are serving")
+        .atMost(TIMEOUT)
+        .until(() -> states().equals("serving serving"));
   }
 
   @AfterEach
   void tearDown() throws Exception {
     server.close();
-    proxy.stop("the test is over").toCompletableFuture().get(60, TimeUnit.SECONDS);
+    proxy.stop("test finished").toCompletableFuture().get(60, TimeUnit.SECONDS);
     http.close();
   }
 
@@ -195,7 +197,8 @@ class ReloadRoutesTest {
           .contains("application/problem+json");
       var result = json(response);
       assertThat(result.at("/outcome").asText()).isEqualTo("failed");
-      assertThat(result.at("/detail").asText()).contains("found that orders did not");
+      assertThat(result.at("/detail").asText())
+          .contains("failed for these virtual clusters: orders.");
       assertThat(result.at("/virtualClusters/0/outcome").asText()).isEqualTo("previous_retained");
       assertThat(result.at("/virtualClusters/0/message").asText()).contains("" + (basePort + 4));
       assertThat(states()).isEqualTo("serving serving");

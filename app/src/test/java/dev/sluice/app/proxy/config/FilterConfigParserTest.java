@@ -72,8 +72,7 @@ class FilterConfigParserTest {
   void shouldSuggestClosestTypeForUnknownFilter() {
     assertThat(issues("filterDefinitions: [ { name: a, type: TopicPrefx } ]\n", "[ a ]"))
         .containsExactly(
-            "f:1:39: filterDefinitions[0].type: expected the type of a filter that is on the class"
-                + " path, found 'TopicPrefx'; did you mean 'TopicPrefix'?");
+            "f:1:39: filterDefinitions[0].type: filter type 'TopicPrefx' is not on the classpath; did you mean 'TopicPrefix'?");
   }
 
   @Test
@@ -89,14 +88,12 @@ class FilterConfigParserTest {
                 """,
                 "[ a, b, c, d ]"))
         .containsExactly(
-            "f:2:43: filterDefinitions[0].config: expected the key 'prefix', which is missing",
+            "f:2:43: filterDefinitions[0].config: missing required key 'prefix'",
             "f:2:54: filterDefinitions[0].config.prefixx: unknown key 'prefixx'; did you mean"
                 + " 'prefix'?",
-            "f:3:53: filterDefinitions[1].config.prefix: expected 1 to 200 of the characters that a"
-                + " topic's name may have: letters, digits, '.', '_' and '-', found 'team a'",
-            "f:4:53: filterDefinitions[2].config.prefix: expected a text, found 7",
-            "f:5:5: filterDefinitions[3]: expected the key 'config' with 'prefix', which is"
-                + " missing");
+            "f:3:53: filterDefinitions[1].config.prefix: must be 1 to 200 characters that are legal in a topic name: letters, digits, '.', '_' and '-', but is 'team a'",
+            "f:4:53: filterDefinitions[2].config.prefix: must be a string, but is 7",
+            "f:5:5: filterDefinitions[3]: missing required key 'config.prefix'");
   }
 
   @Test
@@ -111,14 +108,12 @@ class FilterConfigParserTest {
         .anyMatch(
             line ->
                 line.endsWith(
-                    "virtualClusters[1].filters[0]: expected the name of one of filterDefinitions,"
-                        + " found 'prefxi'; did you mean 'prefix'?"))
-        .anyMatch(line -> line.contains("filters[1]: expected each filter once"))
+                    "virtualClusters[1].filters[0]: filter 'prefxi' is not defined in filterDefinitions; did you mean 'prefix'?"))
+        .anyMatch(line -> line.contains("filters[1]: filter 'prefxi' is listed more than once"))
         .anyMatch(
             line ->
                 line.endsWith(
-                    "warning: filterDefinitions[0].name: expected a virtual cluster with a filter"
-                        + " 'prefix', found none"));
+                    "warning: filterDefinitions[0].name: filter 'prefix' is not used by any virtual cluster"));
   }
 
   @Test
@@ -127,10 +122,7 @@ class FilterConfigParserTest {
         .singleElement()
         .asString()
         .endsWith(
-            "virtualClusters[1]: expected filters that go together before one Kafka cluster, found"
-                + " 'b' of virtual cluster payments and 'a' of virtual cluster orders: the prefix"
-                + " 'team-a.b.' begins with 'team-a.': one tenant would see what the other has; end"
-                + " each with a separator");
+            "virtualClusters[1]: filter 'b' of virtual cluster payments conflicts with filter 'a' of virtual cluster orders on the same target cluster: the prefix 'team-a.b.' starts with 'team-a.', which would expose one tenant's resources to the other; end each prefix with a separator");
     assertThat(issues(tenants("team-a.", "team-a."), "[ b ]"))
         .singleElement()
         .asString()
@@ -142,7 +134,7 @@ class FilterConfigParserTest {
     var conflicting = tenants("team-a.", "team-a.b.");
     var separateTargets = TWO_CLUSTERS.replaceFirst("kafka-0", "kafka-1");
     assertThat(load(conflicting, separateTargets, "[ b ]").issues()).isEmpty();
-    assertThat(issues(conflicting, "[ a ]")).noneMatch(line -> line.contains("go together"));
+    assertThat(issues(conflicting, "[ a ]")).noneMatch(line -> line.contains("conflicts with"));
   }
 
   private static String tenants(String firstPrefix, String secondPrefix) {

@@ -183,38 +183,31 @@ class ProxyConfigLoaderTest {
                 """))
         .containsExactly(
             "f:1:15: management.prot: unknown key 'prot'; did you mean 'port'?",
-            "f:3:11: virtualClusters[0].name: expected a DNS label: 1 to 63 letters, digits and"
-                + " inner hyphens, found '_orders'",
-            "f:4:19: virtualClusters[0].drainTimeout: expected a duration such as 10s, 1m30s, 500ms"
-                + " or 0s, found 'ten'",
-            "f:5:40: virtualClusters[0].targetCluster.bootstrapServers: expected HOST:PORT, or"
-                + " several separated by commas, with ports of 1 to 65535, found 'nowhere'",
-            "f:5:40: virtualClusters[0].targetCluster.bootstrapServers: expected HOST:PORT, or"
-                + " several separated by commas, with ports of 1 to 65535, found 'kafka-1:0'",
-            "f:8:82: virtualClusters[0].gateways[0].portIdentifiesNode.nodeStartPort: expected a"
-                + " port of 1 to 65535, found '9193'");
+            "f:3:11: virtualClusters[0].name: must be a DNS label (1 to 63 letters, digits and inner hyphens), but is '_orders'",
+            "f:4:19: virtualClusters[0].drainTimeout: must be a duration such as 10s, 1m30s, 500ms or 0s, but is 'ten'",
+            "f:5:40: virtualClusters[0].targetCluster.bootstrapServers: invalid address 'nowhere'; use a comma-separated list of HOST:PORT with ports from 1 to 65535",
+            "f:5:40: virtualClusters[0].targetCluster.bootstrapServers: invalid address 'kafka-1:0'; use a comma-separated list of HOST:PORT with ports from 1 to 65535",
+            "f:8:82: virtualClusters[0].gateways[0].portIdentifiesNode.nodeStartPort: must be a port from 1 to 65535, but is the string '9193'");
   }
 
   @Test
   void shouldReportMissingKeys() {
     assertThat(issues("virtualClusters: [ { name: orders, targetCluster: {} } ]"))
         .containsExactlyInAnyOrder(
-            "f:1:20: virtualClusters[0]: expected the key 'gateways', which is missing",
-            "f:1:51: virtualClusters[0].targetCluster: expected the key 'bootstrapServers', which"
-                + " is missing");
+            "f:1:20: virtualClusters[0]: missing required key 'gateways'",
+            "f:1:51: virtualClusters[0].targetCluster: missing required key 'bootstrapServers'");
   }
 
   @Test
   void shouldRejectEmptyFile() {
     assertThat(issues(""))
-        .containsExactly("f:1:1: expected the configuration of a Sluice proxy, found nothing");
+        .containsExactly("f:1:1: must be a Sluice proxy configuration, but is empty");
   }
 
   @Test
   void shouldReportBothLinesOfDuplicateKey() {
     assertThat(issues("management: { port: 1 }\n" + MINIMAL_CONFIG + "management: { port: 2 }\n"))
-        .containsExactly(
-            "f:8:1: management: expected each key once, found it again; it first stands in line 1");
+        .containsExactly("f:8:1: management: duplicate key; first defined on line 1");
   }
 
   @Test
@@ -222,7 +215,7 @@ class ProxyConfigLoaderTest {
     assertThat(issues("virtualClusters:\n  - name: [orders\n"))
         .singleElement()
         .asString()
-        .startsWith("f:3:1: expected YAML, found: ");
+        .startsWith("f:3:1: invalid YAML: ");
   }
 
   @Test
@@ -230,7 +223,7 @@ class ProxyConfigLoaderTest {
     assertThat(issues("virtualClusters: &a [ *a ]"))
         .singleElement()
         .asString()
-        .contains("an alias that contains itself?");
+        .contains("check for a recursive alias");
   }
 
   @Test
@@ -241,12 +234,12 @@ class ProxyConfigLoaderTest {
                     "targetCluster:", "target: { cluster: east }\n    targetCluster:")))
         .first()
         .asString()
-        .contains("expected exactly one of target")
-        .endsWith("found target and targetCluster");
+        .contains("set exactly one of target")
+        .endsWith("target and targetCluster are set");
     assertThat(issues(MINIMAL_CONFIG.replaceFirst("    targetCluster:.*\n", "")))
         .singleElement()
         .asString()
-        .endsWith("found neither");
+        .endsWith("none is set");
   }
 
   @Test
@@ -257,26 +250,21 @@ class ProxyConfigLoaderTest {
                     + MINIMAL_CONFIG.replaceFirst(
                         "targetCluster:.*\n", "target: { cluster: eats }\n")))
         .contains(
-            "f:4:24: virtualClusters[0].target.cluster: expected the name of one of"
-                + " clusterDefinitions, found 'eats'; did you mean 'east'?");
+            "f:4:24: virtualClusters[0].target.cluster: cluster 'eats' is not defined in clusterDefinitions; did you mean 'east'?");
   }
 
   @Test
   void shouldRejectDuplicateNamesIgnoringCase() {
     assertThat(issues(MINIMAL_CONFIG + cluster("Orders", 9292)))
         .containsExactly(
-            "f:7:11: virtualClusters[1].name: expected a name that no other virtual cluster has,"
-                + " ignoring case, found 'Orders' beside 'orders'");
+            "f:7:11: virtualClusters[1].name: duplicate virtual cluster name 'Orders'; it differs from 'orders' only in case");
   }
 
   @Test
   void shouldNameBothOwnersOfConflictingPort() {
     assertThat(issues(MINIMAL_CONFIG + cluster("payments", 9195)))
         .containsExactly(
-            "f:11:49: virtualClusters[1].gateways[0].portIdentifiesNode.bootstrapAddress: expected"
-                + " a port of its own, found that port 9195 is wanted by virtual cluster payments,"
-                + " gateway local (bootstrap) and by virtual cluster orders, gateway local (node 2)"
-                + " in line 6");
+            "f:11:49: virtualClusters[1].gateways[0].portIdentifiesNode.bootstrapAddress: port 9195 is used by both virtual cluster payments, gateway local (bootstrap) and virtual cluster orders, gateway local (node 2) on line 6");
   }
 
   @Test
@@ -304,9 +292,10 @@ class ProxyConfigLoaderTest {
                     "9192\" }",
                     "9192\", nodeIdRanges: [ { name: a, start: 0, end: 4 }, { name: b, start: 4,"
                         + " end: 70000 } ] }")))
-        .anySatisfy(issue -> assertThat(issue).contains("found b (4 to 70000) and a (0 to 4)"))
+        .anySatisfy(issue -> assertThat(issue).contains("b (4 to 70000) overlaps a (0 to 4)"))
         .anySatisfy(
-            issue -> assertThat(issue).contains("at most 65535, found that they need 9193 to"));
+            issue ->
+                assertThat(issue).contains("need ports 9193 to", "highest valid port is 65535"));
   }
 
   @Test
@@ -328,8 +317,8 @@ class ProxyConfigLoaderTest {
 
     assertThat(issues(MINIMAL_CONFIG.replace("gateways:", drain)))
         .containsExactly(
-            "f:4:28: virtualClusters[0].drain.throttleTime: expected 50ms to 200ms, found '49ms'",
-            "f:4:49: virtualClusters[0].drain.reconnectWait: expected 0s to 2s, found '2001ms'");
+            "f:4:28: virtualClusters[0].drain.throttleTime: must be between 50ms and 200ms, but is '49ms'",
+            "f:4:49: virtualClusters[0].drain.reconnectWait: must be between 0s and 2s, but is '2001ms'");
   }
 
   @Test
@@ -349,12 +338,12 @@ class ProxyConfigLoaderTest {
     assertThat(load(text, Map.of("PORT", "s3cret")).issues())
         .extracting(ConfigIssue::message)
         .containsExactly(
-            "expected HOST:PORT with a port of 1 to 65535, found 'localhost:${env:PORT}'");
+            "must be HOST:PORT with a port from 1 to 65535, but is 'localhost:${env:PORT}'");
     assertThat(load(text, Map.of()).issues())
         .extracting(ConfigIssue::message)
         .first()
         .asString()
-        .startsWith("expected the environment variable PORT to be set");
+        .startsWith("environment variable PORT is not set");
     assertThat(load(text.replace("PORT}", "PORT:-9600}"), Map.of()).issues()).isEmpty();
   }
 
@@ -376,7 +365,7 @@ class ProxyConfigLoaderTest {
         .extracting(ConfigIssue::message)
         .singleElement()
         .asString()
-        .contains("found '${env:PORT}'");
+        .contains("but is the string '${env:PORT}'");
   }
 
   @Test
@@ -396,7 +385,7 @@ class ProxyConfigLoaderTest {
                     + MINIMAL_CONFIG))
         .singleElement()
         .asString()
-        .endsWith("expected one %s for each of args, found 1 %s and 2 args");
+        .endsWith("the number of %s placeholders (1) must match the number of args (2)");
   }
 
   @Test
@@ -405,7 +394,7 @@ class ProxyConfigLoaderTest {
 
     assertThat(result.issues())
         .extracting(ConfigIssue::message)
-        .containsExactly("expected a file, found none");
+        .containsExactly("file does not exist");
   }
 
   @Test
@@ -413,7 +402,7 @@ class ProxyConfigLoaderTest {
     assertThat(issues("management: { tokenFile: nowhere }\n" + MINIMAL_CONFIG))
         .singleElement()
         .asString()
-        .contains("management.tokenFile: expected a file that can be read");
+        .contains("management.tokenFile: cannot read file");
   }
 
   @ParameterizedTest
@@ -422,7 +411,7 @@ class ProxyConfigLoaderTest {
     assertThat(issues(MINIMAL_CONFIG + "    limits: { maxFrameSize: " + size + " }\n"))
         .singleElement()
         .asString()
-        .contains("maxFrameSize: expected at most", size);
+        .contains("maxFrameSize: must be at most", size);
   }
 
   private static String cluster(String name, int port) {

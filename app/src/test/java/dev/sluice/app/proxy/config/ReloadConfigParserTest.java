@@ -47,7 +47,7 @@ class ReloadConfigParserTest {
   void shouldReportPositionOfUnknownMode() {
     assertThat(load("{ mode: all }").issues())
         .extracting(issue -> issue.format("f"))
-        .containsExactly("f:1:17: reload.mode: expected best-effort or atomic, found 'all'");
+        .containsExactly("f:1:17: reload.mode: must be best-effort or atomic, but is 'all'");
   }
 
   private static ReloadConfig parse(String yaml) {

@@ -108,7 +108,7 @@ class TlsConfigParserTest {
     assertThat(issues(BASE_CONFIG.formatted(", tls: { trust: { insecure: true } }")))
         .singleElement()
         .asString()
-        .contains("tls.trust.insecure", "warning", "all are believed");
+        .contains("tls.trust.insecure", "warning", "certificate verification is disabled");
   }
 
   @Test
@@ -142,7 +142,7 @@ class TlsConfigParserTest {
     assertThat(issues(exposed + BASE_CONFIG.formatted("")))
         .singleElement()
         .asString()
-        .contains("management.bindAddress", "warning", "expected tls", "the token included");
+        .contains("management.bindAddress", "warning", "without tls", "including the token");
     assertThat(issues(exposed.replace("0.0.0.0", "127.0.0.1") + BASE_CONFIG.formatted("")))
         .isEmpty();
   }
@@ -154,7 +154,7 @@ class TlsConfigParserTest {
                 "management: { tls: { key: { storeFile: a.p12 } } }\n" + BASE_CONFIG.formatted("")))
         .singleElement()
         .asString()
-        .contains("management.tls.key.storeFile", "the management API cannot be served");
+        .contains("management.tls.key.storeFile", "the management API cannot start");
   }
 
   @Test
@@ -206,11 +206,11 @@ class TlsConfigParserTest {
   @Test
   void shouldReportMissingConflictingAndUnknownKeys() {
     assertThat(issues(BASE_CONFIG.formatted(", tls: { key: { certificateFile: a.crt } }")))
-        .anyMatch(line -> line.contains("certificateFile and privateKeyFile together"));
+        .anyMatch(line -> line.contains("certificateFile and privateKeyFile must be set together"));
     assertThat(issues(BASE_CONFIG.formatted(", tls: { trust: { storeFile: a, insecure: true } }")))
-        .anyMatch(line -> line.contains("expected exactly one of storeFile and insecure"));
+        .anyMatch(line -> line.contains("set exactly one of storeFile and insecure"));
     assertThat(issues(BASE_CONFIG.formatted("") + "        tls: {}\n"))
-        .anyMatch(line -> line.contains("expected the key 'key'"));
+        .anyMatch(line -> line.contains("missing required key 'key'"));
     assertThat(issues(BASE_CONFIG.formatted(", tls: { trust: { storFile: a } }")))
         .anyMatch(line -> line.contains("did you mean 'storeFile'?"));
   }
@@ -234,7 +234,7 @@ class TlsConfigParserTest {
             issues(
                 sniConfig("orders", "b-$(nodeId).ex", "")
                     .replace("        " + KEY_PAIR + "\n", "")))
-        .anyMatch(line -> line.contains("expected the key 'tls' beside sniHostIdentifiesNode"));
+        .anyMatch(line -> line.contains("sniHostIdentifiesNode requires 'tls'"));
   }
 
   @Test
@@ -255,8 +255,7 @@ class TlsConfigParserTest {
         .singleElement()
         .asString()
         .contains(
-            "found that 'b-0.ex' is wanted by virtual cluster payments, gateway shared and by"
-                + " virtual cluster orders, gateway shared in line");
+            "hostname 'b-0.ex' is used by both virtual cluster payments, gateway shared and virtual cluster orders, gateway shared on line");
   }
 
   @Test
@@ -273,7 +272,7 @@ class TlsConfigParserTest {
                     """))
         .singleElement()
         .asString()
-        .contains("port 9443 is wanted by virtual cluster payments", "virtual cluster orders");
+        .contains("port 9443 is used by both virtual cluster payments", "virtual cluster orders");
   }
 
   @Test
@@ -284,7 +283,7 @@ class TlsConfigParserTest {
                     + sniCluster("payments", "b-$(nodeId).payments", "proxyProtocol: required")))
         .singleElement()
         .asString()
-        .contains("to have the same bindAddress and proxyProtocol", "payments", "orders");
+        .contains("must have the same bindAddress and proxyProtocol", "payments", "orders");
   }
 
   private static String sniConfig(String name, String pattern, String extraSettings) {

@@ -129,7 +129,7 @@ class FileWatcherTest {
             new TreeMap<>(),
             () -> {
               notifications.incrementAndGet();
-              throw new IllegalStateException("a failure that this test provokes");
+              throw new IllegalStateException("injected failure");
             });
     Files.writeString(file, "two");
     poll(2);

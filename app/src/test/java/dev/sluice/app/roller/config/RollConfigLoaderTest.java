@@ -121,19 +121,19 @@ class RollConfigLoaderTest {
                 policy: { minReadyTime: soon, maxParalel: 2 }
                 nodes: [ { id: 1 }, { id: 1 } ]
                 """))
-        .anyMatch(issue -> issue.contains("f:1:11: platform: expected exactly one of process"))
+        .anyMatch(issue -> issue.contains("f:1:11: platform: set exactly one of process"))
         .anyMatch(issue -> issue.contains("did you mean 'bootstrapServers'?"))
-        .anyMatch(issue -> issue.startsWith("f:3:25: policy.minReadyTime: expected a duration"))
+        .anyMatch(issue -> issue.startsWith("f:3:25: policy.minReadyTime: must be a duration"))
         .anyMatch(issue -> issue.contains("did you mean 'maxParallel'?"))
-        .anyMatch(issue -> issue.contains("nodes[1].id: expected an id that no other server has"));
+        .anyMatch(issue -> issue.contains("nodes[1].id: duplicate node ID 1"));
   }
 
   @Test
   void shouldRequireNodesWithRolesForCommandPlatform() {
     assertThat(issues(COMMAND_CONFIG))
-        .anyMatch(issue -> issue.contains("expected a list of all servers"));
+        .anyMatch(issue -> issue.contains("the command platform cannot discover nodes"));
     assertThat(issues(COMMAND_CONFIG + "nodes: [ { id: 1 } ]\n"))
-        .anyMatch(issue -> issue.contains("nodes: expected a list of all servers"));
+        .anyMatch(issue -> issue.contains("nodes: the command platform cannot discover nodes"));
   }
 
   @Test
@@ -167,7 +167,7 @@ class RollConfigLoaderTest {
                         - { start: "01:00", duration: 25h }
                         - { start: "01:00", duration: 1h, zone: Atlantis }
                     """))
-        .anyMatch(issue -> issue.contains("maintenanceWindows[0].duration: expected at most 24h"))
-        .anyMatch(issue -> issue.contains("maintenanceWindows[1].zone: expected a zone"));
+        .anyMatch(issue -> issue.contains("maintenanceWindows[0].duration: must be at most 24h"))
+        .anyMatch(issue -> issue.contains("maintenanceWindows[1].zone: must be a time zone"));
   }
 }

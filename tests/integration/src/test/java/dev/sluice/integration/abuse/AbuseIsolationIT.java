@@ -118,14 +118,14 @@ class AbuseIsolationIT {
     harness.awaitAbusiveConnectionsClosed();
     var incidents = incidents(audit.takeIntervalStats());
     System.out.printf(
-        "ABUSE: %s: %,d attempts, %,d connections; ended: %s; noticed by others: %s%n",
+        "Abuse scenario %s: %,d attempts, %,d connections; disconnects: %s; incidents in other clients: %s%n",
         scenario.displayName(),
         attempts,
         connections,
         disconnectsSince(before, harness),
         incidents);
-    assertThat(connections).as("of %s", scenario).isPositive();
-    assertThat(incidents).as("what others noticed of %s", scenario).isEmpty();
+    assertThat(connections).as("connections opened by %s", scenario).isPositive();
+    assertThat(incidents).as("incidents in other clients during %s", scenario).isEmpty();
   }
 
   private static List<String> disconnectsSince(Map<String, Long> before, AbuseTestHarness harness) {

@@ -76,7 +76,7 @@ final class AbuseLatencyHarness implements AutoCloseable {
     } catch (ConditionTimeoutException e) {
       var output = proxy.output();
       close();
-      throw new AssertionError("It said: " + output, e);
+      throw new AssertionError("The proxy did not become ready. Output: " + output, e);
     }
   }
 

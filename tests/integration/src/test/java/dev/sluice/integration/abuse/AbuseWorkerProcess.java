@@ -60,7 +60,7 @@ final class AbuseWorkerProcess implements AutoCloseable {
   private String readLine() throws IOException {
     var line = stdout.readLine();
     if (line == null) {
-      throw new IOException("Expected a line of the abuser, found that it has ended");
+      throw new IOException("The abuse worker exited unexpectedly");
     }
     return line;
   }

@@ -135,6 +135,6 @@ final class AbusiveClient implements AutoCloseable {
     for (var socket : remaining) {
       socket.close();
     }
-    assertThat(unexpectedErrors).as("defects of the test itself").isEmpty();
+    assertThat(unexpectedErrors).as("unexpected errors in the abusive client").isEmpty();
   }
 }

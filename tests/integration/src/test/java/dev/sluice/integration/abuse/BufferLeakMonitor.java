@@ -41,7 +41,7 @@ final class BufferLeakMonitor extends AppenderBase<ILoggingEvent> implements Aut
 
   void assertNoLeaks() {
     triggerLeakDetection();
-    assertThat(leakReports).as("buffers that nobody gave back").isEmpty();
+    assertThat(leakReports).as("leaked buffers").isEmpty();
   }
 
   private static void triggerLeakDetection() {

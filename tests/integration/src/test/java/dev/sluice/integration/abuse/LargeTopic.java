@@ -53,7 +53,7 @@ final class LargeTopic implements AutoCloseable {
     try (var admin = clients.admin()) {
       getResult(admin.createTopics(List.of(new NewTopic(name, 1, (short) 1))).all());
       leaderId =
-          await("whoever is asked knows of the topic")
+          await("the topic metadata is available")
               .atMost(JavaClients.TIMEOUT)
               .ignoreExceptionsInstanceOf(ExecutionException.class)
               .until(() -> leaderId(admin, name), id -> id > 0);
@@ -99,7 +99,7 @@ final class LargeTopic implements AutoCloseable {
   private static void readChunk(Socket socket, byte[] bytes) throws IOException {
     int bytesRead = socket.getInputStream().readNBytes(bytes, 0, bytes.length);
     if (bytesRead < bytes.length) {
-      throw new IOException("it has ended");
+      throw new IOException("Unexpected end of stream");
     }
   }
 
@@ -120,7 +120,7 @@ final class LargeTopic implements AutoCloseable {
     try (var admin = new JavaClients(kafka.bootstrapServers()).admin()) {
       getResult(admin.deleteTopics(List.of(name)).all());
     } catch (InterruptedException | ExecutionException | TimeoutException e) {
-      throw new IllegalStateException("could not remove " + name, e);
+      throw new IllegalStateException("Failed to delete topic " + name, e);
     }
   }
 }

@@ -77,7 +77,7 @@ class LatencyUnderAbuseIT {
   void shouldKeepRespondingWhileAnotherVirtualClusterIsAbused() throws Exception {
     assumeTrue(
         CpuScheduling.isSupported(),
-        "SKIPPED: wants two processors, taskset, chrt and the right to use them");
+        "SKIPPED: requires two CPUs and permission to run taskset and chrt");
     var coldLatencies = new EnumMap<AbuseScenario, PhaseLatencies>(AbuseScenario.class);
     var trials = new EnumMap<AbuseScenario, List<Trial>>(AbuseScenario.class);
     try (var harness = new AbuseLatencyHarness(dir)) {
@@ -136,7 +136,7 @@ class LatencyUnderAbuseIT {
     var _ = measure(produceProbe, roundTripProbe, SAMPLES);
     var _ = harness.abuseWorker().stopScenario();
     System.out.printf(
-        "FIRST: %s: p99 of produce %.2f ms, of round trip %.2f ms%n",
+        "Cold run of %s: produce p99 %.2f ms, round-trip p99 %.2f ms%n",
         scenario.displayName(), coldLatencies.produceP99(), coldLatencies.roundTripP99());
     return coldLatencies;
   }
@@ -156,8 +156,7 @@ class LatencyUnderAbuseIT {
     var control = measure(produceProbe, roundTripProbe, SAMPLES);
     var directCounts = harness.abuseWorker().stopScenario();
     System.out.printf(
-        "TURN: %s: p99 of produce %.2f, %.2f, %.2f ms, of round trip %.2f, %.2f, %.2f ms;"
-            + " %,d attempts, %,d straight%n",
+        "Trial of %s (baseline, abused, control): produce p99 %.2f, %.2f, %.2f ms; round-trip p99 %.2f, %.2f, %.2f ms; %,d proxied and %,d direct attempts%n",
         scenario.displayName(),
         baseline.produceP99(),
         abused.produceP99(),
@@ -167,7 +166,7 @@ class LatencyUnderAbuseIT {
         control.roundTripP99(),
         counts.attempts(),
         directCounts.attempts());
-    assertThat(counts.connections()).as("of %s", scenario).isPositive();
+    assertThat(counts.connections()).as("connections opened by %s", scenario).isPositive();
     return new Trial(baseline, abused, control);
   }
 

@@ -109,7 +109,7 @@ class DashboardIT {
     try (var _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
       clickAndConfirm("orders", "start");
       browser.awaitText("[data-cluster=orders] .badge", "failed");
-      browser.awaitText("[data-cluster=orders] .failure", "found port " + port);
+      browser.awaitText("[data-cluster=orders] .failure", "Cannot listen: port " + port);
       browser.awaitText("#proxy", "partial");
     }
     clickAndConfirm("orders", "retry");

@@ -119,8 +119,7 @@ class PackagingIT {
         case "RUN" -> runShell(root, relocatePaths(root, words[1]));
         case "USER" -> assertThat(Files.readAllLines(root.resolve("users"))).contains(words[1]);
         case "ENTRYPOINT", "CMD" -> launchInstructions.put(words[0], parseExecForm(words[1]));
-        default ->
-            throw new AssertionError("Expected a step that is known here, found " + instruction);
+        default -> throw new AssertionError("Unsupported Dockerfile instruction: " + instruction);
       }
     }
     var command = new ArrayList<>(launchInstructions.getOrDefault("ENTRYPOINT", List.of()));

@@ -64,13 +64,15 @@ class ProxyProcessIT {
     try (var proxy = startProxy();
         var client = new Socket(InetAddress.getLoopbackAddress(), port)) {
       client.getOutputStream().write(apiVersionsRequest());
-      await("its request is in flight")
+      await("the request is in flight")
           .atMost(TIMEOUT)
           .until(
               () -> get("/metrics").contains("requests_in_flight{virtual_cluster=\"orders\"} 1.0"));
 
       proxy.signal("TERM");
-      await("it drains").atMost(TIMEOUT).until(() -> get("/readyz").contains("is shutting down"));
+      await("the proxy is shutting down")
+          .atMost(TIMEOUT)
+          .until(() -> get("/readyz").contains("is shutting down"));
       proxy.signal("TERM");
 
       assertThat(proxy.awaitExit()).as(proxy.output()).isEqualTo(128 + 15);
@@ -82,13 +84,13 @@ class ProxyProcessIT {
     try (var proxy = startProxy("shutdown: { closePortsFirst: true }\n");
         var client = new Socket(InetAddress.getLoopbackAddress(), port)) {
       client.getOutputStream().write(apiVersionsRequest());
-      await("its request is in flight")
+      await("the request is in flight")
           .atMost(TIMEOUT)
           .until(
               () -> get("/metrics").contains("requests_in_flight{virtual_cluster=\"orders\"} 1.0"));
 
       proxy.signal("TERM");
-      await("its port refuses").atMost(TIMEOUT).until(this::isConnectionRefused);
+      await("the port is closed").atMost(TIMEOUT).until(this::isConnectionRefused);
 
       assertThat(get("/api/v1/virtual-clusters/orders")).contains("\"state\":\"draining\"");
       proxy.signal("TERM");
@@ -118,7 +120,7 @@ class ProxyProcessIT {
     var file = Files.writeString(dir.resolve("with space.yaml"), "virtualClusters: []\n");
     try (var proxy = SluiceProcess.start("proxy", "-c", file.toString())) {
       assertThat(proxy.awaitExit()).isEqualTo(1);
-      assertThat(proxy.output()).contains(file + ":1:18: virtualClusters: expected");
+      assertThat(proxy.output()).contains(file + ":1:18: virtualClusters: must be");
     }
   }
 
@@ -140,12 +142,14 @@ class ProxyProcessIT {
     Files.writeString(file, extraYaml + Files.readString(file));
     var proxy = SluiceProcess.start("proxy", "-c", file.toString());
     try {
-      await("it is ready").atMost(TIMEOUT).until(() -> get("/readyz").contains("\"ready\":true"));
+      await("the proxy is ready")
+          .atMost(TIMEOUT)
+          .until(() -> get("/readyz").contains("\"ready\":true"));
       return proxy;
     } catch (RuntimeException e) {
       var output = proxy.output();
       proxy.close();
-      throw new AssertionError("It said: " + output, e);
+      throw new AssertionError("The proxy did not become ready. Output: " + output, e);
     }
   }
 
@@ -174,7 +178,7 @@ class ProxyProcessIT {
       var uri = URI.create("http://127.0.0.1:" + (port + 2) + path);
       return http.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString()).body();
     } catch (IOException e) {
-      return "nobody: " + e;
+      return "Request failed: " + e;
     }
   }
 

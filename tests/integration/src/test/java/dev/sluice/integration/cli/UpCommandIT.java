@@ -37,7 +37,7 @@ class UpCommandIT {
       assertThat(children).isNotEmpty();
       up.signal("INT");
       assertThat(up.awaitExit()).as(up.output()).isZero();
-      await("no process is left")
+      await("all child processes have exited")
           .atMost(JavaClients.TIMEOUT)
           .until(() -> children.stream().noneMatch(ProcessHandle::isAlive));
     }

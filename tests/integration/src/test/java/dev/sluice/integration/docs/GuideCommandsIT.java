@@ -47,7 +47,7 @@ class GuideCommandsIT {
           PROXY_COMMAND,
           "getting-started.md, in the background; elsewhere it would take the port 9190",
           "./sluice up",
-          "this test's stage",
+          "the setup of this test",
           "./sluice demo",
           "DemoCommandIT",
           "mvn verify",
@@ -194,7 +194,7 @@ class GuideCommandsIT {
                 .start());
       }
       for (int gatewayPort : List.of(port, port + PAYMENTS_PORT_OFFSET)) {
-        await("kcat at " + gatewayPort + " has read")
+        await("kcat has consumed from port " + gatewayPort)
             .atMost(JavaClients.TIMEOUT)
             .until(() -> Files.readString(dir.resolve("read-" + gatewayPort)).contains("hello"));
       }

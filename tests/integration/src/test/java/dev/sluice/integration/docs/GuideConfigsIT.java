@@ -49,9 +49,9 @@ class GuideConfigsIT {
     var hosts = PrivateHostsFile.create(dir, "kafka-0", "kafka-0.example", "kafka-1.example");
     boolean available = Subprocess.findOnPath("kcat").isPresent() && hosts.isSupported();
     if (!available) {
-      System.err.println("SKIPPED: GuideConfigsIT, needs kcat and names of its own");
+      System.err.println("SKIPPED: GuideConfigsIT, requires kcat and a private hosts file");
     }
-    assumeTrue(available, "kcat, and names of one's own");
+    assumeTrue(available, "requires kcat and a private hosts file");
     try (var kafka = LocalCluster.start(LocalClusterConfig.combined(1))) {
       var bootstrapServers = kafka.bootstrapServers();
       var brokerPortSuffix = bootstrapServers.substring(bootstrapServers.lastIndexOf(':'));
@@ -97,7 +97,7 @@ class GuideConfigsIT {
           .as(block + ": " + produced)
           .contains("hello\n");
       assertThat(shell.run("kcat -L -b " + bootstrapServers))
-          .as("on the broker, by " + block)
+          .as("broker topics for " + block)
           .contains((text.contains("TopicPrefix") ? "\"team-a." : "\"") + topic + "\"");
     }
   }

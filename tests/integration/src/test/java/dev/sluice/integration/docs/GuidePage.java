@@ -68,7 +68,7 @@ record GuidePage(List<CommandExample> examples) {
         .replaceAll("\\d+(\\.\\d+)*", "#")
         .replaceAll("from \\S*/", "from ")
         .replaceAll("\\([a-z-]+\\);", "(#);")
-        .replaceAll("(connections in # s):.*", "$1")
+        .replaceAll("(connections in #s):.*", "$1")
         .replaceAll("(unanswered #) .*", "$1")
         .replaceAll("\\s+", " ");
   }

@@ -52,7 +52,7 @@ class KroxyliciousGuideIT {
     }
     boolean available = Files.exists(CLASS_PATH) && Subprocess.findOnPath("kcat").isPresent();
     if (!available) {
-      System.err.println("SKIPPED: KroxyliciousGuideIT, it cannot be fetched, or kcat is missing");
+      System.err.println("SKIPPED: KroxyliciousGuideIT, Kroxylicious or kcat is not available");
     }
     assumeTrue(available, "Kroxylicious and kcat");
   }
@@ -76,11 +76,11 @@ class KroxyliciousGuideIT {
         var sluice = SluiceProcess.start("proxy", "-c", dir.resolve("proxy.yaml").toString())) {
       sluice.awaitAnyOutput("to=\"serving\"");
       kroxylicious.awaitServing(shell);
-      assertDelivered(shell, kroxyliciousPort, sluicePort, "from them to us");
-      assertDelivered(shell, sluicePort, kroxyliciousPort, "and back");
+      assertDelivered(shell, kroxyliciousPort, sluicePort, "Kroxylicious to Sluice");
+      assertDelivered(shell, sluicePort, kroxyliciousPort, "Sluice to Kroxylicious");
       for (int port : List.of(kroxyliciousPort, sluicePort)) {
         assertThat(shell.run("curl -s localhost:" + (port + MANAGEMENT_PORT_OFFSET) + "/metrics"))
-            .as("the metrics of " + port)
+            .as("metrics of the proxy on port " + port)
             .contains("# TYPE ");
       }
       for (var example : GuidePage.read(PAGE).examples()) {
@@ -107,7 +107,7 @@ class KroxyliciousGuideIT {
         shell.run(
             "echo '%s' | kcat -P -b localhost:%d -t %s".formatted(value, producerPort, topic));
     assertThat(shell.run("kcat -C -e -q -b localhost:%d -t %s".formatted(consumerPort, topic)))
-        .as("after: " + produced)
+        .as("producer output: " + produced)
         .contains(value + "\n");
   }
 
@@ -130,12 +130,12 @@ class KroxyliciousGuideIT {
     }
 
     void awaitServing(GuideShell shell) {
-      await("Kroxylicious serves")
+      await("Kroxylicious is serving")
           .atMost(JavaClients.TIMEOUT)
           .untilAsserted(
               () ->
                   assertThat(shell.run("kcat -L -m 2 -b localhost:" + kroxyliciousPort))
-                      .as("it is %s and said: %s", process, Files.readString(logFile))
+                      .as("%s, output: %s", process, Files.readString(logFile))
                       .contains("broker 1 at localhost:"));
     }
 

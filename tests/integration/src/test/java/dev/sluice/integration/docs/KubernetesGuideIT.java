@@ -216,7 +216,7 @@ class KubernetesGuideIT {
     runSuccessfully(
         shell,
         "kubectl wait --for=condition=Established crd/kafkas.kafka.strimzi.io --timeout=90s");
-    await("kafkas are served")
+    await("the Kafka CRD is available")
         .atMost(TIMEOUT)
         .untilAsserted(() -> runSuccessfully(shell, "kubectl apply -f kafka.yaml"));
   }

@@ -54,7 +54,7 @@ class RollGuideIT {
           }
         }
       }
-      assertThat(commandCount).as("commands typed").isGreaterThanOrEqualTo(9);
+      assertThat(commandCount).as("commands run").isGreaterThanOrEqualTo(9);
     }
   }
 

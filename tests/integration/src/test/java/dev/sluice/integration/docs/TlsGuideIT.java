@@ -67,7 +67,7 @@ class TlsGuideIT {
       assumeTrue(Subprocess.findOnPath(program).isPresent(), program);
     }
     var hosts = PrivateHostsFile.create(dir, HOST_NAMES);
-    assumeTrue(hosts.isSupported(), "programs cannot be given names of hosts here");
+    assumeTrue(hosts.isSupported(), "a private hosts file is not supported");
     shell =
         GuideShell.create(dir)
             .withHosts(hosts)
@@ -125,7 +125,7 @@ class TlsGuideIT {
       index = end - 1;
       configCount++;
     }
-    assertThat(setupBlocks).as("blocks that nobody has tried").isEmpty();
+    assertThat(setupBlocks).as("untested code blocks").isEmpty();
     assertThat(configCount).as("configurations").isEqualTo(6);
   }
 
@@ -177,12 +177,12 @@ class TlsGuideIT {
           "proxy.example:" + port,
           KCAT_TLS + " -X ssl.certificate.location=client.crt -X ssl.key.location=client.key");
       assertThat(shell.run("kcat -L -m 5 -b proxy.example:" + port + KCAT_TLS))
-          .as("who shows none")
+          .as("without a client certificate")
           .doesNotContain("broker 1 at");
     } else if (yaml.contains("certificateFile: tls.crt")) {
       assertProduceAndConsume("proxy.example:" + port, KCAT_TLS);
       assertThat(shell.run("kcat -L -m 5 -b proxy.example:" + port))
-          .as("in plain text")
+          .as("without TLS")
           .doesNotContain("broker 1 at");
     } else if (yaml.contains("proxyProtocol")) {
       assertThat(

@@ -66,8 +66,7 @@ class ExampleFilterIT {
     var file = writeConfig(kafka, FreePorts.allocateRange(2 * PORTS));
     try (var validate = SluiceProcess.start("validate", "-c", file)) {
       assertThat(validate.awaitExit()).isEqualTo(1);
-      assertThat(validate.output())
-          .contains("expected the type of a filter that is on the class path, found 'TopicLimit'");
+      assertThat(validate.output()).contains("filter type 'TopicLimit' is not on the classpath");
     }
   }
 
@@ -84,14 +83,14 @@ class ExampleFilterIT {
     Files.copy(exampleJar(), Files.createDirectory(dir.resolve("jars")).resolve("of-mine.jar"));
     var proxy = startWithFilters("jars", "proxy", "-c", file);
     try {
-      await("both virtual clusters serve")
+      await("both virtual clusters are serving")
           .atMost(JavaClients.TIMEOUT)
           .until(() -> isListening(basePort) && isListening(basePort + PORTS));
       return proxy;
     } catch (RuntimeException e) {
       var output = proxy.output();
       proxy.close();
-      throw new AssertionError("It said: " + output, e);
+      throw new AssertionError("The proxy did not become ready. Output: " + output, e);
     }
   }
 

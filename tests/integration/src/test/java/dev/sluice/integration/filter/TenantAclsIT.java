@@ -63,7 +63,7 @@ class TenantAclsIT {
                     .all()
                     .toCompletionStage()
                     .toCompletableFuture())
-            .as("a filter that could reach others")
+            .as("an ACL filter that could match other tenants")
             .failsWithin(JavaClients.TIMEOUT);
         assertThat(getResult(adminB.deleteAcls(List.of(ORDERS.toFilter())).all()))
             .containsExactly(ORDERS);

@@ -84,7 +84,7 @@ class TenantAuditIT {
           DeliveryAudits.assertNoViolations(report);
         }
 
-        assertThat(namesA).as("what both have").isEqualTo(namesB);
+        assertThat(namesA).as("resource names of both tenants").isEqualTo(namesB);
         assertThat(namesA.topics())
             .isNotEmpty()
             .noneMatch(name -> name.contains(prefixes.getFirst()));
@@ -92,7 +92,7 @@ class TenantAuditIT {
         assertThat(namesA.transactionalIds()).isNotEmpty();
         for (var prefix : prefixes) {
           assertThat(upstreamNames.stripPrefix(prefix))
-              .as("what the brokers have under %s", prefix)
+              .as("upstream names with prefix %s", prefix)
               .isEqualTo(namesA);
         }
       }

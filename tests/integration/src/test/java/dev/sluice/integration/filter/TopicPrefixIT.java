@@ -169,7 +169,7 @@ class TopicPrefixIT {
               getResult(clusterAdmin.describeConsumerGroups(List.of(PREFIX_A + name)).all())
                   .get(PREFIX_A + name));
       assertThat(upstreamGroup.members())
-          .as("what %s members told the broker", protocol)
+          .as("upstream assignments of %s members", protocol)
           .flatExtracting(member -> member.assignment().topicPartitions())
           .hasSize(3)
           .extracting("topic")

@@ -203,7 +203,7 @@ class ApiCompatibilityIT {
     var topic = clients.createTopic();
     try (var consumer = clients.consumer(topic, Map.of())) {
       consumer.subscribe(List.of(topic));
-      await("the offsets topic, without which nobody joins")
+      await("the consumer has joined the group")
           .atMost(JavaClients.TIMEOUT)
           .until(
               () -> {
@@ -211,7 +211,7 @@ class ApiCompatibilityIT {
                 return !consumer.assignment().isEmpty();
               });
     }
-    await("node 2 knows of both coordinators")
+    await("node 2 returns both coordinators")
         .atMost(JavaClients.TIMEOUT)
         .until(this::coordinatorsAreKnown);
     for (short version : versionsOf(ApiKeys.FIND_COORDINATOR)) {
@@ -391,7 +391,7 @@ class ApiCompatibilityIT {
                   List.of(
                       new org.apache.kafka.clients.admin.NewTopic(name, Map.of(0, List.of(1, 2)))))
               .all());
-      await("every broker knows it")
+      await("the topic is ready on every broker")
           .atMost(JavaClients.TIMEOUT)
           .until(
               () -> isTopicReadyOn(1, name) && isTopicReadyOn(2, name) && isTopicReadyOn(3, name));

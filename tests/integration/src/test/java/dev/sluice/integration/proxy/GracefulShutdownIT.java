@@ -121,7 +121,7 @@ class GracefulShutdownIT {
         .as("%s", output)
         .containsExactly(2, 2);
     assertThat(drainingLines.getLast())
-        .as("both drain before one ends")
+        .as("the virtual clusters drain concurrently")
         .isLessThan(stoppedLines.getFirst());
     assertThat(output.get(stoppedLines.getFirst())).contains("virtualCluster=\"short-drain\" ");
     assertThat(drainReportLines(output))
@@ -190,12 +190,12 @@ class GracefulShutdownIT {
   private SluiceProcess startProxy(Path configFile) throws IOException {
     var proxy = SluiceProcess.start("proxy", "-c", configFile.toString());
     try {
-      await("it is ready").atMost(TIMEOUT).until(() -> isReady());
+      await("the proxy is ready").atMost(TIMEOUT).until(() -> isReady());
       return proxy;
     } catch (RuntimeException e) {
       var output = proxy.output();
       proxy.close();
-      throw new AssertionError("It said: " + output, e);
+      throw new AssertionError("The proxy did not become ready. Output: " + output, e);
     }
   }
 

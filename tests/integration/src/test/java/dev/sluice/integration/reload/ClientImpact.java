@@ -54,8 +54,7 @@ record ClientImpact(List<SortedMap<String, IntervalStats>> intervals, AuditRepor
       audit.skipped().forEach(client -> System.out.println("SKIPPED: " + client));
       var stalledClients = audit.warmUp(System.out::println);
       if (!stalledClients.isEmpty()) {
-        throw new AssertionError(
-            "expected every client to make progress, found none of " + stalledClients);
+        throw new AssertionError("Clients made no progress: " + stalledClients);
       }
       awaitLoad(audit, plan, BASELINE_SECONDS);
       audit.enterPhase(AuditPhase.EVENT);
@@ -248,7 +247,7 @@ record ClientImpact(List<SortedMap<String, IntervalStats>> intervals, AuditRepor
     lines.add("== " + title + ": " + intervals.size() + " events");
     lines.addAll(ReportTable.format(report, AuditThresholds.DEFAULT.evaluate(report)));
     lines.add("");
-    lines.add("Pauses during each event beyond the longest of the baseline, in ms:");
+    lines.add("Pause per event in excess of the longest baseline pause, in ms:");
     for (var client : report.clients()) {
       var excessMs =
           intervals.stream()

@@ -60,8 +60,8 @@ class ClientImpactIT {
     try (var proxy = EmbeddedProxy.startFor(kafka, NAME)) {
       var impact =
           ClientImpact.measure(plan(proxy, kafka, ClientSelection.JAVA), LONG_RUN_EVENTS, _ -> {});
-      System.out.println(impact.formatReport("nothing happened"));
-      System.out.println(impact.formatRow("nothing happened"));
+      System.out.println(impact.formatReport("control run"));
+      System.out.println(impact.formatRow("control run"));
       assertThat(impact.violations()).isEmpty();
       assertMinimalImpact(impact, LONG_RUN_EVENTS);
     }
@@ -75,7 +75,7 @@ class ClientImpactIT {
 
     assertThat(impact.violations()).isEmpty();
     assertThat(impact.count(AuditMetric.CANCELLED)).as("cancelled requests").isZero();
-    assertThat(impact.count(AuditMetric.DISCONNECTS)).as("connections that ended").isZero();
+    assertThat(impact.count(AuditMetric.DISCONNECTS)).as("disconnects").isZero();
     assertThat(impact.count(AuditMetric.REBALANCES)).as("rebalances").isZero();
     assertMinimalImpact(impact, LONG_RUN_EVENTS);
   }
@@ -99,7 +99,7 @@ class ClientImpactIT {
     var impact = measureExternalClientRestarts(kafka, RestartMode.KEEP_CONNECTIONS);
 
     assertThat(impact.violations()).isEmpty();
-    assertThat(impact.count(AuditMetric.DISCONNECTS)).as("connections that ended").isZero();
+    assertThat(impact.count(AuditMetric.DISCONNECTS)).as("disconnects").isZero();
     assertThat(impact.count(AuditMetric.REBALANCES)).as("rebalances").isZero();
   }
 
@@ -134,7 +134,7 @@ class ClientImpactIT {
 
     assertThat(impact.violations()).isEmpty();
     assertThat(impact.count(AuditMetric.CANCELLED)).as("cancelled requests").isZero();
-    assertThat(impact.count(AuditMetric.DISCONNECTS)).as("connections that ended").isZero();
+    assertThat(impact.count(AuditMetric.DISCONNECTS)).as("disconnects").isZero();
     assertThat(impact.count(AuditMetric.REBALANCES)).as("rebalances").isZero();
     assertMinimalImpact(impact, SHORT_RUN_EVENTS);
   }
@@ -159,7 +159,7 @@ class ClientImpactIT {
             kafka, ClientSelection.parse(client), SHORT_RUN_EVENTS, RestartMode.KEEP_CONNECTIONS);
 
     assertThat(impact.violations()).isEmpty();
-    assertThat(impact.count(AuditMetric.DISCONNECTS)).as("connections that ended").isZero();
+    assertThat(impact.count(AuditMetric.DISCONNECTS)).as("disconnects").isZero();
     assertThat(impact.count(AuditMetric.REBALANCES)).as("rebalances").isZero();
   }
 
@@ -298,10 +298,10 @@ class ClientImpactIT {
     assertThat(impact.count("java-consumer", AuditMetric.REBALANCES)).isZero();
     assertThat(impact.count("java-classic", AuditMetric.REBALANCES)).isLessThanOrEqualTo(1);
     assertThat(impact.eventsWithWarnings(ClientImpact.THROTTLE_WARNING))
-        .as("restarts with warnings beyond the notice of a pause")
+        .as("restarts with warnings other than throttling")
         .isLessThanOrEqualTo(allowedOutliers);
     assertThat(impact.eventsWithPauses(MAX_EXTRA_PAUSE))
-        .as("restarts with a pause of " + MAX_EXTRA_PAUSE + " beyond the baseline")
+        .as("restarts with a pause of " + MAX_EXTRA_PAUSE.toMillis() + "ms above the baseline")
         .isLessThanOrEqualTo(allowedOutliers);
   }
 }

@@ -102,7 +102,7 @@ final class ClusterMigrationWorkload implements AutoCloseable {
 
   void awaitAcknowledged(int additional) {
     int target = acknowledged.get() + additional;
-    await("more of the moved records")
+    await("more records are acknowledged")
         .atMost(JavaClients.TIMEOUT)
         .until(acknowledged::get, count -> count >= target);
   }
@@ -115,7 +115,7 @@ final class ClusterMigrationWorkload implements AutoCloseable {
     stopped.set(true);
     thread.join(JavaClients.TIMEOUT.toMillis());
     System.out.println(
-        "MOVED %d times: %d records, %d re-bootstraps, noticed %s"
+        "Migrated %d times: %d records, %d re-bootstraps, incidents %s"
             .formatted(
                 migrations,
                 sent.get(),
@@ -123,7 +123,7 @@ final class ClusterMigrationWorkload implements AutoCloseable {
                 incidents.messageCounts(AuditPhase.WARM_UP)));
     assertThat(failures).isEmpty();
     assertThat(incidents.count(AuditMetric.REBOOTSTRAPS, AuditPhase.WARM_UP))
-        .as("re-bootstraps: one each time, and perhaps another")
+        .as("re-bootstraps, at most two per migration")
         .isLessThanOrEqualTo(2L * migrations);
     var allSequences = new TreeMap<String, List<Integer>>();
     for (var kafka : clusters) {

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** A filter factory that always fails to create its filter. */
 final class FailingFilterFactory implements FilterFactory {
 
-  static final String FAILURE_MESSAGE = "a licence that nobody has";
+  static final String FAILURE_MESSAGE = "injected filter failure";
 
   private final AtomicInteger attempts = new AtomicInteger();
 

@@ -81,7 +81,7 @@ class InPlaceSwitchIT {
         JavaClients.produce(producer, topic, 10);
         assertThat(JavaClients.consume(consumer, 10)).hasSize(10);
         for (int i = 0; i < SWITCHES; i++) {
-          await("polls are left with the brokers")
+          await("fetch requests are in flight")
               .atMost(JavaClients.TIMEOUT)
               .until(() -> pollAndCountInFlight(proxy, consumer), inFlight -> inFlight >= 2);
           var report = reload(proxy);

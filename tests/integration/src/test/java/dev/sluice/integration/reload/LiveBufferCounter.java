@@ -52,7 +52,7 @@ final class LiveBufferCounter implements AutoCloseable {
   /** Waits until pending events are processed and returns the number of live buffers. */
   long count() {
     long number = ++markerSequence;
-    await("the flight recorder has told mark " + number)
+    await("JFR has delivered marker " + number)
         .atMost(TIMEOUT)
         .until(
             () -> {

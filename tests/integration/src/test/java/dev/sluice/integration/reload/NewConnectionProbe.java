@@ -58,11 +58,11 @@ final class NewConnectionProbe implements AutoCloseable {
     stopped.set(true);
     thread.join();
     System.out.println(
-        "ARRIVALS at "
+        "New connections to "
             + endpoint
             + ": "
             + successes
-            + ", longest "
+            + ", max latency "
             + toMillis(maxLatencyNanos.get())
             + " ms");
     assertThat(failures).isEmpty();

@@ -63,11 +63,11 @@ class ReloadScalabilityIT {
         ReloadFixtures.assertSwitched(report, changed.name(), SwitchMode.IN_PLACE);
         assertThat(transitionedClusters).isNotEmpty().containsOnly(changed.name());
         System.out.println(
-            "ONE OF "
+            "Reloaded 1 of "
                 + clusterCount
-                + " CHANGED: "
+                + " virtual clusters in "
                 + report.duration().toMillis()
-                + " ms to the result");
+                + " ms");
       }
     }
   }
@@ -94,7 +94,7 @@ class ReloadScalabilityIT {
       for (int i = 1; i < RELOADS; i++) {
         runRound(proxy, orders, temporary, alternateStartPort);
       }
-      System.out.println("AFTER THE FIRST ROUND: " + baseline);
+      System.out.println("Resource usage after the first round: " + baseline);
       baseline.awaitReturnToBaseline(embeddedProxy, buffers);
     }
   }

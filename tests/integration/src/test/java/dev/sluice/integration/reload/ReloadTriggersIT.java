@@ -120,7 +120,7 @@ class ReloadTriggersIT {
         assertThat(command.awaitExit()).isEqualTo(1);
         assertThat(command.output())
             .contains(file + ":5:5: virtualClusters[0].drainTimout: unknown key", "drainTimeout")
-            .contains("nothing was touched");
+            .contains("No changes were made");
       }
       assertThat(generation()).isEqualTo(1);
     }
@@ -158,12 +158,14 @@ class ReloadTriggersIT {
     Files.writeString(dir.resolve("token"), "test-token");
     var proxy = SluiceProcess.start("proxy", "-c", file.toString());
     try {
-      await("it is ready").atMost(TIMEOUT).until(() -> get("/readyz").contains("\"ready\":true"));
+      await("the proxy is ready")
+          .atMost(TIMEOUT)
+          .until(() -> get("/readyz").contains("\"ready\":true"));
       return proxy;
     } catch (RuntimeException e) {
       var output = proxy.output();
       proxy.close();
-      throw new AssertionError("It said: " + output, e);
+      throw new AssertionError("The proxy did not become ready. Output: " + output, e);
     }
   }
 
@@ -212,7 +214,7 @@ class ReloadTriggersIT {
     try (var http = HttpClient.newHttpClient()) {
       return http.send(request, BodyHandlers.ofString()).body();
     } catch (IOException e) {
-      return "nobody: " + e;
+      return "Request failed: " + e;
     }
   }
 }

@@ -177,7 +177,7 @@ class ReloadUnderLoadIT {
         assertNoViolations(audits.neighbor().finish(), NO_DISRUPTION);
       }
       baseline.awaitReturnToBaseline(harness.proxy(), buffers);
-      System.out.println("AT THE END AS AFTER THE FIRST: " + baseline);
+      System.out.println("Resource usage returned to the baseline: " + baseline);
     }
   }
 
@@ -199,7 +199,11 @@ class ReloadUnderLoadIT {
       var midpointUsage = ResourceUsage.measure(harness.proxy(), buffers);
       runRounds(harness, audits, extraStep, rounds - rounds / 2);
       var finalUsage = ResourceUsage.measure(harness.proxy(), buffers);
-      System.out.println("UNDER LOAD AT HALF: " + midpointUsage + ", AT THE END: " + finalUsage);
+      System.out.println(
+          "Resource usage under load at the midpoint: "
+              + midpointUsage
+              + ", at the end: "
+              + finalUsage);
       midpointUsage.assertNotExceededBy(finalUsage);
       bootstrapProbe.stopAndVerify();
       oldPortProbe.stopAndVerify();
@@ -240,10 +244,10 @@ class ReloadUnderLoadIT {
         ReloadFixtures.withBootstrapServers(orders, unresolvable), "nowhere.invalid");
     AuditPair.awaitLoad(audit, RECORDS_BETWEEN_RELOADS);
     assertThat(harness.disconnects(ReloadTestHarness.ORDERS))
-        .as("ended connections")
+        .as("disconnects")
         .isEqualTo(disconnectsBefore);
     assertThat(newIncidents(baseline, audit.takeIntervalStats()))
-        .as("what clients noticed of refused ones")
+        .as("client incidents during rejected reloads")
         .isEmpty();
     harness.handOverTo(portConflict);
     AuditPair.awaitLoad(audit, RECORDS_BETWEEN_RELOADS);
@@ -284,7 +288,7 @@ class ReloadUnderLoadIT {
     for (var client : report.clients()) {
       var eventPhase = client.phases().get(AuditPhase.EVENT);
       assertThat(eventPhase == null ? Set.<String>of() : eventPhase.messageCounts().keySet())
-          .as("what %s noticed", client.client())
+          .as("incidents of %s", client.client())
           .noneMatch("cancelled: PRODUCE"::equals)
           .noneMatch(kind -> kind.contains(CONNECTION_REFUSED))
           .allMatch(

@@ -55,7 +55,9 @@ record ResourceUsage(long sockets, long threads, long series, long buffers) {
     }
     // The count may drop further if other sockets, such as those for broker discovery, have
     // closed.
-    await("it has gone").atMost(TIMEOUT).until(OpenSockets::count, current -> current <= before);
+    await("the connection is closed")
+        .atMost(TIMEOUT)
+        .until(OpenSockets::count, current -> current <= before);
     return measure(proxy, buffers);
   }
 
@@ -74,7 +76,7 @@ record ResourceUsage(long sockets, long threads, long series, long buffers) {
             () -> {
               var current = measure(proxy, bufferCounter);
               assertThat(current.sockets)
-                  .as("sockets; connected are %s", OpenSockets.describeConnections())
+                  .as("sockets; open connections: %s", OpenSockets.describeConnections())
                   .isLessThanOrEqualTo(sockets);
               assertThat(current.threads).as("threads").isEqualTo(threads);
               assertThat(current.series).as("series").isEqualTo(series);

@@ -212,7 +212,7 @@ class VirtualClusterRestartIT {
       before.addAll(incidentKinds(client, AuditPhase.WARM_UP));
       before.addAll(incidentKinds(client, AuditPhase.BASELINE));
       assertThat(incidentKinds(client, AuditPhase.EVENT))
-          .as("what %s noticed that it had not before", client.client())
+          .as("new incidents of %s", client.client())
           .allMatch(kind -> before.contains(kind) || allowed.stream().anyMatch(kind::matches));
     }
   }

@@ -231,7 +231,7 @@ class RollFailureIT {
 
   /** Retries on errors, because a request may go to the paused or fenced broker. */
   private static void awaitIsrSize(Admin admin, String topic, int size) {
-    await(topic + " has " + size + " in sync")
+    await(topic + " has " + size + " in-sync replicas")
         .atMost(Duration.ofSeconds(90))
         .ignoreExceptionsInstanceOf(ExecutionException.class)
         .ignoreExceptionsInstanceOf(TimeoutException.class)

@@ -42,7 +42,7 @@ class ExternalClientTlsIT {
   @BeforeEach
   void setUp(TlsTestBroker kafka) throws Exception {
     hosts = PrivateHostsFile.create(dir, "orders.sluice.test", "orders-1.sluice.test");
-    assumeTrue(hosts.isSupported(), "programs cannot be given names of hosts here");
+    assumeTrue(hosts.isSupported(), "a private hosts file is not supported");
     SaslPassthroughIT.addScramUser(kafka);
   }
 

@@ -95,7 +95,9 @@ class ProxyProtocolIT {
         var _ = startHaproxy(header)) {
       assertProduceAndConsume();
 
-      assertThat(recorder.addresses).as("from where requests came").containsExactly(GATEWAY_HOST);
+      assertThat(recorder.addresses)
+          .as("client addresses seen by the filter")
+          .containsExactly(GATEWAY_HOST);
     }
   }
 
@@ -185,12 +187,12 @@ class ProxyProtocolIT {
             .start();
     var haproxy = new HaproxyProcess(process);
     try {
-      await("haproxy listens, and has said: " + output)
+      await("HAProxy is listening; see " + output)
           .atMost(TIMEOUT)
           .until(() -> isListening(port + NODES));
     } catch (RuntimeException e) {
       haproxy.close();
-      throw new AssertionError("haproxy said: " + Files.readString(output), e);
+      throw new AssertionError("HAProxy did not start. Output: " + Files.readString(output), e);
     }
     return haproxy;
   }

@@ -47,7 +47,7 @@ class SaslPassthroughIT {
       try (var producer = new JavaClients(bootstrapServers).producer(new HashMap<>(config))) {
         JavaClients.produce(producer, topic, 1);
         double connectionsBefore = producerMetric(producer, "connection-creation-total");
-        await("it says anew who it is")
+        await("the producer has re-authenticated")
             .atMost(TIMEOUT)
             .until(
                 () -> {
@@ -57,7 +57,7 @@ class SaslPassthroughIT {
                 count -> count >= 1);
         JavaClients.produce(producer, topic, 10);
         assertThat(producerMetric(producer, "connection-creation-total"))
-            .as("connections that were made")
+            .as("connections created")
             .isEqualTo(connectionsBefore);
       }
     }
@@ -100,7 +100,7 @@ class SaslPassthroughIT {
                           TlsTestBroker.PASSWORD)))
               .all());
     }
-    await("the broker has learnt of her")
+    await("the SCRAM user can authenticate")
         .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(ExecutionException.class)
         .until(() -> canAuthenticate(kafka));

@@ -104,7 +104,7 @@ class SniReloadIT {
     assertThat(cluster.drain())
         .hasValueSatisfying(
             drain -> {
-              assertThat(drain.connections()).as("under load").isPositive();
+              assertThat(drain.connections()).as("connections under load").isPositive();
               assertThat(drain.totals().count(QuiesceOutcome.FORCED)).as("cut").isZero();
             });
   }

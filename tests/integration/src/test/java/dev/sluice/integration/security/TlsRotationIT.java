@@ -94,7 +94,7 @@ class TlsRotationIT {
     assertThat(presentedCertificate()).isEqualTo(first.chain().getFirst());
     long startNanos = System.nanoTime();
     installCertificate(second);
-    await("the new certificate is shown")
+    await("the proxy presents the new certificate")
         .atMost(ROTATION_TIMEOUT)
         .until(() -> presentedCertificate().equals(second.chain().getFirst()));
     System.out.println("ROTATED in " + (System.nanoTime() - startNanos) / 1_000_000 + " ms");
@@ -186,7 +186,7 @@ class TlsRotationIT {
     Files.writeString(dir.resolve("token"), "test-token");
     var proxy = SluiceProcess.start("proxy", "-c", file.toString());
     try {
-      await("it is ready")
+      await("the proxy is ready")
           .atMost(START_TIMEOUT)
           .until(
               () ->
@@ -196,7 +196,7 @@ class TlsRotationIT {
     } catch (RuntimeException e) {
       var output = proxy.output();
       proxy.close();
-      throw new AssertionError("It said: " + output, e);
+      throw new AssertionError("The proxy did not become ready. Output: " + output, e);
     }
   }
 
@@ -216,7 +216,7 @@ class TlsRotationIT {
     try (var http = HttpClient.newHttpClient()) {
       return http.send(request, BodyHandlers.ofString()).body();
     } catch (IOException e) {
-      return "nobody: " + e;
+      return "Request failed: " + e;
     }
   }
 }

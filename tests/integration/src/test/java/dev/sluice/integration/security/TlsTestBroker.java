@@ -104,7 +104,7 @@ final class TlsTestBroker implements AutoCloseable {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while a cluster started", e);
+      throw new IllegalStateException("Interrupted while starting the cluster", e);
     }
   }
 
