@@ -87,9 +87,9 @@ class DashboardRollTest {
       browser.resize(390, 1600);
       browser.screenshot(SCREENSHOT_DIR.resolve("roll-narrow.png"));
 
-      finishRoll(server, new RollOutcome.Stopped("time is up"));
+      finishRoll(server, new RollOutcome.Stopped("reached the deadline"));
       browser.awaitText("[data-roll]", "stopped");
-      assertThat(browser.text("#roll-body .failure")).contains("time is up");
+      assertThat(browser.text("#roll-body .failure")).contains("reached the deadline");
     }
   }
 

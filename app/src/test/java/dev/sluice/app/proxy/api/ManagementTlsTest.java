@@ -137,7 +137,7 @@ class ManagementTlsTest {
     assertThat(
             execute("status", "--management-url", "https://127.0.0.1:1", "--ca", file.toString()))
         .isEqualTo(ExitStatus.FAILURE);
-    assertThat(err.toString()).contains("Expected --ca to be a PEM file", "nothing.pem");
+    assertThat(err.toString()).contains("--ca: No 'BEGIN CERTIFICATE' block", "nothing.pem");
   }
 
   @Test
@@ -406,7 +406,7 @@ class ManagementTlsTest {
   }
 
   private String writeCaFile(IssuedCertificate authority) {
-    return authority.writeCertificateChain(dir.resolve("believed.pem")).toString();
+    return authority.writeCertificateChain(dir.resolve("trusted.pem")).toString();
   }
 
   /** Runs a command against the test proxy over HTTPS. */

@@ -67,7 +67,7 @@ record GuidePage(List<CommandExample> examples) {
         .replaceAll("\\d[-\\d]*T[\\d:.]+Z", "#")
         .replaceAll("\\d+(\\.\\d+)*", "#")
         .replaceAll("from \\S*/", "from ")
-        .replaceAll("\\([a-z-]+\\);", "(#);")
+        .replaceAll("process # \\([a-z-]+\\)", "process #")
         .replaceAll("(connections in #s):.*", "$1")
         .replaceAll("(unanswered #) .*", "$1")
         .replaceAll("\\s+", " ");

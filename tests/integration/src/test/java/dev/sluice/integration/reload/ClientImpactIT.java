@@ -172,8 +172,7 @@ class ClientImpactIT {
   private static void assumeExternalClientsInstalled() {
     boolean available = Files.isDirectory(CLIENTS_DIR.resolve("bin"));
     if (!available) {
-      System.err.println(
-          "SKIPPED: clients of other languages: run tools/audit/clients/setup first");
+      System.err.println("SKIPPED: non-Java clients: run tools/audit/clients/setup first");
     }
     assumeTrue(available, "non-Java clients are not installed");
   }

@@ -78,8 +78,7 @@ class ExternalClientTlsIT {
       throws Exception {
     boolean available = Files.isDirectory(DeliveryAudits.CLIENTS_DIR.resolve("bin"));
     if (!available) {
-      System.err.println(
-          "SKIPPED: clients of other languages: run tools/audit/clients/setup first");
+      System.err.println("SKIPPED: non-Java clients: run tools/audit/clients/setup first");
     }
     assumeTrue(available, "non-Java clients are not installed");
     try (var _ =
