@@ -86,7 +86,7 @@ class DashboardIT {
     try {
       clickAndConfirm("orders", "drain");
       browser.awaitText("[data-cluster=orders] .badge", "draining");
-      browser.awaitText("[data-cluster=orders] .drain", "connections left");
+      browser.awaitText("[data-cluster=orders] .drain", " left, timeout in ");
       browser.awaitText("[data-cluster=orders] .drain", "Waiting for");
       browser.screenshot(SCREENSHOTS_DIR.resolve("draining.png"));
       browser.click("[data-cluster=orders] h3 button");
