@@ -29,7 +29,7 @@ class FilterGuaranteesDocTest {
     assertThat(rows).hasSizeGreaterThan(20);
     for (var row : rows) {
       var references = TEST_REFERENCE.matcher(row).results().toList();
-      assertThat(row.endsWith("| the same two |") || !references.isEmpty()).as(row).isTrue();
+      assertThat(references).as(row).isNotEmpty();
       for (var test : references) {
         var source = source(test.group(1));
         assertThat(source).as("source of %s", test.group(1)).isPresent();

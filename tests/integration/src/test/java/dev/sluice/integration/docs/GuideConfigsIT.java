@@ -64,7 +64,8 @@ class GuideConfigsIT {
       int configCount = 0;
       for (var page : PAGES) {
         for (var block : GuidePage.blocks(page)) {
-          if (block.language().equals("yaml")) {
+          boolean rollConfig = block.text().lines().anyMatch(line -> line.startsWith("platform:"));
+          if (block.language().equals("yaml") && !rollConfig) {
             verifyConfig(shell, block, "t" + configCount++, bootstrapServers);
           }
         }

@@ -71,6 +71,7 @@ class TlsGuideIT {
     shell =
         GuideShell.create(dir)
             .withHosts(hosts)
+            .withManagementUrl("http://127.0.0.1:" + (port + MANAGEMENT_PORT_OFFSET))
             .withReplacement("proxy.example:9192", "proxy.example:" + port)
             .withReplacement("localhost:9192", "localhost:" + port)
             .withReplacement(":9443", ":" + (port + SNI_PORT_OFFSET))
@@ -133,7 +134,10 @@ class TlsGuideIT {
     return block.language().equals("yaml");
   }
 
-  /** Returns whether the block creates files that the next configuration needs. */
+  /**
+   * Returns whether the block creates files that the next configuration needs. Only {@code console}
+   * blocks do; {@code sh} blocks run against the current proxy.
+   */
   private static boolean createsKeyFiles(MarkdownCodeBlock block) {
     return block.joinContinuationLines().contains("$ openssl");
   }
@@ -141,7 +145,8 @@ class TlsGuideIT {
   private void verifyConfig(MarkdownCodeBlock block, List<MarkdownCodeBlock> followingBlocks)
       throws Exception {
     var yaml = shell.applyReplacements(block.text());
-    var withManagement = yaml.contains("management:") ? yaml : "management: { port: 0 }\n" + yaml;
+    var management = "management: { port: " + (port + MANAGEMENT_PORT_OFFSET) + " }\n";
+    var withManagement = yaml.contains("management:") ? yaml : management + yaml;
     Files.writeString(dir.resolve("sluice.yaml"), withManagement);
     var file = dir.resolve("sluice.yaml").toString();
     var sluice = SluiceProcess.home().resolve("bin").resolve("sluice").toString();
@@ -180,6 +185,9 @@ class TlsGuideIT {
           .as("without a client certificate")
           .doesNotContain("broker 1 at");
     } else if (yaml.contains("certificateFile: tls.crt")) {
+      assertThat(shell.run("openssl s_client -connect proxy.example:9192"))
+          .as("certificate after the rotation")
+          .contains(Files.readString(dir.resolve("new.crt")));
       assertProduceAndConsume("proxy.example:" + port, KCAT_TLS);
       assertThat(shell.run("kcat -L -m 5 -b proxy.example:" + port))
           .as("without TLS")
