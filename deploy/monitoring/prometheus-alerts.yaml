@@ -33,7 +33,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.virtual_cluster }} has been draining for 10 minutes"
-          runbook: docs/troubleshooting.md#a-drain-takes-long
+          runbook: docs/troubleshooting.md#a-drain-is-slow
 
       - alert: SluiceUnavailable
         expr: sluice_proxy_state{state="unavailable"} == 1
@@ -51,14 +51,14 @@ groups:
         annotations:
           summary: "Proxy {{ $labels.instance }} is down or unreachable"
           description: "Check the end of the proxy log. With `serve: none`, the proxy exits when any virtual cluster fails."
-          runbook: docs/troubleshooting.md#the-proxy-ends-with-status-1
+          runbook: docs/troubleshooting.md#the-proxy-exits-or-does-not-start
 
       - alert: SluiceDrainForceClosedConnections
         expr: sum by (instance, virtual_cluster) (increase(sluice_drain_connections_total{outcome="force_closed"}[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "A drain of {{ $labels.virtual_cluster }} force-closed connections with requests in flight"
-          runbook: docs/troubleshooting.md#a-drain-closed-connections-by-force
+          runbook: docs/troubleshooting.md#a-drain-force-closed-connections
 
       - alert: SluiceDrainUnansweredRequests
         # A series is created by its first event, which increase() does not count.
@@ -68,7 +68,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A drain of {{ $labels.virtual_cluster }} closed connections before all responses were delivered"
-          runbook: docs/troubleshooting.md#a-drain-closed-connections-by-force
+          runbook: docs/troubleshooting.md#a-drain-force-closed-connections
 
       - alert: SluiceCertificateExpiring
         expr: sluice_gateway_certificate_expiration_timestamp_seconds - time() < 7 * 86400
@@ -76,21 +76,21 @@ groups:
         annotations:
           summary: "The TLS certificate of {{ $labels.virtual_cluster }} on gateway {{ $labels.gateway }} expires within a week"
           description: "Run `sluice status {{ $labels.virtual_cluster }}` to see the expiration time. Replace the certificate files; no restart is needed."
-          runbook: docs/troubleshooting.md#a-certificate-expires
+          runbook: docs/troubleshooting.md#a-certificate-is-about-to-expire
 
       - alert: SluiceManagementCertificateExpiring
         expr: sluice_management_certificate_expiration_timestamp_seconds - time() < 7 * 86400
         labels: { severity: warning }
         annotations:
           summary: "The management API certificate of {{ $labels.instance }} expires within a week"
-          runbook: docs/troubleshooting.md#a-certificate-expires
+          runbook: docs/troubleshooting.md#a-certificate-is-about-to-expire
 
       - alert: SluiceReloadFailing
         expr: sum by (instance, outcome) (increase(sluice_reloads_total{outcome=~"partially_applied|failed|invalid|restart_required"}[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "A reload of {{ $labels.instance }} was not fully applied (outcome: {{ $labels.outcome }})"
-          runbook: docs/troubleshooting.md#a-reload-does-not-take-the-change
+          runbook: docs/troubleshooting.md#a-configuration-change-is-not-applied
 
       - alert: SluiceKafkaUnreachable
         expr: sum by (instance, virtual_cluster) (rate(sluice_disconnects_total{cause="upstream_unreachable"}[5m])) > 0
@@ -98,7 +98,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Clients of {{ $labels.virtual_cluster }} are being disconnected because the proxy cannot reach the brokers"
-          runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
+          runbook: docs/troubleshooting.md#clients-are-disconnected
 
       - alert: SluiceTooManyConnections
         expr: sum by (instance, virtual_cluster) (rate(sluice_disconnects_total{cause="too_many_connections"}[5m])) > 0
@@ -106,7 +106,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.virtual_cluster }} has reached limits.maxConnections and is rejecting clients"
-          runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
+          runbook: docs/troubleshooting.md#clients-are-disconnected
 
       - alert: SluiceConnectionsNearLimit
         expr: sluice_client_connections / ignoring(limit) sluice_limit{limit="maxConnections"} > 0.9
@@ -114,14 +114,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.virtual_cluster }} is at {{ $value | humanizePercentage }} of its limits.maxConnections"
-          runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
+          runbook: docs/troubleshooting.md#clients-are-disconnected
 
       - alert: SluiceCannotAccept
         expr: increase(sluice_accept_pauses_total[5m]) > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} could not accept connections because it ran out of file descriptors or memory"
-          runbook: docs/troubleshooting.md#clients-connect-and-nothing-follows
+          runbook: docs/troubleshooting.md#new-connections-hang
 
       - alert: SluiceBufferMemoryExhausted
         # Ignores pooled memory, which is retained for reuse and stays near the limit after a peak.
@@ -130,14 +130,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is closing connections because it ran out of buffer memory"
           description: "Slow clients can exhaust buffer memory. Raise -XX:MaxDirectMemorySize in JAVA_OPTS, or lower limits.maxConnections."
-          runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
+          runbook: docs/troubleshooting.md#clients-are-disconnected
 
       - alert: SluiceEscalationLost
         expr: sum by (instance, outcome) (increase(sluice_escalations_total{outcome=~"failed|dropped"}[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "A webhook notification about a failed virtual cluster was not delivered"
-          runbook: docs/troubleshooting.md#an-escalation-does-not-arrive
+          runbook: docs/troubleshooting.md#a-failure-webhook-is-not-delivered
 
   - name: sluice-roll
     rules:
@@ -154,7 +154,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A Kafka rolling restart has been waiting for 30 minutes"
-          runbook: docs/troubleshooting.md#a-roll-waits
+          runbook: docs/troubleshooting.md#a-roll-is-waiting
 
       - alert: SluiceRollBlockedByPartitions
         expr: sluice_roll_blocked_partitions > 0
@@ -162,7 +162,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} partitions have blocked the rolling restart for 30 minutes"
-          runbook: docs/troubleshooting.md#a-roll-waits
+          runbook: docs/troubleshooting.md#a-roll-is-waiting
 
       - alert: SluiceRollNodeNotReady
         expr: sluice_roll_node_state{state=~"not_running|not_ready"} == 1

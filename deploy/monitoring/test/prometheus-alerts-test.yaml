@@ -53,7 +53,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: payments, state: draining }
             exp_annotations:
               summary: "payments has been draining for 10 minutes"
-              runbook: docs/troubleshooting.md#a-drain-takes-long
+              runbook: docs/troubleshooting.md#a-drain-is-slow
 
   - name: no virtual cluster is serving
     interval: 1m
@@ -87,7 +87,7 @@ tests:
             exp_annotations:
               summary: "Proxy a:9190 is down or unreachable"
               description: "Check the end of the proxy log. With `serve: none`, the proxy exits when any virtual cluster fails."
-              runbook: docs/troubleshooting.md#the-proxy-ends-with-status-1
+              runbook: docs/troubleshooting.md#the-proxy-exits-or-does-not-start
 
   - name: buffer memory is exhausted on one proxy and only pooled on another
     interval: 1m
@@ -105,7 +105,7 @@ tests:
             exp_annotations:
               summary: "a:9190 is closing connections because it ran out of buffer memory"
               description: "Slow clients can exhaust buffer memory. Raise -XX:MaxDirectMemorySize in JAVA_OPTS, or lower limits.maxConnections."
-              runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
+              runbook: docs/troubleshooting.md#clients-are-disconnected
       - { alertname: SluiceBufferMemoryExhausted, eval_time: 25m, exp_alerts: [] }
 
   # The series of an API is created by its first unanswered request, so its initial value counts.
@@ -124,14 +124,14 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
               summary: "A drain of orders force-closed connections with requests in flight"
-              runbook: docs/troubleshooting.md#a-drain-closed-connections-by-force
+              runbook: docs/troubleshooting.md#a-drain-force-closed-connections
       - alertname: SluiceDrainUnansweredRequests
         eval_time: 6m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
               summary: "A drain of orders closed connections before all responses were delivered"
-              runbook: docs/troubleshooting.md#a-drain-closed-connections-by-force
+              runbook: docs/troubleshooting.md#a-drain-force-closed-connections
       - { alertname: SluiceDrainForceClosedConnections, eval_time: 30m, exp_alerts: [] }
       - { alertname: SluiceDrainUnansweredRequests, eval_time: 30m, exp_alerts: [] }
 
@@ -148,7 +148,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", outcome: invalid }
             exp_annotations:
               summary: "A reload of a:9190 was not fully applied (outcome: invalid)"
-              runbook: docs/troubleshooting.md#a-reload-does-not-take-the-change
+              runbook: docs/troubleshooting.md#a-configuration-change-is-not-applied
 
   - name: unreachable brokers and too many connections
     interval: 1m
@@ -164,14 +164,14 @@ tests:
           - exp_labels: { severity: critical, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
               summary: "Clients of orders are being disconnected because the proxy cannot reach the brokers"
-              runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
+              runbook: docs/troubleshooting.md#clients-are-disconnected
       - alertname: SluiceTooManyConnections
         eval_time: 10m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: payments }
             exp_annotations:
               summary: "payments has reached limits.maxConnections and is rejecting clients"
-              runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
+              runbook: docs/troubleshooting.md#clients-are-disconnected
 
   - name: connections approach the virtual cluster's limit
     interval: 1m
@@ -187,7 +187,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
               summary: "orders is at 95% of its limits.maxConnections"
-              runbook: docs/troubleshooting.md#clients-connect-and-are-closed-at-once
+              runbook: docs/troubleshooting.md#clients-are-disconnected
 
   - name: file descriptor exhaustion and a lost notification
     interval: 1m
@@ -202,7 +202,7 @@ tests:
           - exp_labels: { severity: critical, instance: "a:9190" }
             exp_annotations:
               summary: "a:9190 could not accept connections because it ran out of file descriptors or memory"
-              runbook: docs/troubleshooting.md#clients-connect-and-nothing-follows
+              runbook: docs/troubleshooting.md#new-connections-hang
       - { alertname: SluiceCannotAccept, eval_time: 9m, exp_alerts: [] }
       - alertname: SluiceEscalationLost
         eval_time: 2m
@@ -210,7 +210,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", outcome: failed }
             exp_annotations:
               summary: "A webhook notification about a failed virtual cluster was not delivered"
-              runbook: docs/troubleshooting.md#an-escalation-does-not-arrive
+              runbook: docs/troubleshooting.md#a-failure-webhook-is-not-delivered
 
   # The test clock starts at the epoch, and the certificate expires 8 days later.
   - name: certificates expire in less than a week
@@ -227,14 +227,14 @@ tests:
             exp_annotations:
               summary: "The TLS certificate of orders on gateway tls expires within a week"
               description: "Run `sluice status orders` to see the expiration time. Replace the certificate files; no restart is needed."
-              runbook: docs/troubleshooting.md#a-certificate-expires
+              runbook: docs/troubleshooting.md#a-certificate-is-about-to-expire
       - alertname: SluiceManagementCertificateExpiring
         eval_time: 25h
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190" }
             exp_annotations:
               summary: "The management API certificate of a:9190 expires within a week"
-              runbook: docs/troubleshooting.md#a-certificate-expires
+              runbook: docs/troubleshooting.md#a-certificate-is-about-to-expire
 
   - name: the metrics file reports a halted roll
     interval: 1m
@@ -271,14 +271,14 @@ tests:
           - exp_labels: { severity: warning, instance: "r:9191", state: waiting }
             exp_annotations:
               summary: "A Kafka rolling restart has been waiting for 30 minutes"
-              runbook: docs/troubleshooting.md#a-roll-waits
+              runbook: docs/troubleshooting.md#a-roll-is-waiting
       - alertname: SluiceRollBlockedByPartitions
         eval_time: 30m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "r:9191" }
             exp_annotations:
               summary: "3 partitions have blocked the rolling restart for 30 minutes"
-              runbook: docs/troubleshooting.md#a-roll-waits
+              runbook: docs/troubleshooting.md#a-roll-is-waiting
       - { alertname: SluiceRollNodeNotReady, eval_time: 9m, exp_alerts: [] }
       - alertname: SluiceRollNodeNotReady
         eval_time: 10m

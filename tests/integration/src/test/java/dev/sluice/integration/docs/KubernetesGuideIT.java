@@ -116,6 +116,10 @@ class KubernetesGuideIT {
               .contains(EXPECTED_OUTPUT.get(prefix))
               .doesNotContain("unknown");
         }
+        if (prefix.equals(PATCH)) {
+          // Acknowledge the new generation, as the StatefulSet controller would.
+          harness.updateRevision("two");
+        }
         verifiedPrefixes.add(prefix);
       }
       assertThat(verifiedPrefixes).isEqualTo(EXPECTED_OUTPUT.keySet());

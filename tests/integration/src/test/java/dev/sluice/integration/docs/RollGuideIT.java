@@ -45,6 +45,7 @@ class RollGuideIT {
       for (var page :
           List.of(
               "roller/rolling-restart.md",
+              "roller/config-changes.md",
               "roller/migrating-from-strimzi.md",
               "troubleshooting.md")) {
         for (var example : GuidePage.read("docs/" + page).examples()) {
@@ -82,6 +83,9 @@ class RollGuideIT {
   }
 
   private static Map<Integer, Integer> expectedRestarts(String command) {
+    if (command.contains("roll plan")) {
+      return NO_RESTARTS;
+    }
     if (command.contains("--node 3,4")) {
       return SELECTED_RESTARTED;
     }
