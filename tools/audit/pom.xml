@@ -41,7 +41,7 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
-    <!-- Used only by LogbackSource. The caller provides Logback or another LogSource. -->
+    <!-- Used only by LogbackSource. The caller provides Logback or another ClientLogSource. -->
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>

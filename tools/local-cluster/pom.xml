@@ -27,7 +27,7 @@
       <artifactId>kafka-clients</artifactId>
     </dependency>
 
-    <!-- For ProcessPlatform. Optional, so that tests of the proxy do not inherit the roller. -->
+    <!-- For LocalClusterRollPlatform. Optional, so that tests of the proxy do not inherit the roller. -->
     <dependency>
       <groupId>dev.sluice</groupId>
       <artifactId>planner</artifactId>

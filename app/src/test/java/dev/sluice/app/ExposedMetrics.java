@@ -2,7 +2,7 @@ package dev.sluice.app;
 
 import dev.sluice.app.proxy.ProxyServer;
 import dev.sluice.app.proxy.api.FailureWebhook;
-import dev.sluice.app.proxy.api.LifecycleMetrics;
+import dev.sluice.app.proxy.api.LifecycleStateMetrics;
 import dev.sluice.app.proxy.reload.ReloadMetrics;
 import dev.sluice.app.roller.api.RollMetrics;
 import dev.sluice.proxy.metrics.MetricDefinition;
@@ -18,7 +18,7 @@ public final class ExposedMetrics {
   /** Returns the proxy's metrics in documentation order. */
   public static List<MetricDefinition> ofProxy() {
     return Stream.of(
-            LifecycleMetrics.METRICS,
+            LifecycleStateMetrics.METRICS,
             ProxyMetricDefinitions.PER_CLUSTER,
             ProxyMetricDefinitions.PROXY_WIDE,
             ReloadMetrics.METRICS,

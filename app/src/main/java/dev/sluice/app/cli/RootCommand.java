@@ -1,6 +1,6 @@
 package dev.sluice.app.cli;
 
-import dev.sluice.app.logging.ConsoleLog;
+import dev.sluice.app.logging.ConsoleLogConfigurer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -39,9 +39,9 @@ final class RootCommand implements Runnable {
       paramLabel = "FORMAT",
       scope = ScopeType.INHERIT,
       description = "Format of the log on standard error: text or json (default: text).")
-  void setLogFormat(ConsoleLog.Format format) {
-    if (format == ConsoleLog.Format.json) {
-      ConsoleLog.useJson();
+  void setLogFormat(ConsoleLogConfigurer.Format format) {
+    if (format == ConsoleLogConfigurer.Format.json) {
+      ConsoleLogConfigurer.useJson();
     }
   }
 

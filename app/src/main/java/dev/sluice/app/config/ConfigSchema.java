@@ -144,7 +144,7 @@ public final class ConfigSchema {
       String path, String key, JsonNode subschema, YamlDocument document) {
     var knownKeys = new ArrayList<String>();
     subschema.path("properties").fieldNames().forEachRemaining(knownKeys::add);
-    var child = ConfigPaths.child(path, key);
+    var child = ConfigKeyPaths.child(path, key);
     var hint =
         SpellingSuggester.suggest(key, knownKeys)
             .map(suggestion -> "; did you mean '" + suggestion + "'?")
@@ -180,8 +180,8 @@ public final class ConfigSchema {
     for (var element : elements(location)) {
       path =
           element instanceof Integer index
-              ? ConfigPaths.child(path, index)
-              : ConfigPaths.child(path, element.toString());
+              ? ConfigKeyPaths.child(path, index)
+              : ConfigKeyPaths.child(path, element.toString());
     }
     return path;
   }

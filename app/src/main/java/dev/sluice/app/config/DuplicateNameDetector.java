@@ -16,7 +16,7 @@ public final class DuplicateNameDetector {
     this.ignoreCase = ignoreCase;
   }
 
-  public void add(ConfigNode section, String name) {
+  public void add(ConfigTreeNode section, String name) {
     var key = ignoreCase ? name.toLowerCase(Locale.ROOT) : name;
     var existing = names.putIfAbsent(key, name);
     if (existing != null) {

@@ -90,7 +90,7 @@ public final class YamlDocument {
 
   /** Formats a value for a message, hiding passwords and leaving placeholders unexpanded. */
   String displayValue(String path, JsonNode value) {
-    if (ConfigPaths.isSecret(path)) {
+    if (ConfigKeyPaths.isSecret(path)) {
       return "[hidden]";
     }
     return Optional.ofNullable(unexpandedValues.get(path))
@@ -144,7 +144,7 @@ public final class YamlDocument {
         continue;
       }
       var key = keyNode.getValue();
-      var child = ConfigPaths.child(path, key);
+      var child = ConfigKeyPaths.child(path, key);
       if (!seenKeys.add(key)) {
         var first = keyPositions.getOrDefault(child, Position.START);
         issues.error(child, keyPosition, "duplicate key; first defined on line " + first.line());
@@ -159,7 +159,7 @@ public final class YamlDocument {
   private JsonNode convertSequence(String path, SequenceNode sequence, int depth) {
     var array = NODES.arrayNode();
     for (var item : sequence.getValue()) {
-      array.add(convert(ConfigPaths.child(path, array.size()), item, depth + 1));
+      array.add(convert(ConfigKeyPaths.child(path, array.size()), item, depth + 1));
     }
     return array;
   }

@@ -7,7 +7,7 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
-import dev.sluice.app.logging.ConsoleLog;
+import dev.sluice.app.logging.ConsoleLogConfigurer;
 import dev.sluice.app.proxy.ProxyServer;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
@@ -39,7 +39,7 @@ public final class DemoCommand implements Callable<Integer> {
 
   private final Terminal terminal;
   private final ProxyConfigOption.LoaderFactory loaderFactory;
-  private final CommandRunner commandRunner;
+  private final InProcessCommandRunner commandRunner;
   @Mixin private final PlaygroundMixin playground = new PlaygroundMixin();
   @Mixin private final OutputOption output = new OutputOption();
 
@@ -56,7 +56,7 @@ public final class DemoCommand implements Callable<Integer> {
   public DemoCommand(
       Terminal terminal,
       ProxyConfigOption.LoaderFactory loaderFactory,
-      CommandRunner commandRunner) {
+      InProcessCommandRunner commandRunner) {
     this.terminal = terminal;
     this.loaderFactory = loaderFactory;
     this.commandRunner = commandRunner;
@@ -102,7 +102,7 @@ public final class DemoCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     var runner = new DemoRunner(env, demoOutput);
     boolean passed = false;
-    try (var _ = ConsoleLog.redirectTo(demoOutput.details().err())) {
+    try (var _ = ConsoleLogConfigurer.redirectTo(demoOutput.details().err())) {
       for (var scenario : DemoScenario.all()) {
         runner.run(scenario);
       }

@@ -23,7 +23,7 @@ record DemoEnvironment(
     ProxyServerConfig config,
     LocalCluster kafka,
     Terminal terminal,
-    CommandRunner commandRunner) {
+    InProcessCommandRunner commandRunner) {
 
   void printDetail(String line) {
     terminal.out().println(line);

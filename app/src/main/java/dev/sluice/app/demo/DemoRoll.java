@@ -39,7 +39,7 @@ final class DemoRoll {
 
   /** Succeeds if each node was restarted once, one at a time, with the active controller last. */
   static DemoStep.Result run(DemoEnvironment env) throws InterruptedException {
-    var file = PlaygroundRollFile.write(env.kafka(), MIN_READY_TIME);
+    var file = PlaygroundRollConfigWriter.write(env.kafka(), MIN_READY_TIME);
     env.printDetail("$ sluice roll run -c " + file + " --reason '" + REASON + "'");
     try (var session = RollSession.open(loadConfig(file))) {
       var runner = session.runner();

@@ -96,14 +96,14 @@ public final class UpCommand implements Callable<Integer> {
             managementUrl,
             managementUrl,
             System.getProperty("sluice.command", "sluice"),
-            PlaygroundRollFile.write(kafka));
+            PlaygroundRollConfigWriter.write(kafka));
   }
 
   /** Writes the file that a reload reads to the cluster's directory and returns its path. */
   static Path writeConfig(LocalCluster kafka, ProxyServerConfig config) {
     var file = kafka.dir().resolve("sluice.yaml");
     try {
-      return Files.writeString(file, PlaygroundFormatter.toYaml(config));
+      return Files.writeString(file, PlaygroundConfigFormatter.toYaml(config));
     } catch (IOException e) {
       throw new CommandFailedException("Cannot write " + file + ".", e);
     }

@@ -1,7 +1,7 @@
 package dev.sluice.app.proxy;
 
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import java.util.List;
@@ -15,12 +15,12 @@ record CompositeLifecycleListener(List<LifecycleListener> listeners) implements 
 
   @Override
   public void onTransition(
-      LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result) {
+      VirtualClusterLifecycle before, VirtualClusterLifecycle after, TransitionResult result) {
     listeners.forEach(listener -> listener.onTransition(before, after, result));
   }
 
   @Override
-  public void onFailed(LifecycleSnapshot snapshot, Failed state) {
+  public void onFailed(VirtualClusterLifecycle snapshot, Failed state) {
     listeners.forEach(listener -> listener.onFailed(snapshot, state));
   }
 

@@ -2,7 +2,7 @@ package dev.sluice.app.proxy;
 
 import dev.sluice.app.console.Signals;
 import dev.sluice.app.proxy.api.FailureWebhook;
-import dev.sluice.app.proxy.api.LifecycleMetrics;
+import dev.sluice.app.proxy.api.LifecycleStateMetrics;
 import dev.sluice.app.proxy.api.ManagementConnector;
 import dev.sluice.app.proxy.api.ManagementServer;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
@@ -85,7 +85,7 @@ public final class ProxyServer implements AutoCloseable {
             .escalation()
             .map(webhookConfig -> new FailureWebhook(webhookConfig, retriesEnabled, registry));
     webhook.ifPresent(FailureWebhook::start);
-    var metrics = new LifecycleMetrics(registry);
+    var metrics = new LifecycleStateMetrics(registry);
     var listeners = new ArrayList<LifecycleListener>(List.of(metrics));
     webhook.ifPresent(listeners::add);
     this.proxy =

@@ -4,14 +4,14 @@ import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfig.ComparisonConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.app.roller.config.RollConfig.RecoveryConfig;
-import dev.sluice.kubernetes.KubernetesCluster;
+import dev.sluice.kubernetes.KubernetesRollContext;
 import dev.sluice.kubernetes.KubernetesRollStore;
-import dev.sluice.localcluster.ProcessPlatform;
+import dev.sluice.localcluster.LocalClusterRollPlatform;
 import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.roller.FileRollStore;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.Platform;
-import dev.sluice.roller.RecoveryProbe;
+import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollStore;
 import dev.sluice.roller.cluster.AdminClients;
 import dev.sluice.roller.cluster.ClusterObserver;
@@ -41,10 +41,10 @@ final class RollComponentsFactory {
 
   private final RollConfig config;
   private final String clusterId;
-  private final Optional<KubernetesCluster> kubernetes;
+  private final Optional<KubernetesRollContext> kubernetes;
 
   RollComponentsFactory(
-      RollConfig config, String clusterId, Optional<KubernetesCluster> kubernetes) {
+      RollConfig config, String clusterId, Optional<KubernetesRollContext> kubernetes) {
     this.config = config;
     this.clusterId = clusterId;
     this.kubernetes = kubernetes;
@@ -55,7 +55,7 @@ final class RollComponentsFactory {
         kubernetes
             .<RollStore>map(cluster -> new KubernetesRollStore(cluster, clusterId))
             .orElseGet(() -> new FileRollStore(config.stateDir(), clusterId));
-    var platformListeners = kubernetes.map(KubernetesCluster::eventPublisher).stream().toList();
+    var platformListeners = kubernetes.map(KubernetesRollContext::eventPublisher).stream().toList();
     return new RollRunner(
         () -> createContext(adminClients),
         store,
@@ -71,7 +71,7 @@ final class RollComponentsFactory {
         var catalog = ConfigKeyCatalogLoader.load();
         var comparisonEnabled = config.comparison().enabled();
         var platform =
-            new ProcessPlatform(
+            new LocalClusterRollPlatform(
                 dir,
                 shutdownTimeout,
                 key ->
@@ -89,7 +89,7 @@ final class RollComponentsFactory {
               adminClients,
               new CommandPlatform(commands, config.variables()),
               config.nodes(),
-              RecoveryProbe.NONE,
+              LogRecoveryProbe.NONE,
               DesiredConfigSource.NONE);
       case PlatformConfig.Kubernetes _ -> {
         var cluster = kubernetes.orElseThrow();
@@ -97,7 +97,7 @@ final class RollComponentsFactory {
             adminClients,
             cluster.platform(),
             cluster.listNodes(),
-            RecoveryProbe.NONE,
+            LogRecoveryProbe.NONE,
             cluster.desiredConfigSource(config.comparison().ignoredKeys()));
       }
     };
@@ -109,8 +109,8 @@ final class RollComponentsFactory {
   private ClusterObserver.Context createContext(
       AdminClients adminClients,
       Platform platform,
-      List<NodeConfig> nodes,
-      RecoveryProbe defaultProbe,
+      List<RollNode> nodes,
+      LogRecoveryProbe defaultProbe,
       DesiredConfigSource defaultSource) {
     return new ClusterObserver.Context(
         clusterId,
@@ -123,7 +123,7 @@ final class RollComponentsFactory {
         config.observationTimeout());
   }
 
-  private RecoveryProbe recoveryProbe(RecoveryProbe defaultProbe) {
+  private LogRecoveryProbe recoveryProbe(LogRecoveryProbe defaultProbe) {
     return switch (config.recovery()) {
       case RecoveryConfig.Agent(var address, var timeout) ->
           new HttpAgentProbe(node -> URI.create(expandVariables(address, node)), timeout);
@@ -134,10 +134,11 @@ final class RollComponentsFactory {
   }
 
   /** Reads the agent's port from the file that each local node writes next to its properties. */
-  private RecoveryProbe localAgentProbe(Path dir) {
+  private LogRecoveryProbe localAgentProbe(Path dir) {
     return new HttpAgentProbe(
         node -> {
-          var file = ProcessPlatform.propertiesFile(dir, node.id()).resolveSibling("agent.port");
+          var file =
+              LocalClusterRollPlatform.propertiesFile(dir, node.id()).resolveSibling("agent.port");
           try {
             return URI.create("http://127.0.0.1:" + Files.readString(file).strip());
           } catch (NoSuchFileException e) {
@@ -160,7 +161,7 @@ final class RollComponentsFactory {
   }
 
   private DesiredConfigSource localConfigSource(Path dir) {
-    return node -> readDesiredConfig(ProcessPlatform.propertiesFile(dir, node.id()));
+    return node -> readDesiredConfig(LocalClusterRollPlatform.propertiesFile(dir, node.id()));
   }
 
   private Optional<DesiredConfig> readDesiredConfig(Path file) throws IOException {
@@ -173,7 +174,7 @@ final class RollComponentsFactory {
     return Optional.of(new DesiredConfig(values, config.comparison().ignoredKeys()));
   }
 
-  private String expandVariables(String template, NodeConfig node) throws IOException {
+  private String expandVariables(String template, RollNode node) throws IOException {
     var expanded = template.replace("{id}", Integer.toString(node.id()));
     for (var value : config.variables().getOrDefault(node.id(), Map.of()).entrySet()) {
       expanded = expanded.replace("{" + value.getKey() + "}", value.getValue());

@@ -2,7 +2,7 @@ package dev.sluice.app.roller;
 
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
-import dev.sluice.kubernetes.KubernetesCluster;
+import dev.sluice.kubernetes.KubernetesRollContext;
 import dev.sluice.roller.cluster.AdminClients;
 import dev.sluice.roller.cluster.RollRunner;
 import java.io.IOException;
@@ -18,11 +18,11 @@ public final class RollSession implements AutoCloseable {
   private static final Pattern CLUSTER_ID = Pattern.compile("[A-Za-z0-9_-]{1,64}");
 
   private final AdminClients adminClients;
-  private final Optional<KubernetesCluster> kubernetes;
+  private final Optional<KubernetesRollContext> kubernetes;
   private final RollRunner runner;
 
   private RollSession(
-      AdminClients adminClients, Optional<KubernetesCluster> kubernetes, RollRunner runner) {
+      AdminClients adminClients, Optional<KubernetesRollContext> kubernetes, RollRunner runner) {
     this.adminClients = adminClients;
     this.kubernetes = kubernetes;
     this.runner = runner;
@@ -49,7 +49,7 @@ public final class RollSession implements AutoCloseable {
       return new RollSession(adminClients, kubernetes, runner);
     } catch (ExecutionException e) {
       adminClients.close();
-      kubernetes.ifPresent(KubernetesCluster::close);
+      kubernetes.ifPresent(KubernetesRollContext::close);
       throw new IOException(
           "Cannot fetch the cluster ID from "
               + adminConfig.bootstrapServers()
@@ -59,7 +59,7 @@ public final class RollSession implements AutoCloseable {
           e);
     } catch (IOException | InterruptedException | RuntimeException e) {
       adminClients.close();
-      kubernetes.ifPresent(KubernetesCluster::close);
+      kubernetes.ifPresent(KubernetesRollContext::close);
       throw e;
     }
   }
@@ -79,9 +79,9 @@ public final class RollSession implements AutoCloseable {
     }
   }
 
-  private static Optional<KubernetesCluster> maybeOpenKubernetes(RollConfig config) {
+  private static Optional<KubernetesRollContext> maybeOpenKubernetes(RollConfig config) {
     return config.platform() instanceof PlatformConfig.Kubernetes(var settings)
-        ? Optional.of(KubernetesCluster.open(settings))
+        ? Optional.of(KubernetesRollContext.open(settings))
         : Optional.empty();
   }
 
@@ -90,13 +90,13 @@ public final class RollSession implements AutoCloseable {
   }
 
   /** Returns the Kubernetes cluster, or empty on other platforms. */
-  public Optional<KubernetesCluster> kubernetes() {
+  public Optional<KubernetesRollContext> kubernetes() {
     return kubernetes;
   }
 
   @Override
   public void close() {
     adminClients.close();
-    kubernetes.ifPresent(KubernetesCluster::close);
+    kubernetes.ifPresent(KubernetesRollContext::close);
   }
 }

@@ -58,7 +58,7 @@ class PlaygroundTest {
 
     var result =
         new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty())
-            .load(PlaygroundFormatter.toYaml(config), Path.of(""));
+            .load(PlaygroundConfigFormatter.toYaml(config), Path.of(""));
 
     assertThat(result.issues()).isEmpty();
     assertThat(result)

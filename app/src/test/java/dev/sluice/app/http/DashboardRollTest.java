@@ -10,6 +10,7 @@ import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
@@ -18,9 +19,8 @@ import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.Reassignments;
-import dev.sluice.planner.snapshot.RecoveryStatus;
 import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollExecutor.ActionResult;
+import dev.sluice.roller.RollActionExecutor.ActionResult;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollStatusTracker;
@@ -163,7 +163,7 @@ class DashboardRollTest {
             new PlatformStatus(
                 ProcessState.RUNNING, since, reachable, "", restarted ? "b" : "a", "b", List.of()),
             now),
-        Observed.known(RecoveryStatus.NOT_RECOVERING, now),
+        Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),
         Observed.known(reachable, now),
         Observed.known(!reachable, now),
         Observed.known(ConfigDiff.NONE, now));

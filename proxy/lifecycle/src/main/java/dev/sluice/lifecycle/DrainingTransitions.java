@@ -82,6 +82,8 @@ final class DrainingTransitions {
     return switch (state.purpose()) {
       case Reload(int next, var fallback) -> {
         actions.add(new LifecycleAction.InstallGeneration(next));
+        // New client connections are queued while the next generation initializes. Limit the wait
+        // so that a slow initialization cannot hold them indefinitely.
         var holdUntil = state.deadline().plus(Setup.MAX_HOLD_AFTER_DRAIN);
         var setup = new Setup.AfterDrain(state.generation(), fallback, holdUntil);
         yield new TransitionResult.Transitioned(

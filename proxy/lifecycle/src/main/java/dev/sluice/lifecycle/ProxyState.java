@@ -22,7 +22,7 @@ public enum ProxyState {
   STOPPED;
 
   /** Derives the proxy state, ignoring removed clusters. */
-  public static ProxyState of(Collection<LifecycleSnapshot> snapshots) {
+  public static ProxyState of(Collection<VirtualClusterLifecycle> snapshots) {
     var configured =
         snapshots.stream()
             .filter(snapshot -> !isStoppedWith(snapshot, StopReason.REMOVED))
@@ -40,7 +40,7 @@ public enum ProxyState {
       return STOPPED;
     }
     return count(configured, Kind.INITIALIZING) > 0
-            && configured.stream().noneMatch(LifecycleSnapshot::hasServed)
+            && configured.stream().noneMatch(VirtualClusterLifecycle::hasServed)
         ? STARTING
         : UNAVAILABLE;
   }
@@ -50,11 +50,11 @@ public enum ProxyState {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  private static long count(Collection<LifecycleSnapshot> snapshots, Kind kind) {
+  private static long count(Collection<VirtualClusterLifecycle> snapshots, Kind kind) {
     return snapshots.stream().filter(snapshot -> snapshot.state().kind() == kind).count();
   }
 
-  private static boolean isStoppedWith(LifecycleSnapshot snapshot, StopReason stopReason) {
+  private static boolean isStoppedWith(VirtualClusterLifecycle snapshot, StopReason stopReason) {
     return snapshot.state() instanceof Stopped stopped && stopped.stopReason() == stopReason;
   }
 }

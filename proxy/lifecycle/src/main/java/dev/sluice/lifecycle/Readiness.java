@@ -37,7 +37,8 @@ public record Readiness(boolean ready, List<String> reasons) {
    * Evaluates readiness. Removed and manually drained clusters are ignored. A reloading cluster
    * counts as ready until its deadline. A proxy that is shutting down is never ready.
    */
-  public static Readiness of(Policy policy, Collection<LifecycleSnapshot> snapshots, Instant now) {
+  public static Readiness of(
+      Policy policy, Collection<VirtualClusterLifecycle> snapshots, Instant now) {
     var required = snapshots.stream().filter(snapshot -> isRequired(snapshot.state())).toList();
     var reasons = new ArrayList<String>();
     boolean shuttingDown = false;
@@ -74,7 +75,7 @@ public record Readiness(boolean ready, List<String> reasons) {
     };
   }
 
-  private static Optional<String> notReadyReason(LifecycleSnapshot snapshot, Instant now) {
+  private static Optional<String> notReadyReason(VirtualClusterLifecycle snapshot, Instant now) {
     boolean ready =
         switch (snapshot.state()) {
           case Serving _ -> true;

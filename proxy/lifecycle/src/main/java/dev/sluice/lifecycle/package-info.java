@@ -1,7 +1,7 @@
 /**
  * The virtual cluster lifecycle as a pure state machine.
  *
- * <p>The runtime keeps one {@code LifecycleSnapshot} per virtual cluster. For each {@code
+ * <p>The runtime keeps one {@code VirtualClusterLifecycle} per virtual cluster. For each {@code
  * LifecycleEvent}, {@code LifecycleStateMachine} returns the next state and the actions to execute.
  * The runtime reports the results of those actions as further events.
  *

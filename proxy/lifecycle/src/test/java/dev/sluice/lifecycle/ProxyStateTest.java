@@ -124,7 +124,7 @@ class ProxyStateTest {
     return Readiness.of(policy, snapshots(stateNames), now);
   }
 
-  private static List<LifecycleSnapshot> snapshots(String... stateNames) {
+  private static List<VirtualClusterLifecycle> snapshots(String... stateNames) {
     return Stream.of(stateNames).map(name -> snapshot(name, sampleState(name))).toList();
   }
 
@@ -132,10 +132,10 @@ class ProxyStateTest {
     return LifecycleSamples.state(name);
   }
 
-  private static LifecycleSnapshot snapshot(String name, VirtualClusterState state) {
+  private static VirtualClusterLifecycle snapshot(String name, VirtualClusterState state) {
     var reason = new TransitionReason(TransitionReason.Code.PREPARED, "Because.");
     boolean served = state.kind() == VirtualClusterState.Kind.SERVING;
-    return new LifecycleSnapshot(
+    return new VirtualClusterLifecycle(
         name,
         state,
         NOW,

@@ -1,9 +1,9 @@
 package dev.sluice.proxy;
 
 import dev.sluice.lifecycle.LifecycleEvent;
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.ProxyState;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.proxy.cluster.CommandRejections;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.cluster.RestartMode;
@@ -13,10 +13,10 @@ import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.ProxyConfig;
-import dev.sluice.proxy.listener.ListenerContext;
+import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.metrics.ProxyMetrics;
 import dev.sluice.proxy.net.ControlExecutor;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.Transport;
 import dev.sluice.proxy.reload.ReloadCoordinator;
 import dev.sluice.proxy.reload.ReloadReport;
@@ -46,8 +46,8 @@ public final class Proxy {
 
   private static final Duration EVENT_LOOP_SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
-  private final NetworkContext network;
-  private final ListenerContext listenerContext;
+  private final ProxyContext network;
+  private final ListenerRegistries listenerContext;
   private final EventLoopGroup workerGroup;
   private final ControlExecutor controlExecutor;
   private final VirtualClusterManager clusterManager;
@@ -66,7 +66,7 @@ public final class Proxy {
             transport.ioHandlerFactory());
     this.controlExecutor = new ControlExecutor(new DefaultThreadFactory("sluice-control"));
     this.network =
-        new NetworkContext(
+        new ProxyContext(
             transport,
             workerGroup,
             task -> Thread.ofVirtual().name("tls-task").start(task),
@@ -76,7 +76,7 @@ public final class Proxy {
             registry,
             new ProxyMetrics(registry, config.network()),
             clock);
-    this.listenerContext = new ListenerContext(controlExecutor);
+    this.listenerContext = new ListenerRegistries(controlExecutor);
     this.clusterManager =
         new VirtualClusterManager(config, network, listenerContext, listener, this::terminate);
     this.reloadCoordinator = new ReloadCoordinator(clusterManager, network);
@@ -132,7 +132,7 @@ public final class Proxy {
   }
 
   /** Returns the lifecycle snapshots of all virtual clusters. */
-  public List<LifecycleSnapshot> lifecycles() {
+  public List<VirtualClusterLifecycle> lifecycles() {
     return clusterManager.clusters().values().stream().map(VirtualCluster::lifecycle).toList();
   }
 

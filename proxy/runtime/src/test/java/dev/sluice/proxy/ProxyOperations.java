@@ -1,7 +1,7 @@
 package dev.sluice.proxy;
 
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
@@ -35,7 +35,7 @@ public final class ProxyOperations {
     }
   }
 
-  public static LifecycleSnapshot awaitReloadComplete(ProxyFixture proxy) {
+  public static VirtualClusterLifecycle awaitReloadComplete(ProxyFixture proxy) {
     return awaitResult(
         ReloadSteps.of(proxy.proxy())
             .awaitState(ProxyFixture.NAME, lifecycle -> !lifecycle.state().isReloading()));
@@ -50,7 +50,7 @@ public final class ProxyOperations {
   }
 
   /** Waits until the generation's preparation has succeeded or failed. */
-  public static LifecycleSnapshot awaitPrepared(ProxyFixture proxy, int generation) {
+  public static VirtualClusterLifecycle awaitPrepared(ProxyFixture proxy, int generation) {
     return awaitResult(
         ReloadSteps.of(proxy.proxy())
             .awaitState(

@@ -5,8 +5,8 @@ import dev.sluice.localcluster.TestCertificateAuthority;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.AllowDenyList;
 import dev.sluice.proxy.tls.FileReference;
-import dev.sluice.proxy.tls.KeyConfig;
-import dev.sluice.proxy.tls.StoreConfig;
+import dev.sluice.proxy.tls.KeyStoreConfig;
+import dev.sluice.proxy.tls.PrivateKeyConfig;
 import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TrustConfig;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
@@ -80,16 +80,16 @@ public final class ProxyTlsFixture {
         AllowDenyList.DEFAULT);
   }
 
-  private StoreConfig trustStore() {
-    return new StoreConfig(
+  private KeyStoreConfig trustStore() {
+    return new KeyStoreConfig(
         FileReference.read(authority.root().writeCertificateChain(dir.resolve("ca.crt"))),
-        StoreConfig.Type.PEM,
+        KeyStoreConfig.Type.PEM,
         Optional.empty());
   }
 
-  private KeyConfig keyConfig(IssuedCertificate certificate) {
+  private PrivateKeyConfig keyConfig(IssuedCertificate certificate) {
     int number = ++fileCount;
-    return new KeyConfig.PemFiles(
+    return new PrivateKeyConfig.PemFiles(
         FileReference.read(certificate.writeCertificateChain(dir.resolve(number + ".crt"))),
         FileReference.read(certificate.writePrivateKey(dir.resolve(number + ".key"))),
         Optional.empty());

@@ -1,11 +1,11 @@
 package dev.sluice.proxy;
 
 import dev.sluice.lifecycle.LifecycleEvent;
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.proxy.cluster.ConfigSubmission;
+import dev.sluice.proxy.cluster.ConfigSubmissionResult;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -45,7 +45,7 @@ public final class ReloadSteps {
    * Submits a configuration to the virtual cluster that it names. A serving cluster prepares it in
    * the background. An initializing or failed cluster applies it directly, without a switch.
    */
-  public Optional<CompletionStage<ConfigSubmission>> submit(VirtualClusterConfig config) {
+  public Optional<CompletionStage<ConfigSubmissionResult>> submit(VirtualClusterConfig config) {
     return clusterManager
         .cluster(config.name())
         .map(cluster -> controlExecutor.supply(() -> cluster.submit(config)));
@@ -104,8 +104,8 @@ public final class ReloadSteps {
    *
    * @param condition evaluated on the control thread after every transition
    */
-  public Optional<CompletionStage<LifecycleSnapshot>> awaitState(
-      String name, Predicate<LifecycleSnapshot> condition) {
+  public Optional<CompletionStage<VirtualClusterLifecycle>> awaitState(
+      String name, Predicate<VirtualClusterLifecycle> condition) {
     return clusterManager
         .cluster(name)
         .map(cluster -> controlExecutor.compose(() -> cluster.awaitState(condition)));

@@ -1,7 +1,7 @@
 package dev.sluice.proxy;
 
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.protocol.MetadataProbe;
+import dev.sluice.protocol.MetadataProbeCodec;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -55,7 +55,7 @@ public final class StubBroker implements AutoCloseable {
                   .setHost("127.0.0.1")
                   .setPort(client.socket().getLocalPort()));
     }
-    client.write(KafkaFrames.response(ApiKeys.METADATA, MetadataProbe.VERSION, 0, metadata));
+    client.write(KafkaFrames.response(ApiKeys.METADATA, MetadataProbeCodec.VERSION, 0, metadata));
   }
 
   public StubBroker(Script script, Script discoveryScript) {
@@ -141,7 +141,7 @@ public final class StubBroker implements AutoCloseable {
   }
 
   private static byte[] discoveryRequest() {
-    var frame = MetadataProbe.metadataRequest(UnpooledByteBufAllocator.DEFAULT);
+    var frame = MetadataProbeCodec.metadataRequest(UnpooledByteBufAllocator.DEFAULT);
     var bytes = new byte[frame.readableBytes()];
     frame.readBytes(bytes);
     frame.release();

@@ -2,21 +2,21 @@ package dev.sluice.proxy;
 
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.metrics.ProxyMetrics;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.Transport;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.time.Clock;
 
-/** Creates a {@link NetworkContext} for tests that do not start a proxy. */
+/** Creates a {@link ProxyContext} for tests that do not start a proxy. */
 public final class TestNetworkContexts {
 
   private TestNetworkContexts() {}
 
-  public static NetworkContext create(
+  public static ProxyContext create(
       Transport transport, EventLoopGroup eventLoopGroup, MeterRegistry registry) {
-    return new NetworkContext(
+    return new ProxyContext(
         transport,
         eventLoopGroup,
         Runnable::run,

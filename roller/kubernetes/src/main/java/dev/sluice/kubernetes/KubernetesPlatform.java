@@ -3,9 +3,9 @@ package dev.sluice.kubernetes;
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
-import dev.sluice.kubernetes.model.KubernetesSettings;
-import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
 import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.PodRollSettings;
+import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.model.PodSetSnapshot;
 import dev.sluice.kubernetes.observe.PodLogReader;
@@ -14,8 +14,8 @@ import dev.sluice.kubernetes.observe.PodStateMapper;
 import dev.sluice.kubernetes.restart.PodEvictor;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
-import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.Platform;
+import dev.sluice.roller.RollNode;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
@@ -42,7 +42,7 @@ final class KubernetesPlatform implements Platform {
 
   private final PodSnapshotReader reader;
   private final NamespacedApi api;
-  private final KubernetesSettings settings;
+  private final PodRollSettings settings;
   private final PodEvictor evictor;
   private final PodLogReader logReader;
   private final LeaseGuard leaseGuard;
@@ -52,7 +52,7 @@ final class KubernetesPlatform implements Platform {
   KubernetesPlatform(
       NamespacedApi api,
       PodSnapshotReader reader,
-      KubernetesSettings settings,
+      PodRollSettings settings,
       LeaseGuard leaseGuard,
       Clock clock) {
     this.api = api;
@@ -77,11 +77,11 @@ final class KubernetesPlatform implements Platform {
   }
 
   @Override
-  public PlatformStatus status(NodeConfig node) throws IOException, InterruptedException {
+  public PlatformStatus status(RollNode node) throws IOException, InterruptedException {
     return toStatus(node, reader.read());
   }
 
-  private PlatformStatus toStatus(NodeConfig node, PodSetSnapshot snapshot) throws IOException {
+  private PlatformStatus toStatus(RollNode node, PodSetSnapshot snapshot) throws IOException {
     Optional<PodInfo> pod = snapshot.podOf(node.id());
     if (pod.isEmpty()) {
       Instant since = absentSince.computeIfAbsent(node.id(), _ -> clock.instant());
@@ -96,7 +96,7 @@ final class KubernetesPlatform implements Platform {
         reader::firstSeen);
   }
 
-  private static String absenceReason(NodeConfig node, PodSetSnapshot snapshot) {
+  private static String absenceReason(RollNode node, PodSetSnapshot snapshot) {
     return snapshot
         .ownerOf(node.id())
         .map(owner -> "%s %s has not created the pod".formatted(owner.kind(), owner.name()))
@@ -104,7 +104,7 @@ final class KubernetesPlatform implements Platform {
   }
 
   @Override
-  public void restart(NodeConfig node, Optional<Instant> expectedSince)
+  public void restart(RollNode node, Optional<Instant> expectedSince)
       throws IOException, InterruptedException {
     PodSetSnapshot snapshot = reader.read();
     Optional<PodInfo> currentPod = snapshot.podOf(node.id());
@@ -157,7 +157,7 @@ final class KubernetesPlatform implements Platform {
     }
   }
 
-  private void awaitReplacement(NodeConfig node, PodInfo oldPod)
+  private void awaitReplacement(RollNode node, PodInfo oldPod)
       throws IOException, InterruptedException {
     long deadlineNanos = System.nanoTime() + REPLACEMENT_TIMEOUT.toNanos();
     Duration backoff = INITIAL_BACKOFF;
@@ -173,7 +173,7 @@ final class KubernetesPlatform implements Platform {
   }
 
   @Override
-  public List<String> logTail(NodeConfig node, int maxLines) {
+  public List<String> logTail(RollNode node, int maxLines) {
     try {
       Optional<PodInfo> pod = reader.read().podOf(node.id());
       return pod.isEmpty() ? List.of() : new ArrayList<>(logReader.logTail(pod.get(), maxLines));

@@ -19,10 +19,10 @@ public final class KubernetesRollStore implements RollStore {
   private static final Duration LEASE_ACQUIRE_TIMEOUT =
       LeaseAcquirer.LEASE_DURATION.plusSeconds(10);
 
-  private final KubernetesCluster cluster;
+  private final KubernetesRollContext cluster;
   private final String clusterId;
 
-  public KubernetesRollStore(KubernetesCluster cluster, String clusterId) {
+  public KubernetesRollStore(KubernetesRollContext cluster, String clusterId) {
     this.cluster = cluster;
     this.clusterId = clusterId;
   }

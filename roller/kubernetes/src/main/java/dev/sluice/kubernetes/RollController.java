@@ -35,9 +35,9 @@ public final class RollController {
   private static final Logger LOG = LoggerFactory.getLogger(RollController.class);
 
   private final RollRunner runner;
-  private final KubernetesCluster kubernetes;
+  private final KubernetesRollContext kubernetes;
   private final RollListener listener;
-  private final ControllerHealth health;
+  private final RollControllerHealth health;
   private final Duration pollInterval;
   private final Semaphore wakeups = new Semaphore(0);
   private volatile RollCancellation cancellation = new RollCancellation();
@@ -51,9 +51,9 @@ public final class RollController {
    */
   public RollController(
       RollRunner runner,
-      KubernetesCluster kubernetes,
+      KubernetesRollContext kubernetes,
       RollListener listener,
-      ControllerHealth health,
+      RollControllerHealth health,
       Duration pollInterval) {
     this.runner = runner;
     this.kubernetes = kubernetes;

@@ -1,6 +1,6 @@
 /**
- * Rolls Kafka nodes that run as Kubernetes pods. {@link dev.sluice.kubernetes.KubernetesCluster} is
- * the entry point.
+ * Rolls Kafka nodes that run as Kubernetes pods. {@link
+ * dev.sluice.kubernetes.KubernetesRollContext} is the entry point.
  *
  * <p>Decisions are based on list requests, never on an informer cache of unknown age. Watches only
  * trigger an earlier poll.

@@ -7,15 +7,15 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.kubernetes.SimKubelet.PodBehavior;
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
-import dev.sluice.kubernetes.model.KubernetesSettings;
-import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
+import dev.sluice.kubernetes.model.PodRollSettings;
+import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.kubernetes.restart.PodEvictor;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.RollNode;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudgetBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.time.Clock;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 @Tag("integration")
 class KubernetesPlatformTest {
 
-  private static final NodeConfig FIRST_NODE = node(0);
+  private static final RollNode FIRST_NODE = node(0);
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   /** Far more than the number of cache periods that elapse during the checks. */
@@ -69,7 +69,7 @@ class KubernetesPlatformTest {
     client.pods().inNamespace(SimKubelet.NAMESPACE).withName("kafka-1").delete();
 
     assertThat(reader(RestartMethod.EVICT).read().nodes())
-        .extracting(NodeConfig::id)
+        .extracting(RollNode::id)
         .containsExactly(0, 1, 2);
     PlatformStatus status = platform(RestartMethod.EVICT).status(node(1));
     assertThat(status.processState()).isEqualTo(ProcessState.ABSENT);
@@ -270,7 +270,7 @@ class KubernetesPlatformTest {
     }
   }
 
-  private PlatformStatus awaitStatus(NodeConfig node, Predicate<PlatformStatus> condition) {
+  private PlatformStatus awaitStatus(RollNode node, Predicate<PlatformStatus> condition) {
     return await("status of node " + node.id())
         .atMost(TIMEOUT)
         .ignoreExceptions()
@@ -290,17 +290,17 @@ class KubernetesPlatformTest {
     return new NamespacedApi(client, SimKubelet.NAMESPACE);
   }
 
-  private static KubernetesSettings settings(RestartMethod action) {
+  private static PodRollSettings settings(RestartMethod action) {
     var brokers =
         new PodSelection(
             new TreeMap<>(Map.of("app", "kafka", "role", "broker")),
             Set.of(NodeRole.BROKER),
             new PodSelection.NodeIdSource.Ordinal(0));
-    return new KubernetesSettings(
+    return new PodRollSettings(
         Optional.empty(), Optional.empty(), List.of(brokers), "kafka", action, Optional.empty());
   }
 
-  private static NodeConfig node(int id) {
-    return new NodeConfig(id, Set.of(NodeRole.BROKER), Optional.empty());
+  private static RollNode node(int id) {
+    return new RollNode(id, Set.of(NodeRole.BROKER), Optional.empty());
   }
 }

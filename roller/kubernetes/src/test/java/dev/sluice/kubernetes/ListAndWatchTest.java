@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
-import dev.sluice.kubernetes.model.KubernetesSettings;
-import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
+import dev.sluice.kubernetes.model.PodRollSettings;
+import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.observe.PodWatcher;
 import dev.sluice.planner.snapshot.NodeRole;
@@ -47,18 +47,18 @@ class ListAndWatchTest {
   private final AtomicInteger notifications = new AtomicInteger();
   private FaultInjectingProxy proxy;
   private KubernetesClient client;
-  private KubernetesCluster cluster;
+  private KubernetesRollContext cluster;
 
   @BeforeEach
   void setUp() throws Exception {
     proxy = new FaultInjectingProxy(URI.create(apiServer.url()).getPort());
     client =
-        KubernetesCluster.createClient(
+        KubernetesRollContext.createClient(
             new ConfigBuilder(admin.getConfiguration())
                 .withMasterUrl("http://127.0.0.1:" + proxy.port())
                 .withWatchReconnectInterval(50)
                 .build());
-    cluster = KubernetesCluster.of(client, settings());
+    cluster = KubernetesRollContext.of(client, settings());
     createPod("kafka-0");
   }
 
@@ -93,7 +93,8 @@ class ListAndWatchTest {
     var shortTimeoutConfig =
         new ConfigBuilder(client.getConfiguration()).withRequestTimeout(1_000).build();
     try (var watchedCluster =
-            KubernetesCluster.of(KubernetesCluster.createClient(shortTimeoutConfig), settings());
+            KubernetesRollContext.of(
+                KubernetesRollContext.createClient(shortTimeoutConfig), settings());
         var _ = watchedCluster.watch(notifications::incrementAndGet, FAST_CHECKS)) {
       awaitNotifications(1);
       createPod("kafka-1");
@@ -218,13 +219,13 @@ class ListAndWatchTest {
     return new NamespacedApi(client, SimKubelet.NAMESPACE);
   }
 
-  private static KubernetesSettings settings() {
+  private static PodRollSettings settings() {
     var brokers =
         new PodSelection(
             new TreeMap<>(Map.of("app", "kafka")),
             Set.of(NodeRole.BROKER),
             new PodSelection.NodeIdSource.Ordinal(0));
-    return new KubernetesSettings(
+    return new PodRollSettings(
         Optional.of(SimKubelet.NAMESPACE),
         Optional.empty(),
         List.of(brokers),

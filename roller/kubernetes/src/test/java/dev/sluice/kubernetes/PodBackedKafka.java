@@ -5,6 +5,7 @@ import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
@@ -14,12 +15,11 @@ import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.planner.snapshot.Reassignments;
-import dev.sluice.planner.snapshot.RecoveryStatus;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.ClusterStateSource;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.Platform;
-import dev.sluice.roller.RollExecutor;
-import dev.sluice.roller.RollObserver;
+import dev.sluice.roller.RollActionExecutor;
+import dev.sluice.roller.RollNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -38,17 +38,17 @@ import java.util.TreeMap;
  *
  * <p>The clock runs fast while a pod cannot start, so that tests need not wait for policy timeouts.
  */
-final class PodBackedKafka implements RollObserver, RollExecutor {
+final class PodBackedKafka implements ClusterStateSource, RollActionExecutor {
 
   private static final int CONTROLLER_ID = 100;
   private static final Duration CLOCK_STEP = Duration.ofMinutes(1);
 
   private final Platform platform;
-  private final List<NodeConfig> nodes;
+  private final List<RollNode> nodes;
   private final SortedMap<Integer, PlatformStatus> statuses = new TreeMap<>();
   private Duration clockOffset = Duration.ZERO;
 
-  PodBackedKafka(Platform platform, List<NodeConfig> nodes) {
+  PodBackedKafka(Platform platform, List<RollNode> nodes) {
     this.platform = platform;
     this.nodes = List.copyOf(nodes);
   }
@@ -61,7 +61,7 @@ final class PodBackedKafka implements RollObserver, RollExecutor {
   @Override
   public Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException {
     try {
-      for (NodeConfig node : nodes) {
+      for (RollNode node : nodes) {
         statuses.put(node.id(), platform.status(node));
       }
     } catch (IOException e) {
@@ -89,7 +89,7 @@ final class PodBackedKafka implements RollObserver, RollExecutor {
         id,
         Set.of(NodeRole.BROKER),
         Observed.known(status, now),
-        Observed.known(RecoveryStatus.NOT_RECOVERING, now),
+        Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),
         Observed.known(status.ready(), now),
         Observed.known(!status.ready(), now),
         Observed.known(ConfigDiff.NONE, now));
@@ -119,7 +119,7 @@ final class PodBackedKafka implements RollObserver, RollExecutor {
   @Override
   public List<ActionResult> execute(RollDecision.Execute batch) throws InterruptedException {
     List<ActionResult> results = new ArrayList<>();
-    for (NodeConfig node : nodes) {
+    for (RollNode node : nodes) {
       PlatformStatus status = statuses.get(node.id());
       if (status != null && batch.targets().containsKey(node.id())) {
         results.add(new ActionResult(node.id(), tryRestart(node, status)));
@@ -128,7 +128,7 @@ final class PodBackedKafka implements RollObserver, RollExecutor {
     return results;
   }
 
-  private Optional<String> tryRestart(NodeConfig node, PlatformStatus status)
+  private Optional<String> tryRestart(RollNode node, PlatformStatus status)
       throws InterruptedException {
     try {
       platform.restart(node, Optional.of(status.since()));

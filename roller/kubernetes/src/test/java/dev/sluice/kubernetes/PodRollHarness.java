@@ -4,7 +4,7 @@ import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
-import dev.sluice.kubernetes.model.KubernetesSettings;
+import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.kubernetes.restart.RestartEventPublisher;
 import dev.sluice.planner.history.RollHistory;
@@ -12,7 +12,7 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollExecutor;
+import dev.sluice.roller.RollActionExecutor;
 import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoop;
@@ -76,13 +76,13 @@ final class PodRollHarness {
   }
 
   /** Runs a roll without a lease until it finishes or halts. */
-  static RollOutcome run(NamespacedApi api, KubernetesSettings settings) throws Exception {
+  static RollOutcome run(NamespacedApi api, PodRollSettings settings) throws Exception {
     return roll(api, settings, LeaseGuard.ALWAYS_HELD, _ -> {}, new AtomicReference<>());
   }
 
   /** Acquires the lease and runs a roll, resuming an unfinished one if present. */
   static RollOutcome runWithLease(
-      String identity, NamespacedApi api, KubernetesSettings settings, StepListener stepListener)
+      String identity, NamespacedApi api, PodRollSettings settings, StepListener stepListener)
       throws Exception {
     var loop = new AtomicReference<RollLoop>();
     try (var lease =
@@ -105,7 +105,7 @@ final class PodRollHarness {
 
   private static RollOutcome roll(
       NamespacedApi api,
-      KubernetesSettings settings,
+      PodRollSettings settings,
       LeaseGuard leaseGuard,
       StepListener stepListener,
       AtomicReference<RollLoop> loopRef)
@@ -148,7 +148,7 @@ final class PodRollHarness {
 
     @Override
     public void onBatchExecuted(
-        RollDecision.Execute batch, List<RollExecutor.ActionResult> results) {
+        RollDecision.Execute batch, List<RollActionExecutor.ActionResult> results) {
       stepListener.onStep(Step.BATCH_EXECUTED);
     }
 

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.SimKubelet.PodBehavior;
 import dev.sluice.kubernetes.client.NamespacedApi;
-import dev.sluice.kubernetes.model.KubernetesSettings;
-import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
+import dev.sluice.kubernetes.model.PodRollSettings;
+import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.RollOutcome;
@@ -196,13 +196,13 @@ class PodRollTest {
     return new NamespacedApi(client, SimKubelet.NAMESPACE);
   }
 
-  private static KubernetesSettings settings() {
+  private static PodRollSettings settings() {
     var brokers =
         new PodSelection(
             new TreeMap<>(Map.of("app", "kafka", "role", "broker")),
             Set.of(NodeRole.BROKER),
             new PodSelection.NodeIdSource.Ordinal(0));
-    return new KubernetesSettings(
+    return new PodRollSettings(
         Optional.empty(),
         Optional.empty(),
         List.of(brokers),

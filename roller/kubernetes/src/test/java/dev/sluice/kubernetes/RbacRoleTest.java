@@ -6,13 +6,13 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.model.Annotations;
-import dev.sluice.kubernetes.model.KubernetesSettings;
-import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
+import dev.sluice.kubernetes.model.PodRollSettings;
+import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.kubernetes.restart.RestartAnnotationCleaner;
 import dev.sluice.planner.snapshot.NodeRole;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.RollNode;
 import io.fabric8.kubernetes.api.model.apps.StatefulSetBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.utils.Serialization;
@@ -38,8 +38,8 @@ class RbacRoleTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Path ROLE = Path.of("../../deploy/kubernetes/base/role.yaml");
-  private static final NodeConfig FIRST_NODE =
-      new NodeConfig(0, Set.of(NodeRole.BROKER), Optional.empty());
+  private static final RollNode FIRST_NODE =
+      new RollNode(0, Set.of(NodeRole.BROKER), Optional.empty());
   private static final String ROLLER = "roller";
   private static final String LONG_AGO = "2020-01-01T00:00:00Z";
 
@@ -66,7 +66,7 @@ class RbacRoleTest {
             () ->
                 platform(RestartMethod.EVICT).status(FIRST_NODE).ready()
                     && platform(RestartMethod.EVICT)
-                        .status(new NodeConfig(1, Set.of(NodeRole.BROKER), Optional.empty()))
+                        .status(new RollNode(1, Set.of(NodeRole.BROKER), Optional.empty()))
                         .ready());
   }
 
@@ -84,7 +84,7 @@ class RbacRoleTest {
     // Keep the watch open: the mock server hangs for 30 seconds if a watch is closed while
     // starting.
     try (var cluster =
-            KubernetesCluster.of(apiServer.client(ROLLER), settings(RestartMethod.EVICT));
+            KubernetesRollContext.of(apiServer.client(ROLLER), settings(RestartMethod.EVICT));
         var _ = cluster.watch(notified::countDown)) {
       await("pods are watched")
           .atMost(TIMEOUT)
@@ -181,7 +181,7 @@ class RbacRoleTest {
         Clock.systemUTC());
   }
 
-  private static KubernetesSettings settings(RestartMethod action) {
+  private static PodRollSettings settings(RestartMethod action) {
     return settings(
         action,
         new PodSelection(
@@ -190,12 +190,12 @@ class RbacRoleTest {
             new PodSelection.NodeIdSource.Ordinal(0)));
   }
 
-  private static KubernetesSettings strimziSettings() {
+  private static PodRollSettings strimziSettings() {
     return settings(RestartMethod.EVICT, PodSelection.strimzi(SimStrimzi.CLUSTER));
   }
 
-  private static KubernetesSettings settings(RestartMethod action, PodSelection pods) {
-    return new KubernetesSettings(
+  private static PodRollSettings settings(RestartMethod action, PodSelection pods) {
+    return new PodRollSettings(
         Optional.empty(), Optional.empty(), List.of(pods), "kafka", action, Optional.empty());
   }
 }

@@ -6,13 +6,13 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
-import dev.sluice.kubernetes.model.KubernetesSettings;
-import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
+import dev.sluice.kubernetes.model.PodRollSettings;
+import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.RollNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.apps.StatefulSetBuilder;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
@@ -45,7 +45,7 @@ final class RealKubernetesFixture implements AutoCloseable {
 
   static final Path MANIFESTS = Path.of("../../deploy/kubernetes");
   static final Duration TIMEOUT = Duration.ofSeconds(90);
-  static final NodeConfig FIRST_NODE = node(0);
+  static final RollNode FIRST_NODE = node(0);
 
   private final Path dir;
   private final RealApiServer apiServer;
@@ -127,25 +127,25 @@ final class RealKubernetesFixture implements AutoCloseable {
         api(), reader(action), settings(action), LeaseGuard.ALWAYS_HELD, Clock.systemUTC());
   }
 
-  PlatformStatus awaitStatus(NodeConfig node, Predicate<PlatformStatus> condition) {
+  PlatformStatus awaitStatus(RollNode node, Predicate<PlatformStatus> condition) {
     return await("status of node " + node.id())
         .atMost(TIMEOUT)
         .ignoreExceptions()
         .until(() -> platform(RestartMethod.EVICT).status(node), condition);
   }
 
-  static KubernetesSettings settings(RestartMethod action) {
+  static PodRollSettings settings(RestartMethod action) {
     var brokers =
         new PodSelection(
             new TreeMap<>(Map.of("app", "kafka")),
             Set.of(NodeRole.BROKER),
             new PodSelection.NodeIdSource.Ordinal(0));
-    return new KubernetesSettings(
+    return new PodRollSettings(
         Optional.empty(), Optional.empty(), List.of(brokers), "kafka", action, Optional.empty());
   }
 
-  static NodeConfig node(int id) {
-    return new NodeConfig(id, Set.of(NodeRole.BROKER), Optional.empty());
+  static RollNode node(int id) {
+    return new RollNode(id, Set.of(NodeRole.BROKER), Optional.empty());
   }
 
   // Operations as the administrator

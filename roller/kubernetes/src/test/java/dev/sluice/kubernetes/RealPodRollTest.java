@@ -11,7 +11,7 @@ import dev.sluice.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.model.Annotations;
-import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
+import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.restart.PodEvictor;
 import dev.sluice.kubernetes.restart.RestartAnnotationCleaner;
 import dev.sluice.planner.snapshot.PlatformStatus;
@@ -221,7 +221,7 @@ class RealPodRollTest {
             new InClusterEnvironment(dir, token, "127.0.0.1", cluster.apiServer().port())
                 .withCaCertificate(cluster.apiServer().caCertificate());
         var inCluster =
-            KubernetesCluster.open(RealKubernetesFixture.settings(RestartMethod.EVICT))) {
+            KubernetesRollContext.open(RealKubernetesFixture.settings(RestartMethod.EVICT))) {
       var outcome =
           PodRollHarness.runWithLease(
               "inside",

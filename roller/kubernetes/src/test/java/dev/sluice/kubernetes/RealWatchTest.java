@@ -4,7 +4,7 @@ import static dev.sluice.kubernetes.RealKubernetesFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
+import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.observe.PodWatcher;
 import java.time.Duration;
 import java.util.List;
@@ -46,7 +46,7 @@ class RealWatchTest {
     var notifications = new AtomicInteger();
     try (var proxy = new FaultInjectingProxy(cluster.apiServer().port());
         var watchedCluster =
-            KubernetesCluster.of(
+            KubernetesRollContext.of(
                 cluster.apiServer().client("roller", proxy.port()),
                 RealKubernetesFixture.settings(RestartMethod.EVICT));
         var _ = watchedCluster.watch(notifications::incrementAndGet)) {
@@ -78,7 +78,7 @@ class RealWatchTest {
       var notifications = new AtomicInteger();
       try (var proxy = new FaultInjectingProxy(cluster.apiServer().port());
           var watchedCluster =
-              KubernetesCluster.of(
+              KubernetesRollContext.of(
                   cluster.apiServer().client("roller", proxy.port()),
                   RealKubernetesFixture.settings(RestartMethod.EVICT));
           var _ = watchedCluster.watch(notifications::incrementAndGet, FAST_CHECKS)) {
@@ -103,7 +103,7 @@ class RealWatchTest {
     var notifications = new AtomicInteger();
     try (var proxy = new FaultInjectingProxy(cluster.apiServer().port());
         var watchedCluster =
-            KubernetesCluster.of(
+            KubernetesRollContext.of(
                 cluster.apiServer().client("roller", proxy.port()),
                 RealKubernetesFixture.settings(RestartMethod.EVICT));
         var _ = watchedCluster.watch(notifications::incrementAndGet, FAST_CHECKS)) {

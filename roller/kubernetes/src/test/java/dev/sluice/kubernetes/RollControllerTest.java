@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.roller.RecoveryProbe;
+import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.RollLoopConfig;
 import dev.sluice.roller.cluster.AdminClients;
 import dev.sluice.roller.cluster.ClusterObserver;
@@ -29,12 +29,13 @@ class RollControllerTest {
   private static final Duration POLL_INTERVAL = Duration.ofHours(1);
 
   private final AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH);
-  private final ControllerHealth health = new ControllerHealth(now::get);
+  private final RollControllerHealth health = new RollControllerHealth(now::get);
 
   @Test
   void shouldStayAliveWhileWaitingLongerThanLivenessTimeout() throws Exception {
     try (var apiServer = new SimApiServer();
-        var cluster = KubernetesCluster.of(apiServer.client(), KubernetesClusterTest.settings());
+        var cluster =
+            KubernetesRollContext.of(apiServer.client(), KubernetesRollContextTest.settings());
         var adminClients = AdminClients.open("127.0.0.1:1", Optional.empty(), Map.of())) {
       var controller =
           new RollController(
@@ -60,12 +61,12 @@ class RollControllerTest {
       }
     }
 
-    now.updateAndGet(time -> time.plus(ControllerHealth.LIVENESS_TIMEOUT));
+    now.updateAndGet(time -> time.plus(RollControllerHealth.LIVENESS_TIMEOUT));
     assertThat(health.isAlive()).as("the normal timeout applies after the wait").isFalse();
   }
 
   /** Creates a runner that cannot refresh its nodes, so that reconciliation needs no brokers. */
-  private static RollRunner createRunner(KubernetesCluster cluster, AdminClients adminClients)
+  private static RollRunner createRunner(KubernetesRollContext cluster, AdminClients adminClients)
       throws Exception {
     var loaded = new AtomicBoolean();
     return new RollRunner(
@@ -77,7 +78,7 @@ class RollControllerTest {
               CLUSTER_ID,
               adminClients,
               cluster.platform(),
-              RecoveryProbe.NONE,
+              LogRecoveryProbe.NONE,
               DesiredConfigSource.NONE,
               List.of(),
               Optional.empty(),

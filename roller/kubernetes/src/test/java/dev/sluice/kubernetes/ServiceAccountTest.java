@@ -3,8 +3,8 @@ package dev.sluice.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
-import dev.sluice.kubernetes.model.KubernetesSettings;
-import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
+import dev.sluice.kubernetes.model.PodRollSettings;
+import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.planner.snapshot.NodeRole;
 import io.fabric8.kubernetes.api.model.Pod;
@@ -46,7 +46,7 @@ class ServiceAccountTest {
     try (var environment =
             new InClusterEnvironment(dir, "first", "127.0.0.1", 1)
                 .withPlaintextUrl(apiServer.url());
-        var cluster = KubernetesCluster.open(settings())) {
+        var cluster = KubernetesRollContext.open(settings())) {
       cluster.restartForbiddenReason();
       assertThat(apiServer.requestsOf("first")).anyMatch(request -> request.startsWith(LIST_PODS));
       environment.rotateToken("second");
@@ -61,13 +61,13 @@ class ServiceAccountTest {
     }
   }
 
-  private static KubernetesSettings settings() {
+  private static PodRollSettings settings() {
     var brokers =
         new PodSelection(
             new TreeMap<>(Map.of("app", "kafka")),
             Set.of(NodeRole.BROKER),
             new PodSelection.NodeIdSource.Ordinal(0));
-    return new KubernetesSettings(
+    return new PodRollSettings(
         Optional.empty(),
         Optional.empty(),
         List.of(brokers),

@@ -70,7 +70,7 @@ public final class SimApiServer implements AutoCloseable {
 
   /** Creates a client whose requests can be identified by its token. */
   KubernetesClient client(String token) {
-    return KubernetesCluster.createClient(
+    return KubernetesRollContext.createClient(
         new ConfigBuilder(config()).withOauthToken(token).build());
   }
 

@@ -1,7 +1,7 @@
 package dev.sluice.kubernetes;
 
 import dev.sluice.kubernetes.model.Annotations;
-import dev.sluice.kubernetes.model.OwnerKinds;
+import dev.sluice.kubernetes.model.PodOwnerKinds;
 import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStateBuilder;
 import io.fabric8.kubernetes.api.model.ContainerStatusBuilder;
@@ -259,7 +259,7 @@ public final class SimKubelet implements AutoCloseable {
                 .withLabels(labels)
                 .addNewOwnerReference()
                 .withApiVersion("apps/v1")
-                .withKind(OwnerKinds.STATEFUL_SET)
+                .withKind(PodOwnerKinds.STATEFUL_SET)
                 .withName(statefulSet.getMetadata().getName())
                 .withUid(statefulSet.getMetadata().getUid())
                 .withController(true)

@@ -1,6 +1,6 @@
 package dev.sluice.kubernetes;
 
-import dev.sluice.kubernetes.model.OwnerKinds;
+import dev.sluice.kubernetes.model.PodOwnerKinds;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
@@ -106,7 +106,7 @@ public final class SimStrimzi {
         .editMetadata()
         .addNewOwnerReference()
         .withApiVersion("core.strimzi.io/v1beta2")
-        .withKind(OwnerKinds.STRIMZI_POD_SET)
+        .withKind(PodOwnerKinds.STRIMZI_POD_SET)
         .withName("mine-broker")
         .withUid(ownerUid)
         .withController(true)

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
-import dev.sluice.kubernetes.model.KubernetesSettings;
-import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
-import dev.sluice.kubernetes.model.OwnerKinds;
+import dev.sluice.kubernetes.model.PodOwnerKinds;
+import dev.sluice.kubernetes.model.PodRollSettings;
+import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.RollNode;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.time.Clock;
 import java.util.List;
@@ -31,8 +31,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests that Strimzi pods are recognized however {@code roll.yaml} selects them. */
 class StrimziPodsTest {
 
-  private static final NodeConfig NODE =
-      new NodeConfig(SimStrimzi.NODE_ID, Set.of(NodeRole.BROKER), Optional.empty());
+  private static final RollNode NODE =
+      new RollNode(SimStrimzi.NODE_ID, Set.of(NodeRole.BROKER), Optional.empty());
 
   private final SimApiServer apiServer = new SimApiServer();
   private final KubernetesClient admin = apiServer.client();
@@ -93,7 +93,7 @@ class StrimziPodsTest {
       throws Exception {
     strimzi.applyKafka(true);
     admin
-        .genericKubernetesResources("core.strimzi.io/v1beta2", OwnerKinds.STRIMZI_POD_SET)
+        .genericKubernetesResources("core.strimzi.io/v1beta2", PodOwnerKinds.STRIMZI_POD_SET)
         .inNamespace(SimKubelet.NAMESPACE)
         .withName("mine-broker")
         .delete();
@@ -119,7 +119,7 @@ class StrimziPodsTest {
 
   private KubernetesPlatform platform(PodSelection selection, RestartMethod action) {
     var settings =
-        new KubernetesSettings(
+        new PodRollSettings(
             Optional.empty(),
             Optional.empty(),
             List.of(selection),

@@ -42,7 +42,7 @@ final class NextStepPlanner {
   private final QuorumSafety quorum;
   private final SafetyChecks safety;
   private final StageAssigner stages;
-  private final ConfigChecks configChecks;
+  private final ConfigApprovalChecks configChecks;
   private final List<BlockedNode> blocked = new ArrayList<>();
 
   NextStepPlanner(ClusterSnapshot observed, RollHistory history, RollPolicy policy) {
@@ -55,7 +55,7 @@ final class NextStepPlanner {
     this.quorum = new QuorumSafety(snapshot.quorum(), byId);
     this.safety = new SafetyChecks(snapshot, byId, quorum, policy.minIsrMargin(), Set.of());
     this.stages = new StageAssigner(snapshot.now(), nodes, history, policy, quorum);
-    this.configChecks = new ConfigChecks(nodes, snapshot.estimatedChanges(), policy);
+    this.configChecks = new ConfigApprovalChecks(nodes, snapshot.estimatedChanges(), policy);
   }
 
   /** Discards observations that are too old or that predate the last action. */

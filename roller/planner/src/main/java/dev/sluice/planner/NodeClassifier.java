@@ -9,19 +9,19 @@ import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.NodeState;
-import dev.sluice.planner.model.PlanFormat;
+import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Observed.Known;
 import dev.sluice.planner.snapshot.Observed.Missing;
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.planner.snapshot.RecoveryStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -110,7 +110,7 @@ final class NodeClassifier {
           hasElapsed(platform.since(), timeouts.startupTimeout())
               ? new NodeState.NotRunning(
                   "did not start within "
-                      + PlanFormat.duration(timeouts.startupTimeout())
+                      + PlannerMessageFormat.duration(timeouts.startupTimeout())
                       + ": "
                       + reasonOrDefault(platform.reason()),
                   platform.since())
@@ -125,7 +125,7 @@ final class NodeClassifier {
 
   private NodeState classifyRunning(
       NodeStatus node, PlatformStatus platform, NodeHistory nodeHistory, int outOfSyncCount) {
-    if (node.recovery() instanceof Known<RecoveryStatus>(RecoveryStatus recovery, _)
+    if (node.recovery() instanceof Known<LogRecoveryStatus>(LogRecoveryStatus recovery, _)
         && recovery.recovering()) {
       return classifyRecovering(recovery, nodeHistory);
     }
@@ -141,7 +141,7 @@ final class NodeClassifier {
     };
   }
 
-  private NodeState classifyRecovering(RecoveryStatus recovery, NodeHistory nodeHistory) {
+  private NodeState classifyRecovering(LogRecoveryStatus recovery, NodeHistory nodeHistory) {
     NodeState state =
         new NodeState.Recovering(
             recovery.remainingLogs(), recovery.remainingSegments(), Optional.empty());
@@ -165,8 +165,8 @@ final class NodeClassifier {
       return new NodeState.Starting(platform.since());
     }
     return switch (node.recovery()) {
-      case Known<RecoveryStatus> _ -> new NodeState.NotReady(reason, platform.since());
-      case Missing<RecoveryStatus>(String probeFailure) ->
+      case Known<LogRecoveryStatus> _ -> new NodeState.NotReady(reason, platform.since());
+      case Missing<LogRecoveryStatus>(String probeFailure) ->
           new NodeState.Unknown(reason + ", and log recovery cannot be ruled out: " + probeFailure);
     };
   }

@@ -5,6 +5,7 @@ import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
@@ -16,7 +17,6 @@ import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.planner.snapshot.Reassignments;
-import dev.sluice.planner.snapshot.RecoveryStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ public final class MockCluster {
     String runningRevision = "1";
     String desiredRevision = "1";
     final List<RestartRequest> restartRequests = new ArrayList<>();
-    Optional<RecoveryStatus> recovery = Optional.of(RecoveryStatus.NOT_RECOVERING);
+    Optional<LogRecoveryStatus> recovery = Optional.of(LogRecoveryStatus.NOT_RECOVERING);
     boolean platformUnavailable;
     boolean responsive = true;
     boolean fenced;
@@ -183,7 +183,7 @@ public final class MockCluster {
           node.processState = ProcessState.RUNNING;
           node.stuckAtStart = false;
           node.platformUnavailable = false;
-          node.recovery = Optional.of(RecoveryStatus.NOT_RECOVERING);
+          node.recovery = Optional.of(LogRecoveryStatus.NOT_RECOVERING);
         });
     return this;
   }
@@ -210,13 +210,13 @@ public final class MockCluster {
   }
 
   MockCluster recovering(int id, int logs, int segments) {
-    node(id).recovery = Optional.of(new RecoveryStatus(true, logs, segments));
+    node(id).recovery = Optional.of(new LogRecoveryStatus(true, logs, segments));
     node(id).ready = false;
     return this;
   }
 
   MockCluster recovered(int id) {
-    node(id).recovery = Optional.of(RecoveryStatus.NOT_RECOVERING);
+    node(id).recovery = Optional.of(LogRecoveryStatus.NOT_RECOVERING);
     node(id).ready = true;
     return this;
   }
@@ -368,7 +368,7 @@ public final class MockCluster {
     node.ready =
         !node.neverReady
             && !node.stuckAtStart
-            && !node.recovery.map(RecoveryStatus::recovering).orElse(false);
+            && !node.recovery.map(LogRecoveryStatus::recovering).orElse(false);
     node.responsive = true;
     node.fenced = false;
   }

@@ -77,7 +77,7 @@ class ParityDocsTest {
           sameBehavior(
               "3.5 an event for every restart, with its reasons",
               KUBERNETES_TEST_DIR,
-              "KubernetesClusterTest.shouldPublishRestartEventsOnPodAndOwner"),
+              "KubernetesRollContextTest.shouldPublishRestartEventsOnPodAndOwner"),
           sameBehavior(
               "S3 crash loop, S4 image pull failure, S5 unschedulable: only one pod goes down",
               INTEGRATION_TEST_DIR,

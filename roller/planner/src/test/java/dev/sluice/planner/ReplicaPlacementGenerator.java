@@ -2,6 +2,7 @@ package dev.sluice.planner;
 
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
@@ -11,7 +12,6 @@ import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.planner.snapshot.Reassignments;
-import dev.sluice.planner.snapshot.RecoveryStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -84,7 +84,7 @@ final class ReplicaPlacementGenerator {
               id,
               Set.of(NodeRole.BROKER),
               Observed.known(platform, NOW),
-              Observed.known(RecoveryStatus.NOT_RECOVERING, NOW),
+              Observed.known(LogRecoveryStatus.NOT_RECOVERING, NOW),
               Observed.known(true, NOW),
               Observed.known(false, NOW),
               Observed.known(ConfigDiff.NONE, NOW)));

@@ -40,7 +40,8 @@ public record CompositeRollListener(List<RollListener> listeners) implements Rol
   }
 
   @Override
-  public void onBatchExecuted(RollDecision.Execute act, List<RollExecutor.ActionResult> results) {
+  public void onBatchExecuted(
+      RollDecision.Execute act, List<RollActionExecutor.ActionResult> results) {
     listeners.forEach(listener -> listener.onBatchExecuted(act, results));
   }
 

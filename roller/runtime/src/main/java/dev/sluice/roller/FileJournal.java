@@ -26,7 +26,7 @@ import java.util.function.Consumer;
  * Stores the journal in a JSON Lines file. A partial last line left by a crash is truncated on
  * open.
  *
- * <p>Not thread-safe; use only while holding the cluster's {@link RollLock}.
+ * <p>Not thread-safe; use only while holding the cluster's {@link RollFileLock}.
  */
 public final class FileJournal implements RollJournal {
 

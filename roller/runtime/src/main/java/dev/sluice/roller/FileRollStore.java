@@ -23,9 +23,9 @@ public final class FileRollStore implements RollStore {
 
   @Override
   public Closeable lock(Consumer<String> onLost) throws IOException {
-    var hostLock = RollLock.acquireHostWide(clusterId);
+    var hostLock = RollFileLock.acquireHostWide(clusterId);
     try {
-      var directoryLock = RollLock.acquire(clusterDir);
+      var directoryLock = RollFileLock.acquire(clusterDir);
       return () -> {
         try (hostLock) {
           directoryLock.close();

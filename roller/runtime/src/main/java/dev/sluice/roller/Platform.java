@@ -22,7 +22,7 @@ public interface Platform {
    *
    * @throws IOException if the status cannot be determined; the message is shown after a colon
    */
-  PlatformStatus status(NodeConfig node) throws IOException, InterruptedException;
+  PlatformStatus status(RollNode node) throws IOException, InterruptedException;
 
   /**
    * Gracefully restarts a node, or starts it if it is not running.
@@ -31,9 +31,9 @@ public interface Platform {
    *     the node has restarted since, the call does nothing, which makes retries safe.
    * @throws IOException if the restart fails or cannot be requested
    */
-  void restart(NodeConfig node, Optional<Instant> expectedSince)
+  void restart(RollNode node, Optional<Instant> expectedSince)
       throws IOException, InterruptedException;
 
   /** Returns the last lines of a node's log, or an empty list if the platform has none. */
-  List<String> logTail(NodeConfig node, int maxLines);
+  List<String> logTail(RollNode node, int maxLines);
 }

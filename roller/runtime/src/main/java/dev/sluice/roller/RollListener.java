@@ -31,7 +31,7 @@ public interface RollListener {
 
   /** Called after a batch is executed. Its nodes may not be ready yet. */
   default void onBatchExecuted(
-      RollDecision.Execute batch, List<RollExecutor.ActionResult> results) {}
+      RollDecision.Execute batch, List<RollActionExecutor.ActionResult> results) {}
 
   /** Called when the roll has finished, halted or stopped. */
   default void onRollEnded(RollOutcome outcome) {}

@@ -28,8 +28,8 @@ import java.util.stream.Collectors;
  */
 public final class RollLoop {
 
-  private final RollObserver observer;
-  private final RollExecutor executor;
+  private final ClusterStateSource observer;
+  private final RollActionExecutor executor;
   private final RollJournal journal;
   private final RollListener listener;
   private final RollLoopConfig config;
@@ -39,8 +39,8 @@ public final class RollLoop {
   private volatile String stopReason = "";
 
   public RollLoop(
-      RollObserver observer,
-      RollExecutor executor,
+      ClusterStateSource observer,
+      RollActionExecutor executor,
       RollJournal journal,
       RollListener listener,
       RollLoopConfig config) {

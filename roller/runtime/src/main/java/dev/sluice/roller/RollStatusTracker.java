@@ -126,8 +126,9 @@ public final class RollStatusTracker implements RollListener {
   }
 
   @Override
-  public void onBatchExecuted(RollDecision.Execute batch, List<RollExecutor.ActionResult> results) {
-    for (RollExecutor.ActionResult result : results) {
+  public void onBatchExecuted(
+      RollDecision.Execute batch, List<RollActionExecutor.ActionResult> results) {
+    for (RollActionExecutor.ActionResult result : results) {
       result
           .failure()
           .ifPresent(

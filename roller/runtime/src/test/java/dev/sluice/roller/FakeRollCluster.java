@@ -5,6 +5,7 @@ import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
@@ -16,7 +17,6 @@ import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.planner.snapshot.Reassignments;
-import dev.sluice.planner.snapshot.RecoveryStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ import java.util.TreeMap;
 /**
  * Simulates three combined nodes that take time to restart. Each observation advances the clock.
  */
-final class FakeRollCluster implements RollObserver, RollExecutor {
+final class FakeRollCluster implements ClusterStateSource, RollActionExecutor {
 
   private static final Duration OBSERVATION_TIME = Duration.ofSeconds(5);
   private static final Duration RESTART_TIME = Duration.ofSeconds(12);
@@ -99,7 +99,7 @@ final class FakeRollCluster implements RollObserver, RollExecutor {
                 List.of(
                     new RestartRequest(RestartTrigger.BY_HAND, "a test", request.requestedAt()))),
             now),
-        Observed.known(RecoveryStatus.NOT_RECOVERING, now),
+        Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),
         Observed.known(up, now),
         Observed.known(!up, now),
         Observed.known(ConfigDiff.NONE, now));

@@ -18,7 +18,8 @@ class FileRollStoreTest {
   void shouldExcludeRollerWithAnotherStateDirectoryUntilReleased() throws IOException {
     var other = new FileRollStore(dir.resolve("other"), clusterId);
     try (var _ = new FileRollStore(dir, clusterId).lock(_ -> {})) {
-      assertThatThrownBy(() -> other.lock(_ -> {})).isInstanceOf(RollLock.LockHeldException.class);
+      assertThatThrownBy(() -> other.lock(_ -> {}))
+          .isInstanceOf(RollFileLock.LockHeldException.class);
     }
     other.lock(_ -> {}).close();
   }
@@ -26,8 +27,9 @@ class FileRollStoreTest {
   @Test
   void shouldReleaseHostLockWhenDirectoryIsLocked() throws IOException {
     var store = new FileRollStore(dir, clusterId);
-    try (var _ = RollLock.acquire(dir.resolve(clusterId))) {
-      assertThatThrownBy(() -> store.lock(_ -> {})).isInstanceOf(RollLock.LockHeldException.class);
+    try (var _ = RollFileLock.acquire(dir.resolve(clusterId))) {
+      assertThatThrownBy(() -> store.lock(_ -> {}))
+          .isInstanceOf(RollFileLock.LockHeldException.class);
     }
     store.lock(_ -> {}).close();
   }

@@ -281,7 +281,7 @@ class RollLoopTest {
   @Test
   void shouldElectLeadersOnceWhilePlansAreDropped() throws Exception {
     var polls = new AtomicInteger();
-    RollObserver observer =
+    ClusterStateSource observer =
         (history, policy) -> {
           ClusterSnapshot snapshot = cluster.observe(history, policy).snapshot();
           boolean fail =
@@ -354,23 +354,23 @@ class RollLoopTest {
   @Test
   void shouldRejectSecondHostWideLock() throws Exception {
     var cluster = UUID.randomUUID().toString();
-    try (var _ = RollLock.acquireHostWide(cluster)) {
-      assertThatThrownBy(() -> RollLock.acquireHostWide(cluster))
-          .isInstanceOf(RollLock.LockHeldException.class)
+    try (var _ = RollFileLock.acquireHostWide(cluster)) {
+      assertThatThrownBy(() -> RollFileLock.acquireHostWide(cluster))
+          .isInstanceOf(RollFileLock.LockHeldException.class)
           .hasMessageContaining("process " + ProcessHandle.current().pid());
     }
-    RollLock.acquireHostWide(cluster).close();
+    RollFileLock.acquireHostWide(cluster).close();
     Files.delete(Path.of(System.getProperty("java.io.tmpdir"), "sluice-roll-" + cluster + ".lock"));
   }
 
   @Test
   void shouldRejectSecondDirectoryLock() throws Exception {
-    var first = RollLock.acquire(dir);
-    assertThatThrownBy(() -> RollLock.acquire(dir))
-        .isInstanceOf(RollLock.LockHeldException.class)
+    var first = RollFileLock.acquire(dir);
+    assertThatThrownBy(() -> RollFileLock.acquire(dir))
+        .isInstanceOf(RollFileLock.LockHeldException.class)
         .hasMessageContaining("process " + ProcessHandle.current().pid());
     first.close();
-    RollLock.acquire(dir).close();
+    RollFileLock.acquire(dir).close();
   }
 
   private static RollPolicy withMaintenanceWindows(

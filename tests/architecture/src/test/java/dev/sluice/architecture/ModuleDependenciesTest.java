@@ -69,7 +69,7 @@ class ModuleDependenciesTest {
           .that()
           .resideInAPackage(LOCAL_CLUSTER)
           .and()
-          .doNotHaveSimpleName("ProcessPlatform")
+          .doNotHaveSimpleName("LocalClusterRollPlatform")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(ROLLER, PLANNER)

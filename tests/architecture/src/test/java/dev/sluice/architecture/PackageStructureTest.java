@@ -90,7 +90,7 @@ class PackageStructureTest {
                 "RequestHandler ResponseHandler",
                 "RequestFrameReader ResponseFrameReader",
                 "BrokerConnection ResponseWriter",
-                "ConnectionFilters FilterRequestHandler",
+                "ConnectionFilters FilterOriginatedRequestHandler",
                 "ReadController"));
     assertThat(DEPENDENCIES.keySet()).containsAll(ranks.keySet());
     DEPENDENCIES.forEach(

@@ -1,7 +1,7 @@
 package dev.sluice.audit;
 
-import dev.sluice.audit.client.LogSource;
-import dev.sluice.audit.client.jvm.TopicVerifier;
+import dev.sluice.audit.client.ClientLogSource;
+import dev.sluice.audit.client.jvm.CommittedRecordsReader;
 import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.AuditRunId;
 import dev.sluice.audit.ledger.AuditMetric;
@@ -10,7 +10,7 @@ import dev.sluice.audit.ledger.AuditReport;
 import dev.sluice.audit.ledger.ClientLogCollector;
 import dev.sluice.audit.ledger.ClientReport;
 import dev.sluice.audit.ledger.ConsumerLedger;
-import dev.sluice.audit.ledger.IntervalStats;
+import dev.sluice.audit.ledger.IntervalIncidents;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -34,10 +34,10 @@ public final class Audit implements AutoCloseable {
   private final AuditClients auditClients;
   private final RunningClients runningClients = new RunningClients();
   private final ClientLogCollector logCollector;
-  private final LogSource.Subscription logSubscription;
+  private final ClientLogSource.Subscription logSubscription;
   private final List<String> verificationErrors = new ArrayList<>();
 
-  private Audit(AuditConfig config, AuditRunId runId, LogSource logSource)
+  private Audit(AuditConfig config, AuditRunId runId, ClientLogSource logSource)
       throws InterruptedException {
     this.config = config;
     this.runId = runId;
@@ -56,7 +56,8 @@ public final class Audit implements AutoCloseable {
    * @param logSource the source of the Java clients' log output
    * @throws IllegalStateException if the topics cannot be created
    */
-  public static Audit start(AuditConfig config, LogSource logSource) throws InterruptedException {
+  public static Audit start(AuditConfig config, ClientLogSource logSource)
+      throws InterruptedException {
     AuditRunId randomId = AuditRunId.random();
     AuditRunId runId = config.namespace().map(randomId::withNamespace).orElse(randomId);
     var audit = new Audit(config, runId, logSource);
@@ -118,8 +119,8 @@ public final class Audit implements AutoCloseable {
   }
 
   /** Returns each client's statistics since the previous call. */
-  public SortedMap<String, IntervalStats> takeIntervalStats() {
-    var statsByClient = new TreeMap<String, IntervalStats>();
+  public SortedMap<String, IntervalIncidents> takeIntervalStats() {
+    var statsByClient = new TreeMap<String, IntervalIncidents>();
     auditClients
         .ledgers()
         .forEach(
@@ -131,10 +132,11 @@ public final class Audit implements AutoCloseable {
   public AuditReport finish() throws InterruptedException {
     runningClients.stopProducing();
     verificationErrors.addAll(
-        new TopicVerifier(
+        new CommittedRecordsReader(
                 auditClients.producerTopics(),
                 config.partitions(),
-                TopicVerifier.consumerConfigs(config.directBootstrapServers(), runId, "end"))
+                CommittedRecordsReader.consumerConfigs(
+                    config.directBootstrapServers(), runId, "end"))
             .verify());
     Await.until(
         CATCH_UP_TIMEOUT,

@@ -11,8 +11,8 @@ import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
 import dev.sluice.audit.ledger.AuditThresholds;
 import dev.sluice.audit.ledger.AuditVerdict;
+import dev.sluice.audit.ledger.ClientPauseLimit;
 import dev.sluice.audit.ledger.ClientReport;
-import dev.sluice.audit.ledger.PauseLimit;
 import dev.sluice.audit.report.ReportTable;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
@@ -128,7 +128,7 @@ class FaultDetectionTest {
   @Test
   @Execution(ExecutionMode.CONCURRENT)
   void shouldReportStallOnlyAsPause() throws InterruptedException {
-    var thresholds = AuditThresholds.DEFAULT.withPause(PauseLimit.parse("1s"));
+    var thresholds = AuditThresholds.DEFAULT.withPause(ClientPauseLimit.parse("1s"));
 
     var report = runAudit("java-plain", RelayFault.Stall::new);
 
@@ -150,7 +150,8 @@ class FaultDetectionTest {
     assertThat(clientReport.total(AuditMetric.DISCONNECTS)).isPositive();
     assertThat(clientReport.total(AuditMetric.CANCELLED)).isPositive();
     assertThat(clientReport.phases().get(AuditPhase.EVENT))
-        .satisfies(stats -> assertThat(stats.messageCounts()).containsKeys("cancelled: PRODUCE"));
+        .satisfies(
+            stats -> assertThat(stats.incidentsByMessage()).containsKeys("cancelled: PRODUCE"));
     assertThat(clientReport.total(AuditMetric.LOST)).isZero();
     assertThat(clientReport.total(AuditMetric.DUPLICATED)).isZero();
   }

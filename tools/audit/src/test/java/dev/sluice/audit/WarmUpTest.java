@@ -109,23 +109,23 @@ class WarmUpTest {
             "100 records/s per producer: stable");
   }
 
-  private List<String> warmUp(Duration timeout, PendingClient... pendingClients)
+  private List<String> warmUp(Duration timeout, UnstartedClient... pendingClients)
       throws InterruptedException {
     return warmUp(new WarmUp.Timeouts(timeout, timeout, STABLE_PERIOD, timeout), pendingClients);
   }
 
-  private List<String> warmUp(WarmUp.Timeouts timeouts, PendingClient... pendingClients)
+  private List<String> warmUp(WarmUp.Timeouts timeouts, UnstartedClient... pendingClients)
       throws InterruptedException {
     return new WarmUp(List.of(pendingClients), new RunningClients(), LOAD, timeouts, events::add)
         .run();
   }
 
-  private PendingClient pendingClient(String name, boolean acknowledges) {
+  private UnstartedClient pendingClient(String name, boolean acknowledges) {
     return pendingClient(name, acknowledges ? LOAD.recordsPerSecond() : NO_CAPACITY);
   }
 
-  private PendingClient pendingClient(String name, int maxRate) {
+  private UnstartedClient pendingClient(String name, int maxRate) {
     var producerTopic = ProducerTopic.of("topic", name);
-    return new PendingClient(producerTopic, () -> new FakeProducer(producerTopic, maxRate));
+    return new UnstartedClient(producerTopic, () -> new FakeProducer(producerTopic, maxRate));
   }
 }

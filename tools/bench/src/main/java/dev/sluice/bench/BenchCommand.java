@@ -1,7 +1,7 @@
 package dev.sluice.bench;
 
 import dev.sluice.bench.model.BenchConfig;
-import dev.sluice.bench.model.Variant;
+import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.Workload;
 import dev.sluice.bench.process.FileDescriptorLimit;
 import dev.sluice.bench.process.VariantBinaries;
@@ -71,7 +71,7 @@ final class BenchCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "VARIANT",
       description = "Variants to compare (default: all): ${COMPLETION-CANDIDATES}.")
-  private List<Variant> variants = List.of(Variant.values());
+  private List<ProxyVariant> variants = List.of(ProxyVariant.values());
 
   @Option(
       names = "--workloads",

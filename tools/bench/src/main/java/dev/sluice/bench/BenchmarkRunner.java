@@ -1,9 +1,9 @@
 package dev.sluice.bench;
 
 import dev.sluice.bench.model.BenchConfig;
+import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.Sample;
-import dev.sluice.bench.model.Variant;
-import dev.sluice.bench.model.VariantBinding;
+import dev.sluice.bench.model.VariantBackendPair;
 import dev.sluice.bench.model.Workload;
 import dev.sluice.bench.model.WorkloadResult;
 import dev.sluice.bench.process.BenchCluster;
@@ -13,14 +13,14 @@ import dev.sluice.bench.process.OwnedProcess;
 import dev.sluice.bench.process.RunningVariant;
 import dev.sluice.bench.process.VariantBinaries;
 import dev.sluice.bench.process.VariantLauncher;
-import dev.sluice.bench.scenario.IdleScenario;
+import dev.sluice.bench.scenario.IdleConnectionMemoryScenario;
 import dev.sluice.bench.scenario.LatencyScenario;
 import dev.sluice.bench.scenario.LifecycleScenario;
-import dev.sluice.bench.scenario.LoadDriver;
+import dev.sluice.bench.scenario.LoadGeneratorClient;
 import dev.sluice.bench.scenario.RawProduceScenario;
 import dev.sluice.bench.scenario.Scenario;
 import dev.sluice.bench.scenario.ThroughputScenario;
-import dev.sluice.bench.stub.StubMain;
+import dev.sluice.bench.stub.StubBrokerMain;
 import dev.sluice.localcluster.FreePorts;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -49,7 +49,7 @@ final class BenchmarkRunner implements AutoCloseable {
   private final BenchCluster cluster;
   private final LoadProcess loadProcess;
   private final RunningVariant stub;
-  private final LoadDriver loadDriver;
+  private final LoadGeneratorClient loadDriver;
   private final VariantLauncher launcher;
 
   private BenchmarkRunner(
@@ -62,7 +62,7 @@ final class BenchmarkRunner implements AutoCloseable {
     this.cluster = cluster;
     this.loadProcess = LoadProcess.start();
     this.stub = startStub(cluster.dir());
-    this.loadDriver = new LoadDriver(loadProcess, cluster);
+    this.loadDriver = new LoadGeneratorClient(loadProcess, cluster);
     this.launcher =
         new VariantLauncher(cluster, stub.bootstrapServers(), binaries, config.variantCpu());
   }
@@ -75,7 +75,7 @@ final class BenchmarkRunner implements AutoCloseable {
             .flatMap(
                 workload ->
                     config.variants(workload).stream()
-                        .map(variant -> new VariantBinding(variant, workload.backend())))
+                        .map(variant -> new VariantBackendPair(variant, workload.backend())))
             .distinct()
             .toList();
     var cluster = BenchCluster.start(bindings);
@@ -89,10 +89,10 @@ final class BenchmarkRunner implements AutoCloseable {
 
   private static RunningVariant startStub(Path dir) throws IOException, InterruptedException {
     int port = FreePorts.allocate();
-    var command = new ArrayList<>(JavaCommand.of(StubMain.class));
+    var command = new ArrayList<>(JavaCommand.of(StubBrokerMain.class));
     command.add(Integer.toString(port));
     return RunningVariant.awaitListening(
-        Variant.DIRECT, OwnedProcess.start(command, dir.resolve("stub.out")), port);
+        ProxyVariant.DIRECT, OwnedProcess.start(command, dir.resolve("stub.out")), port);
   }
 
   /** Runs all rounds of a workload and stops its variants, even on failure. */
@@ -104,8 +104,8 @@ final class BenchmarkRunner implements AutoCloseable {
           case IDLE ->
               runWithFreshVariants(
                   workload,
-                  new IdleScenario(loadDriver, config.idleConnections()),
-                  launcher.withJvmOptions(IdleScenario.JVM_OPTIONS));
+                  new IdleConnectionMemoryScenario(loadDriver, config.idleConnections()),
+                  launcher.withJvmOptions(IdleConnectionMemoryScenario.JVM_OPTIONS));
           case LIFECYCLE ->
               new LifecycleScenario(loadDriver, launcher, binaries, stub.bootstrapServers())
                   .run(config);
@@ -115,11 +115,11 @@ final class BenchmarkRunner implements AutoCloseable {
 
   private List<Sample> runWithLongLivedVariants(Workload workload)
       throws IOException, InterruptedException {
-    Map<Variant, RunningVariant> running = new EnumMap<>(Variant.class);
+    Map<ProxyVariant, RunningVariant> running = new EnumMap<>(ProxyVariant.class);
     var samples = new ArrayList<Sample>();
     try {
       for (var variant : config.variants(workload)) {
-        running.put(variant, launcher.start(new VariantBinding(variant, workload.backend())));
+        running.put(variant, launcher.start(new VariantBackendPair(variant, workload.backend())));
       }
       var scenario = createScenario(workload);
       for (var variant : running.values()) {
@@ -142,7 +142,7 @@ final class BenchmarkRunner implements AutoCloseable {
           LatencyScenario.calibrate(
               loadDriver,
               config,
-              new RunningVariant(Variant.DIRECT, cluster.bootstrapServers(), null),
+              new RunningVariant(ProxyVariant.DIRECT, cluster.bootstrapServers(), null),
               out);
       case STUB -> new RawProduceScenario(loadDriver);
       default -> new ThroughputScenario(loadDriver, workload, config);
@@ -155,7 +155,8 @@ final class BenchmarkRunner implements AutoCloseable {
     var samples = new ArrayList<Sample>();
     for (int round = 1; round <= config.rounds(); round++) {
       for (var variant : shuffled(config.variants(workload))) {
-        try (var running = variantLauncher.start(new VariantBinding(variant, workload.backend()))) {
+        try (var running =
+            variantLauncher.start(new VariantBackendPair(variant, workload.backend()))) {
           recordSamples(scenario.measure(round, running), samples);
         }
       }

@@ -11,12 +11,12 @@ import dev.sluice.bench.load.LoadResult;
 import dev.sluice.bench.load.SendSchedule;
 import dev.sluice.bench.model.BenchMetric;
 import dev.sluice.bench.model.MedianConfidenceInterval;
+import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.Sample;
-import dev.sluice.bench.model.Variant;
 import dev.sluice.bench.model.Workload;
 import dev.sluice.bench.model.WorkloadResult;
 import dev.sluice.bench.process.FileDescriptorLimit;
-import dev.sluice.bench.process.ProcStatusReader;
+import dev.sluice.bench.process.ResidentMemoryReader;
 import dev.sluice.bench.report.PerformancePage;
 import dev.sluice.bench.report.ResultTables;
 import java.util.List;
@@ -52,7 +52,7 @@ class BenchMeasurementTest {
 
   @Test
   void shouldParseRssFromProcStatus() {
-    assertThat(ProcStatusReader.parse("Name:\ta\nVmRSS:\t    2048 kB\n")).isEqualTo(2 << 20);
+    assertThat(ResidentMemoryReader.parse("Name:\ta\nVmRSS:\t    2048 kB\n")).isEqualTo(2 << 20);
   }
 
   @Test
@@ -72,12 +72,13 @@ class BenchMeasurementTest {
         new WorkloadResult(
             Workload.SMALL,
             List.of(
-                cpuSample(1, Variant.SLUICE, 2),
-                cpuSample(1, Variant.HAPROXY, 1),
-                cpuSample(2, Variant.SLUICE, 12),
-                cpuSample(2, Variant.HAPROXY, 4),
-                cpuSample(3, Variant.SLUICE, 7)));
-    assertThat(result.ratio(BenchMetric.CPU, Variant.SLUICE, Variant.HAPROXY).orElseThrow())
+                cpuSample(1, ProxyVariant.SLUICE, 2),
+                cpuSample(1, ProxyVariant.HAPROXY, 1),
+                cpuSample(2, ProxyVariant.SLUICE, 12),
+                cpuSample(2, ProxyVariant.HAPROXY, 4),
+                cpuSample(3, ProxyVariant.SLUICE, 7)));
+    assertThat(
+            result.ratio(BenchMetric.CPU, ProxyVariant.SLUICE, ProxyVariant.HAPROXY).orElseThrow())
         .isEqualTo(MedianConfidenceInterval.of(List.of(2.0, 3.0)));
     assertThat(new ResultTables(result, "Kroxylicious 0.12.0").markdown())
         .contains("7.000 (2.000–12.000)")
@@ -93,8 +94,8 @@ class BenchMeasurementTest {
         new WorkloadResult(
             Workload.LATENCY,
             List.of(
-                new Sample(1, Variant.DIRECT, BenchMetric.P99, 2),
-                new Sample(1, Variant.SLUICE, BenchMetric.P99, 3)));
+                new Sample(1, ProxyVariant.DIRECT, BenchMetric.P99, 2),
+                new Sample(1, ProxyVariant.SLUICE, BenchMetric.P99, 3)));
     assertThat(new ResultTables(result, "Kroxylicious 0.12.0").markdown())
         .contains("+1.00 (+1.00 to +1.00)")
         .contains("0.60 (0.60–0.60)");
@@ -106,8 +107,8 @@ class BenchMeasurementTest {
         new WorkloadResult(
             Workload.SMALL,
             List.of(
-                new Sample(1, Variant.SLUICE, BenchMetric.CPU, 1),
-                new Sample(1, Variant.KROXYLICIOUS, BenchMetric.CPU, 2)));
+                new Sample(1, ProxyVariant.SLUICE, BenchMetric.CPU, 1),
+                new Sample(1, ProxyVariant.KROXYLICIOUS, BenchMetric.CPU, 2)));
 
     assertThat(new ResultTables(result, "Kroxylicious 0.12.0").markdown())
         .contains("vs. Kroxylicious 0.12.0", "× Kroxylicious 0.12.0")
@@ -118,7 +119,8 @@ class BenchMeasurementTest {
   void shouldShowMetricsAsRowsForSingleVariant() {
     var result =
         new WorkloadResult(
-            Workload.LIFECYCLE, List.of(new Sample(1, Variant.SLUICE, BenchMetric.STATUS, 0.3)));
+            Workload.LIFECYCLE,
+            List.of(new Sample(1, ProxyVariant.SLUICE, BenchMetric.STATUS, 0.3)));
     assertThat(new ResultTables(result, "Kroxylicious 0.12.0").markdown())
         .contains("| `sluice status` (s) |")
         .contains("0.30 (0.30–0.30)")
@@ -190,7 +192,7 @@ class BenchMeasurementTest {
     assertThat(LoadResult.parse(result.toLine())).isEqualTo(result);
   }
 
-  private static Sample cpuSample(int round, Variant variant, double seconds) {
+  private static Sample cpuSample(int round, ProxyVariant variant, double seconds) {
     return new Sample(round, variant, BenchMetric.CPU, seconds);
   }
 }

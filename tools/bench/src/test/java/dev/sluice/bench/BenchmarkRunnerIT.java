@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bench.load.LoadRequest;
 import dev.sluice.bench.model.BenchConfig;
+import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.Sample;
-import dev.sluice.bench.model.Variant;
 import dev.sluice.bench.model.Workload;
 import dev.sluice.bench.process.VariantBinaries;
 import java.io.ByteArrayOutputStream;
@@ -32,7 +32,7 @@ class BenchmarkRunnerIT {
   void shouldRunAllWorkloadsWithoutLeakingProcesses() throws Exception {
     var binaries = VariantBinaries.find(launcher(), Path.of("peers"));
     var variants =
-        Stream.of(Variant.values()).filter(variant -> isAvailable(variant, binaries)).toList();
+        Stream.of(ProxyVariant.values()).filter(variant -> isAvailable(variant, binaries)).toList();
     var config =
         new BenchConfig(
             GIGABYTES,
@@ -59,7 +59,7 @@ class BenchmarkRunnerIT {
     assertThat(ProcessHandle.current().children().filter(ProcessHandle::isAlive)).isEmpty();
   }
 
-  private static boolean isAvailable(Variant variant, VariantBinaries binaries) {
+  private static boolean isAvailable(ProxyVariant variant, VariantBinaries binaries) {
     var unavailableReason = binaries.unavailableReason(variant);
     unavailableReason.ifPresent(
         reason -> System.out.println("SKIPPED: variant " + variant.label() + ": " + reason));

@@ -2,7 +2,7 @@ package dev.sluice.app.cli.audit;
 
 import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.AuditThresholds;
-import dev.sluice.audit.ledger.PauseLimit;
+import dev.sluice.audit.ledger.ClientPauseLimit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -108,7 +108,8 @@ final class AuditThresholdOptions {
     thresholds = withIfSet(thresholds, AuditMetric.ERRORS, maxErrors);
     thresholds = withIfSet(thresholds, AuditMetric.REBOOTSTRAPS, maxRebootstraps);
     thresholds = withIfSet(thresholds, AuditMetric.REBALANCES, maxRebalances);
-    thresholds = maxPause == null ? thresholds : thresholds.withPause(PauseLimit.parse(maxPause));
+    thresholds =
+        maxPause == null ? thresholds : thresholds.withPause(ClientPauseLimit.parse(maxPause));
     return maxSkipped == null ? thresholds : thresholds.withMaxSkipped(maxSkipped);
   }
 

@@ -3,9 +3,9 @@ package dev.sluice.app.cli.client;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.proxy.tls.AllowDenyList;
 import dev.sluice.proxy.tls.FileReference;
-import dev.sluice.proxy.tls.KeyConfig;
+import dev.sluice.proxy.tls.KeyStoreConfig;
+import dev.sluice.proxy.tls.PrivateKeyConfig;
 import dev.sluice.proxy.tls.SslContextLoader;
-import dev.sluice.proxy.tls.StoreConfig;
 import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TlsMaterialException;
 import dev.sluice.proxy.tls.TrustConfig;
@@ -44,7 +44,7 @@ public final class ManagementClientTls {
     var keyConfig =
         keyFile
             .map(ManagementClientTls::pemStore)
-            .<KeyConfig>map(store -> new KeyConfig.Store(store, Optional.empty()));
+            .<PrivateKeyConfig>map(store -> new PrivateKeyConfig.Store(store, Optional.empty()));
     try {
       return Optional.of(
           SslContextLoader.forJdkClient(
@@ -54,8 +54,8 @@ public final class ManagementClientTls {
     }
   }
 
-  private static StoreConfig pemStore(Path file) {
-    return new StoreConfig(FileReference.read(file), StoreConfig.Type.PEM, Optional.empty());
+  private static KeyStoreConfig pemStore(Path file) {
+    return new KeyStoreConfig(FileReference.read(file), KeyStoreConfig.Type.PEM, Optional.empty());
   }
 
   private static String replaceKeysWithOptions(String message) {

@@ -17,7 +17,7 @@ import picocli.CommandLine.Mixin;
 public final class DrainCommand implements Callable<Integer> {
 
   private final Terminal terminal;
-  @Mixin private final ClusterOperationMixin cluster = new ClusterOperationMixin();
+  @Mixin private final VirtualClusterCommandMixin cluster = new VirtualClusterCommandMixin();
 
   public DrainCommand(Terminal terminal) {
     this.terminal = terminal;
@@ -26,7 +26,8 @@ public final class DrainCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     return cluster.execute(
-        new ClusterOperationMixin.Operation("drain", "stopped", DrainCommand::isInProgress, true),
+        new VirtualClusterCommandMixin.Operation(
+            "drain", "stopped", DrainCommand::isInProgress, true),
         terminal);
   }
 

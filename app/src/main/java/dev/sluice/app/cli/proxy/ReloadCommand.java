@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.cli.client.ManagementClientOptions;
-import dev.sluice.app.config.ConfigValues;
+import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
@@ -118,7 +118,7 @@ public final class ReloadCommand implements Callable<Integer> {
         "Reload "
             + number
             + " is still running after "
-            + ConfigValues.formatDuration(TIMEOUT)
+            + ConfigValueParser.formatDuration(TIMEOUT)
             + ". Check its result with GET /api/v1/reloads/"
             + number
             + ".");

@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 public final class RestartCommand implements Callable<Integer> {
 
   private final Terminal terminal;
-  @Mixin private final ClusterOperationMixin cluster = new ClusterOperationMixin();
+  @Mixin private final VirtualClusterCommandMixin cluster = new VirtualClusterCommandMixin();
 
   @Option(
       names = "--close-connections",
@@ -39,7 +39,8 @@ public final class RestartCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     var path = closeConnections ? "restart?closeConnections=true" : "restart";
     return cluster.execute(
-        new ClusterOperationMixin.Operation(path, "serving", RestartCommand::isInProgress, true),
+        new VirtualClusterCommandMixin.Operation(
+            path, "serving", RestartCommand::isInProgress, true),
         terminal);
   }
 

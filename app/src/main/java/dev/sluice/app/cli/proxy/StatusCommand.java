@@ -90,7 +90,7 @@ public final class StatusCommand implements Callable<Integer> {
   private List<String> format(JsonNode status) {
     if (name != null) {
       var cluster = Json.fromTree(status, VirtualClusterJson.class);
-      return formatTable(List.of(cluster), TlsFormatter.format(cluster));
+      return formatTable(List.of(cluster), TlsStatusFormatter.format(cluster));
     }
     var proxy = Json.fromTree(status, ProxyJson.class);
     return formatTable(proxy.virtualClusters(), List.of(formatConfigSource(proxy.configuration())));

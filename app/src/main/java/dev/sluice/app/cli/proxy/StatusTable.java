@@ -1,6 +1,6 @@
 package dev.sluice.app.cli.proxy;
 
-import dev.sluice.app.config.ConfigValues;
+import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.console.TableFormatter;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.time.Duration;
@@ -44,7 +44,7 @@ final class StatusTable {
           lines.addAll(blockingConnections(cluster));
           lines.addAll(retiredPorts(cluster));
           lines.addAll(unmappedNodeWarnings(cluster));
-          lines.addAll(TlsFormatter.expiryWarnings(cluster, now));
+          lines.addAll(TlsStatusFormatter.expiryWarnings(cluster, now));
         });
     return lines;
   }
@@ -135,7 +135,7 @@ final class StatusTable {
 
   private static String formatAge(Duration age) {
     var precision = age.toHours() > 0 ? ChronoUnit.MINUTES : ChronoUnit.SECONDS;
-    return ConfigValues.formatDuration(
+    return ConfigValueParser.formatDuration(
         age.isNegative() ? Duration.ZERO : age.truncatedTo(precision));
   }
 }

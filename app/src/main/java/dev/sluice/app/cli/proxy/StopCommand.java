@@ -2,7 +2,7 @@ package dev.sluice.app.cli.proxy;
 
 import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.cli.client.ManagementClientOptions;
-import dev.sluice.app.config.ConfigValues;
+import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
@@ -47,7 +47,7 @@ public final class StopCommand implements Callable<Integer> {
       if (System.nanoTime() - deadlineNanos > 0) {
         throw new CommandFailedException(
             "The proxy did not stop within "
-                + ConfigValues.formatDuration(timeout)
+                + ConfigValueParser.formatDuration(timeout)
                 + ". Check its log.");
       }
       Thread.sleep(POLL_INTERVAL);

@@ -9,7 +9,7 @@ import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollExecutor;
+import dev.sluice.roller.RollActionExecutor;
 import dev.sluice.roller.RollListener;
 import java.util.HashMap;
 import java.util.List;
@@ -66,7 +66,8 @@ public final class RollProgressPrinter implements RollListener {
   }
 
   @Override
-  public void onBatchExecuted(RollDecision.Execute act, List<RollExecutor.ActionResult> results) {
+  public void onBatchExecuted(
+      RollDecision.Execute act, List<RollActionExecutor.ActionResult> results) {
     for (var result : results) {
       result
           .failure()

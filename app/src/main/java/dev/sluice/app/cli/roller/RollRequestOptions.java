@@ -20,7 +20,7 @@ import picocli.CommandLine.Spec.Target;
 /** Options shared by {@code roll plan} and {@code roll run}. */
 final class RollRequestOptions {
 
-  @Mixin private final RollConfigOptions configOptions;
+  @Mixin private final RollConfigAndApprovalOptions configOptions;
 
   @Spec(Target.MIXEE)
   private @Nullable CommandSpec commandSpec;
@@ -46,7 +46,7 @@ final class RollRequestOptions {
   private @Nullable Integer maxParallel;
 
   RollRequestOptions(Function<String, Optional<String>> environment) {
-    this.configOptions = new RollConfigOptions(environment);
+    this.configOptions = new RollConfigAndApprovalOptions(environment);
   }
 
   RollConfig loadConfig(Terminal terminal) {

@@ -5,11 +5,11 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TokenFileOption;
-import dev.sluice.app.roller.RetryingConnector;
+import dev.sluice.app.roller.RetryingClusterConnector;
 import dev.sluice.app.roller.api.RollMetrics;
 import dev.sluice.app.roller.api.RollStatusServer;
-import dev.sluice.kubernetes.ControllerHealth;
 import dev.sluice.kubernetes.RollController;
+import dev.sluice.kubernetes.RollControllerHealth;
 import dev.sluice.roller.CompositeRollListener;
 import dev.sluice.roller.RollStatusTracker;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -44,7 +44,7 @@ public final class RollServeCommand implements Callable<Integer> {
   private static final int DEFAULT_POLL_INTERVAL_SECONDS = 30;
 
   private final Terminal terminal;
-  @Mixin private final RollConfigOptions configOptions;
+  @Mixin private final RollConfigAndApprovalOptions configOptions;
   @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
 
   @Option(
@@ -72,13 +72,13 @@ public final class RollServeCommand implements Callable<Integer> {
 
   public RollServeCommand(Terminal terminal, Function<String, Optional<String>> environment) {
     this.terminal = terminal;
-    this.configOptions = new RollConfigOptions(environment);
+    this.configOptions = new RollConfigAndApprovalOptions(environment);
   }
 
   @Override
   public Integer call() throws InterruptedException {
     var config = configOptions.loadConfig(terminal);
-    var health = new ControllerHealth(Clock.systemUTC());
+    var health = new RollControllerHealth(Clock.systemUTC());
     var tracker = new RollStatusTracker();
     var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     var server =
@@ -95,7 +95,7 @@ public final class RollServeCommand implements Callable<Integer> {
     terminal
         .err()
         .println("Readiness probe: http://%s:%d/readyz".formatted(bindAddress, server.port()));
-    var connector = new RetryingConnector(config, health, terminal.err()::println);
+    var connector = new RetryingClusterConnector(config, health, terminal.err()::println);
     try (server;
         var session = connector.connect()) {
       var runner = session.runner();

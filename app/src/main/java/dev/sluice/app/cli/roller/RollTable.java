@@ -2,7 +2,7 @@ package dev.sluice.app.cli.roller;
 
 import dev.sluice.app.console.TableFormatter;
 import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.planner.model.PlanFormat;
+import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.roller.RollReport;
 import java.util.ArrayList;
@@ -88,7 +88,7 @@ public final class RollTable {
                   step.targets().keySet().stream()
                       .map(id -> "node " + id)
                       .collect(Collectors.joining(", ")),
-                  PlanFormat.duration(step.estimatedDuration())));
+                  PlannerMessageFormat.duration(step.estimatedDuration())));
       step.conflicts().forEach(constraint -> lines.add("     " + constraint.message()));
     }
     plan.blocked().forEach(blocked -> lines.add("  blocked: " + blocked.message()));
@@ -96,8 +96,8 @@ public final class RollTable {
       lines.add(
           "%s, about %s"
               .formatted(
-                  PlanFormat.count(plan.steps().size(), "step"),
-                  PlanFormat.duration(plan.estimatedDuration())));
+                  PlannerMessageFormat.count(plan.steps().size(), "step"),
+                  PlannerMessageFormat.duration(plan.estimatedDuration())));
     }
     return lines;
   }
@@ -114,7 +114,7 @@ public final class RollTable {
                 Integer.toString(number),
                 truncateTimestamps(batch.startedAt().toString()),
                 Integer.toString(action.nodeId()),
-                action.duration().map(PlanFormat::duration).orElse("-"),
+                action.duration().map(PlannerMessageFormat::duration).orElse("-"),
                 truncateTimestamps(
                     action.description()
                         + action.failure().map(reason -> " (failed: " + reason + ")").orElse(""))));
@@ -128,7 +128,7 @@ public final class RollTable {
         .waitTimes()
         .forEach(
             (reason, duration) ->
-                lines.add("Waited " + PlanFormat.duration(duration) + ": " + reason));
+                lines.add("Waited " + PlannerMessageFormat.duration(duration) + ": " + reason));
     lines.add(
         report.underMinIsr().isEmpty()
             ? "No partition with spare replicas was seen below min.insync.replicas."
@@ -139,8 +139,8 @@ public final class RollTable {
             .formatted(
                 report.batches().size(),
                 report.batches().size() == 1 ? "batch" : "batches",
-                PlanFormat.duration(report.duration()),
-                PlanFormat.duration(report.maxObservationTime())));
+                PlannerMessageFormat.duration(report.duration()),
+                PlannerMessageFormat.duration(report.maxObservationTime())));
     return lines;
   }
 }

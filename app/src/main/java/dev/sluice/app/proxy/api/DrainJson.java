@@ -6,7 +6,7 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.sluice.lifecycle.VirtualClusterState.Draining;
 import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
-import dev.sluice.proxy.connection.RemainingConnection;
+import dev.sluice.proxy.connection.UndrainedConnectionInfo;
 import dev.sluice.proxy.drain.DrainProgress;
 import dev.sluice.proxy.drain.DrainReport;
 import java.time.Instant;
@@ -42,7 +42,7 @@ public record DrainJson(
       long durationMs,
       int requestsInFlight,
       @Nullable String api) {
-    static Blocker of(RemainingConnection connection) {
+    static Blocker of(UndrainedConnectionInfo connection) {
       return new Blocker(
           connection.clientId(),
           connection.address(),

@@ -1,10 +1,10 @@
 package dev.sluice.app.proxy.api;
 
 import dev.sluice.app.http.Json;
-import dev.sluice.app.proxy.config.EscalationConfig;
-import dev.sluice.app.proxy.config.EscalationConfig.Argument;
-import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.app.proxy.config.FailureWebhookConfig;
+import dev.sluice.app.proxy.config.FailureWebhookConfig.Argument;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.metrics.MetricDefinition;
@@ -61,7 +61,7 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
 
   private record Message(String virtualCluster, String body) {}
 
-  private final EscalationConfig config;
+  private final FailureWebhookConfig config;
   private final boolean retriesEnabled;
   private final MeterRegistry registry;
   private final HttpClient http = HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT).build();
@@ -74,7 +74,8 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
    *
    * @param retriesEnabled whether failed virtual clusters are retried automatically
    */
-  public FailureWebhook(EscalationConfig config, boolean retriesEnabled, MeterRegistry registry) {
+  public FailureWebhook(
+      FailureWebhookConfig config, boolean retriesEnabled, MeterRegistry registry) {
     this.config = config;
     this.retriesEnabled = retriesEnabled;
     this.registry = registry;
@@ -90,12 +91,12 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
 
   @Override
   public void onTransition(
-      LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result) {
+      VirtualClusterLifecycle before, VirtualClusterLifecycle after, TransitionResult result) {
     // Not every transition to the failed state is escalated; only the failure callback sends.
   }
 
   @Override
-  public void onFailed(LifecycleSnapshot snapshot, Failed state) {
+  public void onFailed(VirtualClusterLifecycle snapshot, Failed state) {
     offer(createMessage("failed", snapshot.name(), state));
     if (retriesEnabled && state.retryDecision().nextRetry().isEmpty()) {
       offer(createMessage("retries_exhausted", snapshot.name(), state));

@@ -3,8 +3,8 @@ package dev.sluice.app.proxy.api;
 import dev.sluice.app.http.EventBroadcaster;
 import dev.sluice.app.proxy.reload.ReloadListener;
 import dev.sluice.app.proxy.reload.ReloadResult;
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import java.time.Instant;
 
@@ -27,7 +27,7 @@ final class ProxyEventPublisher implements LifecycleListener, ReloadListener {
 
   @Override
   public void onTransition(
-      LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result) {
+      VirtualClusterLifecycle before, VirtualClusterLifecycle after, TransitionResult result) {
     switch (result) {
       case TransitionResult.Transitioned _ ->
           publishTransition("transition", before, after, result);
@@ -37,7 +37,10 @@ final class ProxyEventPublisher implements LifecycleListener, ReloadListener {
   }
 
   private void publishTransition(
-      String type, LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result) {
+      String type,
+      VirtualClusterLifecycle before,
+      VirtualClusterLifecycle after,
+      TransitionResult result) {
     if (!events.hasClients()) {
       return;
     }

@@ -73,7 +73,7 @@ final class ReloadRoutes {
     } else if (result.get().succeeded()) {
       respond(ctx, ReloadJson.of(result.get()));
     } else {
-      throw ReloadProblems.toProblem(result.get());
+      throw ReloadErrorResponses.toProblem(result.get());
     }
   }
 

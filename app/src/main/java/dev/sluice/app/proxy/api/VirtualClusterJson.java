@@ -3,10 +3,10 @@ package dev.sluice.app.proxy.api;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import dev.sluice.lifecycle.InitializationFailure;
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.Transition;
 import dev.sluice.lifecycle.TransitionHistory;
 import dev.sluice.lifecycle.TransitionReason;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
@@ -74,7 +74,7 @@ public record VirtualClusterJson(
 
   /** The end of the cluster's previous run. */
   public record Previous(Instant stoppedAt, String stopReason, Reason reason) {
-    static Previous of(LifecycleSnapshot.PreviousRun run) {
+    static Previous of(VirtualClusterLifecycle.PreviousRun run) {
       return new Previous(run.stoppedAt(), run.stopReason().label(), Reason.of(run.reason()));
     }
   }

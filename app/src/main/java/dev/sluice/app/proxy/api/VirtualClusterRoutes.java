@@ -1,6 +1,6 @@
 package dev.sluice.app.proxy.api;
 
-import dev.sluice.app.config.ConfigValues;
+import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.app.http.QueryFlag;
 import dev.sluice.lifecycle.TransitionReason;
@@ -116,7 +116,8 @@ final class VirtualClusterRoutes {
       throw new IllegalStateException(e.getCause());
     } catch (TimeoutException e) {
       throw new IllegalStateException(
-          "Lifecycle transition timed out after " + ConfigValues.formatDuration(TRANSITION_TIMEOUT),
+          "Lifecycle transition timed out after "
+              + ConfigValueParser.formatDuration(TRANSITION_TIMEOUT),
           e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

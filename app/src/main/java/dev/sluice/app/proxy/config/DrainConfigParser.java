@@ -1,7 +1,7 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.app.config.ConfigNode;
-import dev.sluice.app.config.ConfigValues;
+import dev.sluice.app.config.ConfigTreeNode;
+import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.lifecycle.quiesce.QuiesceLimits;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.NetworkConfig;
@@ -16,7 +16,7 @@ final class DrainConfigParser {
     this.network = network;
   }
 
-  DrainConfig parse(ConfigNode cluster) {
+  DrainConfig parse(ConfigTreeNode cluster) {
     var drain = cluster.child("drain");
     return new DrainConfig(
         timeout(cluster),
@@ -34,29 +34,29 @@ final class DrainConfigParser {
             QuiesceLimits.DEFAULT_RECONNECT_WAIT));
   }
 
-  private Duration timeout(ConfigNode cluster) {
+  private Duration timeout(ConfigTreeNode cluster) {
     var timeout = cluster.getDuration("drainTimeout").orElse(DrainConfig.DEFAULT_TIMEOUT);
     if (timeout.compareTo(network.shutdownTimeout()) > 0 && cluster.has("drainTimeout")) {
       cluster.warning(
           "drainTimeout",
-          ConfigValues.formatDuration(timeout)
+          ConfigValueParser.formatDuration(timeout)
               + " exceeds network.proxy.shutdownTimeout ("
-              + ConfigValues.formatDuration(network.shutdownTimeout())
+              + ConfigValueParser.formatDuration(network.shutdownTimeout())
               + "), so a shutdown may force-close connections before the drain completes");
     }
     return timeout;
   }
 
   private static Duration durationInRange(
-      ConfigNode drain, String key, Duration min, Duration max, Duration defaultValue) {
+      ConfigTreeNode drain, String key, Duration min, Duration max, Duration defaultValue) {
     var value = drain.getDuration(key).orElse(defaultValue);
     if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
       drain.error(
           key,
           "must be between "
-              + ConfigValues.formatDuration(min)
+              + ConfigValueParser.formatDuration(min)
               + " and "
-              + ConfigValues.formatDuration(max)
+              + ConfigValueParser.formatDuration(max)
               + ", but is "
               + drain.displayValue(key));
       return defaultValue;

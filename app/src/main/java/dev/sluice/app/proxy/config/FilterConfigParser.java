@@ -1,7 +1,7 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.app.config.ConfigNode;
-import dev.sluice.app.config.ConfigValues;
+import dev.sluice.app.config.ConfigTreeNode;
+import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.config.DuplicateNameDetector;
 import dev.sluice.app.config.SpellingSuggester;
 import dev.sluice.filter.FilterFactory;
@@ -26,11 +26,11 @@ final class FilterConfigParser {
 
   private final FilterFactoryRegistry factories = FilterFactoryRegistry.load();
   private final Map<String, Optional<FilterConfig>> definitions = new LinkedHashMap<>();
-  private final Map<String, ConfigNode> definitionNodes = new LinkedHashMap<>();
+  private final Map<String, ConfigTreeNode> definitionNodes = new LinkedHashMap<>();
   private final Set<String> usedNames = new HashSet<>();
   private final List<FilterConfig> defaults;
 
-  FilterConfigParser(ConfigNode root) {
+  FilterConfigParser(ConfigTreeNode root) {
     var names = new DuplicateNameDetector("filter definition", false);
     for (var section : root.children("filterDefinitions")) {
       var name = section.getString("name");
@@ -46,7 +46,7 @@ final class FilterConfigParser {
   }
 
   /** Returns the filters of a virtual cluster in request order. */
-  List<FilterConfig> filtersFor(ConfigNode virtualCluster) {
+  List<FilterConfig> filtersFor(ConfigTreeNode virtualCluster) {
     return virtualCluster.has("filters")
         ? resolveAll(virtualCluster.children("filters"))
         : defaults;
@@ -62,7 +62,7 @@ final class FilterConfigParser {
         });
   }
 
-  private List<FilterConfig> resolveAll(List<ConfigNode> references) {
+  private List<FilterConfig> resolveAll(List<ConfigTreeNode> references) {
     var filters = new ArrayList<FilterConfig>();
     var seenNames = new HashSet<String>();
     for (var reference : references) {
@@ -76,7 +76,7 @@ final class FilterConfigParser {
     return filters;
   }
 
-  private Optional<FilterConfig> resolve(ConfigNode reference, String name) {
+  private Optional<FilterConfig> resolve(ConfigTreeNode reference, String name) {
     usedNames.add(name);
     if (!definitions.containsKey(name)) {
       reference.error(
@@ -88,7 +88,7 @@ final class FilterConfigParser {
     return definitions.getOrDefault(name, Optional.empty());
   }
 
-  private Optional<FilterConfig> parseDefinition(ConfigNode section, String name) {
+  private Optional<FilterConfig> parseDefinition(ConfigTreeNode section, String name) {
     var type = section.getString("type");
     var factory = type.flatMap(factories::find);
     if (type.isPresent() && factory.isEmpty()) {
@@ -116,7 +116,7 @@ final class FilterConfigParser {
   }
 
   /** Returns the settings, or empty after reporting their errors. */
-  private static Optional<Settings> parseSettings(ConfigNode section, FilterFactory factory) {
+  private static Optional<Settings> parseSettings(ConfigTreeNode section, FilterFactory factory) {
     var config = section.child("config");
     var declared = factory.settings();
     boolean valid = checkKeys(config, declared);
@@ -134,7 +134,7 @@ final class FilterConfigParser {
     return valid ? Optional.of(Settings.of(declared, values)) : Optional.empty();
   }
 
-  private static boolean checkKeys(ConfigNode config, List<Setting<?>> declared) {
+  private static boolean checkKeys(ConfigTreeNode config, List<Setting<?>> declared) {
     var names = declared.stream().map(Setting::name).toList();
     boolean valid = true;
     for (var key : config.keys()) {
@@ -146,7 +146,8 @@ final class FilterConfigParser {
     return valid;
   }
 
-  private static void reportMissing(ConfigNode section, ConfigNode config, Setting<?> setting) {
+  private static void reportMissing(
+      ConfigTreeNode section, ConfigTreeNode config, Setting<?> setting) {
     var message = "missing required key '" + setting.name() + "'";
     if (section.has("config")) {
       config.error(message);
@@ -155,7 +156,7 @@ final class FilterConfigParser {
     }
   }
 
-  private static Optional<Object> parseValue(ConfigNode config, Setting<?> setting) {
+  private static Optional<Object> parseValue(ConfigTreeNode config, Setting<?> setting) {
     var key = setting.name();
     Optional<?> value =
         switch (setting.kind()) {
@@ -163,7 +164,7 @@ final class FilterConfigParser {
           case STRING_LIST -> config.getStringList(key);
           case NUMBER -> config.getLong(key);
           case SIZE -> config.getSize(key);
-          case DURATION -> config.getString(key).flatMap(ConfigValues::parseDuration);
+          case DURATION -> config.getString(key).flatMap(ConfigValueParser::parseDuration);
           case BOOLEAN -> config.getBoolean(key);
         };
     var expected =

@@ -1,6 +1,6 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.util.Collection;
@@ -16,7 +16,7 @@ final class FilterConflictDetector {
    * common bootstrap server is taken to mean the same target.
    */
   static void check(
-      ConfigNode section,
+      ConfigTreeNode section,
       VirtualClusterConfig cluster,
       Collection<VirtualClusterConfig> earlierClusters) {
     if (cluster.filters().isEmpty()) {
@@ -30,7 +30,7 @@ final class FilterConflictDetector {
   }
 
   private static void check(
-      ConfigNode section, VirtualClusterConfig cluster, VirtualClusterConfig other) {
+      ConfigTreeNode section, VirtualClusterConfig cluster, VirtualClusterConfig other) {
     for (var filter : cluster.filters()) {
       for (var otherFilter : other.filters()) {
         if (isSameType(filter, otherFilter) && !filter.name().equals(otherFilter.name())) {

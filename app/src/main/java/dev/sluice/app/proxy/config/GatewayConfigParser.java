@@ -1,7 +1,7 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.app.config.ConfigNode;
-import dev.sluice.app.config.ConfigValues;
+import dev.sluice.app.config.ConfigTreeNode;
+import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
@@ -16,13 +16,13 @@ final class GatewayConfigParser {
   private static final String SNI_KEY = "sniHostIdentifiesNode";
   private static final String VIRTUAL_CLUSTER_NAME = "$(virtualClusterName)";
 
-  private final ConfigNode gateway;
+  private final ConfigTreeNode gateway;
   private final String clusterName;
   private final PortConflictDetector ports;
   private final TlsConfigParser tlsParser;
 
   GatewayConfigParser(
-      ConfigNode gateway,
+      ConfigTreeNode gateway,
       String clusterName,
       PortConflictDetector ports,
       TlsConfigParser tlsParser) {
@@ -109,12 +109,13 @@ final class GatewayConfigParser {
     return Optional.of(config);
   }
 
-  private static int advertisedPort(ConfigNode section, String pattern, Endpoint bootstrap) {
+  private static int advertisedPort(ConfigTreeNode section, String pattern, Endpoint bootstrap) {
     var colon = pattern.lastIndexOf(':');
     if (colon < 0) {
       return bootstrap.port();
     }
-    var port = ConfigValues.parseEndpoint("any" + pattern.substring(colon)).map(Endpoint::port);
+    var port =
+        ConfigValueParser.parseEndpoint("any" + pattern.substring(colon)).map(Endpoint::port);
     if (port.isEmpty()) {
       section.error(
           "advertisedBrokerAddressPattern",

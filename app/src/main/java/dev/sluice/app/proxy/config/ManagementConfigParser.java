@@ -1,6 +1,6 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.lifecycle.Readiness.Policy;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,7 +11,7 @@ final class ManagementConfigParser {
 
   private ManagementConfigParser() {}
 
-  static ManagementConfig parse(ConfigNode root, Path directory) {
+  static ManagementConfig parse(ConfigTreeNode root, Path directory) {
     var section = root.child("management");
     var tls = new TlsConfigParser(directory, "the management API cannot start").parse(section);
     if (tls.isPresent() && !section.child("tls").has("key")) {
@@ -36,7 +36,7 @@ final class ManagementConfigParser {
     return config;
   }
 
-  private static void warnIfInsecure(ConfigNode section, ManagementConfig config) {
+  private static void warnIfInsecure(ConfigTreeNode section, ManagementConfig config) {
     if (!config.isLoopback() && !section.has("tokenFile")) {
       section.warning(
           "bindAddress",
@@ -50,7 +50,7 @@ final class ManagementConfigParser {
     }
   }
 
-  private static Optional<Path> tokenFile(ConfigNode section, Path directory) {
+  private static Optional<Path> tokenFile(ConfigTreeNode section, Path directory) {
     var file = section.getPath("tokenFile", directory);
     if (file.isPresent() && !Files.isReadable(file.get())) {
       section.error("tokenFile", "cannot read file " + file.get());

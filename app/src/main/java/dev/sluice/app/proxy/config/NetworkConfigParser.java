@@ -1,6 +1,6 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.proxy.config.NetworkConfig;
 
 /** Parses {@code network.proxy}. */
@@ -8,7 +8,7 @@ final class NetworkConfigParser {
 
   private NetworkConfigParser() {}
 
-  static NetworkConfig parse(ConfigNode root) {
+  static NetworkConfig parse(ConfigTreeNode root) {
     var section = root.child("network").child("proxy");
     return new NetworkConfig(
         section.getInt("workerThreadCount").orElse(NetworkConfig.DEFAULT_WORKER_THREADS),

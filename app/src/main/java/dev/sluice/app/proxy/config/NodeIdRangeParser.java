@@ -1,6 +1,6 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.app.config.DuplicateNameDetector;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import java.util.ArrayList;
@@ -13,11 +13,11 @@ final class NodeIdRangeParser {
 
   private NodeIdRangeParser() {}
 
-  static List<NodeIdRange> parse(ConfigNode gateway) {
+  static List<NodeIdRange> parse(ConfigTreeNode gateway) {
     return gateway.has("nodeIdRanges") ? parseRanges(gateway) : DEFAULT;
   }
 
-  private static List<NodeIdRange> parseRanges(ConfigNode section) {
+  private static List<NodeIdRange> parseRanges(ConfigTreeNode section) {
     var ranges = new ArrayList<NodeIdRange>();
     var names = new DuplicateNameDetector("range", false);
     for (var item : section.children("nodeIdRanges")) {

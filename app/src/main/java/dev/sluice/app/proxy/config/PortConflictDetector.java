@@ -1,7 +1,7 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigIssues;
-import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.SniHostPattern;
@@ -55,7 +55,7 @@ final class PortConflictDetector {
 
   /** Claims the port of an SNI gateway. */
   void claimShared(
-      ConfigNode section, GatewayConfig config, SniHostPattern hostPattern, String owner) {
+      ConfigTreeNode section, GatewayConfig config, SniHostPattern hostPattern, String owner) {
     var path = section.path("bootstrapAddress");
     var claim =
         new Claim(
@@ -101,7 +101,7 @@ final class PortConflictDetector {
   }
 
   /** Claims the bootstrap and node ports of a {@code portIdentifiesNode} gateway. */
-  void claimAll(ConfigNode section, GatewayConfig config, String owner) {
+  void claimAll(ConfigTreeNode section, GatewayConfig config, String owner) {
     var bindAddress = config.bindAddress();
     var key = section.has("nodeStartPort") ? "nodeStartPort" : "bootstrapAddress";
     claim(

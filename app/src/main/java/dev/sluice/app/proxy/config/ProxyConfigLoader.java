@@ -1,8 +1,8 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigIssue;
-import dev.sluice.app.config.ConfigNode;
 import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.app.config.FileReadResult;
 import dev.sluice.app.config.YamlDocument;
 import dev.sluice.proxy.config.ProxyConfig;
@@ -78,7 +78,7 @@ public final class ProxyConfigLoader {
   }
 
   private static ProxyServerConfig parse(YamlDocument document, Path directory) {
-    var root = ConfigNode.root(document);
+    var root = ConfigTreeNode.root(document);
     var ports = new PortConflictDetector(document.issues());
     var management = ManagementConfigParser.parse(root, directory);
     if (management.port() != 0) {
@@ -90,7 +90,7 @@ public final class ProxyConfigLoader {
     }
     var network = NetworkConfigParser.parse(root);
     var tls = new TlsConfigParser(directory);
-    var targets = new TargetConfigParser(root, tls);
+    var targets = new TargetClusterConfigParser(root, tls);
     var filters = new FilterConfigParser(root);
     var clusters =
         new VirtualClusterConfigParser(targets, network, ports, filters, tls).parse(root);
@@ -98,11 +98,12 @@ public final class ProxyConfigLoader {
     filters.warnAboutUnused();
     boolean closePortsFirst = root.child("shutdown").getBoolean("closePortsFirst").orElse(false);
     var proxy =
-        new ProxyConfig(network, FailureConfigParser.parsePolicy(root), closePortsFirst, clusters);
+        new ProxyConfig(
+            network, FailurePolicyConfigParser.parsePolicy(root), closePortsFirst, clusters);
     return new ProxyServerConfig(
         management,
         proxy,
-        FailureConfigParser.parseEscalation(root),
+        FailurePolicyConfigParser.parseEscalation(root),
         ReloadConfigParser.parse(root));
   }
 }

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 public record ProxyServerConfig(
     ManagementConfig management,
     ProxyConfig proxy,
-    Optional<EscalationConfig> escalation,
+    Optional<FailureWebhookConfig> escalation,
     ReloadConfig reload) {
 
   /** Returns the referenced TLS files, each with the digest of its content at load time. */

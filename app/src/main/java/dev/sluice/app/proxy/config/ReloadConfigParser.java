@@ -1,6 +1,6 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.reload.ReloadMode;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
@@ -11,7 +11,7 @@ final class ReloadConfigParser {
 
   private ReloadConfigParser() {}
 
-  static ReloadConfig parse(ConfigNode root) {
+  static ReloadConfig parse(ConfigTreeNode root) {
     var section = root.child("reload");
     var mode = hasValue(section, "mode", "atomic") ? ReloadMode.ATOMIC : ReloadMode.BEST_EFFORT;
     var strategy =
@@ -25,7 +25,7 @@ final class ReloadConfigParser {
         new ReloadPolicy(mode, strategy, onFailure));
   }
 
-  private static boolean hasValue(ConfigNode section, String key, String value) {
+  private static boolean hasValue(ConfigTreeNode section, String key, String value) {
     return section.getString(key).filter(value::equals).isPresent();
   }
 }

@@ -1,11 +1,11 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.proxy.tls.AllowDenyList;
 import dev.sluice.proxy.tls.FileReference;
-import dev.sluice.proxy.tls.KeyConfig;
+import dev.sluice.proxy.tls.KeyStoreConfig;
 import dev.sluice.proxy.tls.PasswordSource;
-import dev.sluice.proxy.tls.StoreConfig;
+import dev.sluice.proxy.tls.PrivateKeyConfig;
 import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TrustConfig;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
@@ -43,7 +43,7 @@ final class TlsConfigParser {
   }
 
   /** Returns the TLS settings, or empty if the parent has no {@code tls} key. */
-  Optional<TlsConfig> parse(ConfigNode parent) {
+  Optional<TlsConfig> parse(ConfigTreeNode parent) {
     if (!parent.has("tls")) {
       return Optional.empty();
     }
@@ -56,7 +56,7 @@ final class TlsConfigParser {
             parseAllowDenyList(section.child("cipherSuites"))));
   }
 
-  private Optional<KeyConfig> parseKey(ConfigNode key) {
+  private Optional<PrivateKeyConfig> parseKey(ConfigTreeNode key) {
     if (key.has("certificateFile") || key.has("privateKeyFile")) {
       if (key.has("certificateFile") != key.has("privateKeyFile")) {
         key.error("certificateFile and privateKeyFile must be set together");
@@ -65,15 +65,15 @@ final class TlsConfigParser {
       var privateKey = parseFile(key, "privateKeyFile");
       return certificates.isPresent() && privateKey.isPresent()
           ? Optional.of(
-              new KeyConfig.PemFiles(
+              new PrivateKeyConfig.PemFiles(
                   certificates.get(), privateKey.get(), parsePassword(key.child("keyPassword"))))
           : Optional.empty();
     }
     return parseStore(key)
-        .map(store -> new KeyConfig.Store(store, parsePassword(key.child("keyPassword"))));
+        .map(store -> new PrivateKeyConfig.Store(store, parsePassword(key.child("keyPassword"))));
   }
 
-  private TrustConfig parseTrust(ConfigNode tls) {
+  private TrustConfig parseTrust(ConfigTreeNode tls) {
     var trust = tls.child("trust");
     if (trust.getBoolean("insecure").orElse(false)) {
       trust.warning(
@@ -85,7 +85,7 @@ final class TlsConfigParser {
         .orElseGet(TrustConfig.Platform::new);
   }
 
-  private static ClientAuth clientAuth(ConfigNode trust) {
+  private static ClientAuth clientAuth(ConfigTreeNode trust) {
     return trust
         .child("trustOptions")
         .getString("clientAuth")
@@ -93,34 +93,34 @@ final class TlsConfigParser {
         .orElse(ClientAuth.REQUIRED);
   }
 
-  private Optional<StoreConfig> parseStore(ConfigNode section) {
+  private Optional<KeyStoreConfig> parseStore(ConfigTreeNode section) {
     return parseFile(section, "storeFile")
         .map(
             file ->
-                new StoreConfig(
+                new KeyStoreConfig(
                     file,
                     storeType(section, file.path()),
                     parsePassword(section.child("storePassword"))));
   }
 
-  private static StoreConfig.Type storeType(ConfigNode section, Path file) {
+  private static KeyStoreConfig.Type storeType(ConfigTreeNode section, Path file) {
     var name = file.toString().toLowerCase(Locale.ROOT);
     return section
         .getString("storeType")
-        .map(StoreConfig.Type::valueOf)
+        .map(KeyStoreConfig.Type::valueOf)
         .orElse(
             PEM_EXTENSIONS.stream().anyMatch(name::endsWith)
-                ? StoreConfig.Type.PEM
-                : StoreConfig.Type.PKCS12);
+                ? KeyStoreConfig.Type.PEM
+                : KeyStoreConfig.Type.PKCS12);
   }
 
-  private Optional<PasswordSource> parsePassword(ConfigNode section) {
+  private Optional<PasswordSource> parsePassword(ConfigTreeNode section) {
     return parseFile(section, "passwordFile")
         .<PasswordSource>map(PasswordSource.FromFile::new)
         .or(() -> section.getString("password").map(PasswordSource.Inline::new));
   }
 
-  private Optional<FileReference> parseFile(ConfigNode section, String key) {
+  private Optional<FileReference> parseFile(ConfigTreeNode section, String key) {
     var file = section.getPath(key, directory).map(FileReference::read);
     file.filter(reference -> !reference.isReadable())
         .ifPresent(
@@ -131,7 +131,7 @@ final class TlsConfigParser {
     return file;
   }
 
-  private static AllowDenyList parseAllowDenyList(ConfigNode section) {
+  private static AllowDenyList parseAllowDenyList(ConfigTreeNode section) {
     return new AllowDenyList(
         section.getStringList("allow").orElse(List.of()),
         section.getStringList("deny").orElse(List.of()));

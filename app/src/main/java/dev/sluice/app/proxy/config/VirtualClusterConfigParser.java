@@ -1,6 +1,6 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.app.config.DuplicateNameDetector;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.LimitsConfig;
@@ -15,14 +15,14 @@ final class VirtualClusterConfigParser {
 
   private static final long MAX_FRAME_SIZE = Integer.MAX_VALUE;
 
-  private final TargetConfigParser targetParser;
+  private final TargetClusterConfigParser targetParser;
   private final NetworkConfig network;
   private final PortConflictDetector ports;
   private final FilterConfigParser filterParser;
   private final TlsConfigParser tlsParser;
 
   VirtualClusterConfigParser(
-      TargetConfigParser targetParser,
+      TargetClusterConfigParser targetParser,
       NetworkConfig network,
       PortConflictDetector ports,
       FilterConfigParser filterParser,
@@ -34,7 +34,7 @@ final class VirtualClusterConfigParser {
     this.filterParser = filterParser;
   }
 
-  List<VirtualClusterConfig> parse(ConfigNode root) {
+  List<VirtualClusterConfig> parse(ConfigTreeNode root) {
     var names = new DuplicateNameDetector("virtual cluster", true);
     var configs = new ArrayList<VirtualClusterConfig>();
     for (var section : root.children("virtualClusters")) {
@@ -47,7 +47,7 @@ final class VirtualClusterConfigParser {
     return configs;
   }
 
-  private VirtualClusterConfig parse(ConfigNode section, String name) {
+  private VirtualClusterConfig parse(ConfigTreeNode section, String name) {
     var target = parseTarget(section);
     return new VirtualClusterConfig(
         name,
@@ -59,13 +59,13 @@ final class VirtualClusterConfigParser {
         target.tls());
   }
 
-  private TargetConfig parseTarget(ConfigNode section) {
+  private TargetClusterConfig parseTarget(ConfigTreeNode section) {
     return section.has("target")
         ? targetParser.resolve(section.child("target"))
         : targetParser.parseInline(section);
   }
 
-  private List<GatewayConfig> parseGateways(ConfigNode section, String clusterName) {
+  private List<GatewayConfig> parseGateways(ConfigTreeNode section, String clusterName) {
     var names = new DuplicateNameDetector("gateway", false);
     var gateways = new ArrayList<GatewayConfig>();
     for (var gateway : section.children("gateways")) {
@@ -77,14 +77,14 @@ final class VirtualClusterConfigParser {
     return gateways;
   }
 
-  private static LimitsConfig parseLimits(ConfigNode section) {
+  private static LimitsConfig parseLimits(ConfigTreeNode section) {
     return new LimitsConfig(
         maxFrameSize(section).orElse(LimitsConfig.DEFAULT_MAX_FRAME_SIZE),
         section.getInt("maxConnections").orElse(LimitsConfig.DEFAULT_MAX_CONNECTIONS),
         section.getInt("maxInFlightRequests").orElse(LimitsConfig.DEFAULT_MAX_IN_FLIGHT_REQUESTS));
   }
 
-  private static Optional<Integer> maxFrameSize(ConfigNode section) {
+  private static Optional<Integer> maxFrameSize(ConfigTreeNode section) {
     var size = section.getSize("maxFrameSize");
     if (size.isPresent() && size.get() > MAX_FRAME_SIZE) {
       section.error(

@@ -2,7 +2,7 @@ package dev.sluice.app.roller.api;
 
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollExecutor;
+import dev.sluice.roller.RollActionExecutor;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOutcome;
 import java.io.IOException;
@@ -43,7 +43,8 @@ public final class MetricsFileWriter implements RollListener {
   }
 
   @Override
-  public void onBatchExecuted(RollDecision.Execute act, List<RollExecutor.ActionResult> results) {
+  public void onBatchExecuted(
+      RollDecision.Execute act, List<RollActionExecutor.ActionResult> results) {
     write();
   }
 

@@ -8,7 +8,7 @@ import dev.sluice.planner.model.RollState;
 import dev.sluice.proxy.metrics.MetricDefinition;
 import dev.sluice.proxy.metrics.MetricDefinition.Label;
 import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollExecutor;
+import dev.sluice.roller.RollActionExecutor;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOutcome;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -117,7 +117,8 @@ public final class RollMetrics implements RollListener {
   }
 
   @Override
-  public void onBatchExecuted(RollDecision.Execute act, List<RollExecutor.ActionResult> results) {
+  public void onBatchExecuted(
+      RollDecision.Execute act, List<RollActionExecutor.ActionResult> results) {
     for (var result : results) {
       var action =
           act.targets().get(result.nodeId()) instanceof RequiredAction.Reconfigure

@@ -6,10 +6,10 @@ import dev.sluice.app.http.HttpServerDefaults;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.http.ProblemException;
-import dev.sluice.kubernetes.ControllerHealth;
+import dev.sluice.kubernetes.RollControllerHealth;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollExecutor.ActionResult;
+import dev.sluice.roller.RollActionExecutor.ActionResult;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollStatusTracker;
@@ -84,7 +84,7 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
       Optional<Path> tokenFile,
       RollStatusTracker tracker,
       Supplier<String> scrape,
-      ControllerHealth health) {
+      RollControllerHealth health) {
     var authorizer = new ManagementAuthorizer(tokenFile);
     return start(
         bindAddress,
@@ -103,7 +103,7 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
   }
 
   private static void respondWithHealth(
-      Context ctx, ManagementAuthorizer authorizer, ControllerHealth health, boolean healthy) {
+      Context ctx, ManagementAuthorizer authorizer, RollControllerHealth health, boolean healthy) {
     var status = health.status();
     var body =
         authorizer.mayReadStatus(ctx)

@@ -1,9 +1,9 @@
 package dev.sluice.app.roller.config;
 
-import dev.sluice.app.config.ConfigNode;
-import dev.sluice.kubernetes.model.KubernetesSettings;
-import dev.sluice.kubernetes.model.KubernetesSettings.ConfigLocation;
-import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
+import dev.sluice.app.config.ConfigTreeNode;
+import dev.sluice.kubernetes.model.PodRollSettings;
+import dev.sluice.kubernetes.model.PodRollSettings.ConfigLocation;
+import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.model.PodSelection.NodeIdSource;
 import java.util.ArrayList;
@@ -14,24 +14,24 @@ import java.util.TreeMap;
 /** Parses {@code platform.kubernetes}. */
 final class KubernetesConfigParser {
 
-  private final ConfigNode kubernetes;
+  private final ConfigTreeNode kubernetes;
 
-  KubernetesConfigParser(ConfigNode kubernetes) {
+  KubernetesConfigParser(ConfigTreeNode kubernetes) {
     this.kubernetes = kubernetes;
   }
 
   /** Returns the settings, or empty if an error was reported for a required value. */
-  Optional<KubernetesSettings> parse() {
+  Optional<PodRollSettings> parse() {
     var selections = selections();
     if (selections.isEmpty()) {
       return Optional.empty();
     }
     return Optional.of(
-        new KubernetesSettings(
+        new PodRollSettings(
             kubernetes.getString("context"),
             kubernetes.getString("namespace"),
             selections,
-            kubernetes.getString("container").orElse(KubernetesSettings.DEFAULT_CONTAINER),
+            kubernetes.getString("container").orElse(PodRollSettings.DEFAULT_CONTAINER),
             kubernetes.getString("action").filter("delete"::equals).isPresent()
                 ? RestartMethod.DELETE
                 : RestartMethod.EVICT,
@@ -54,7 +54,7 @@ final class KubernetesConfigParser {
     return selections;
   }
 
-  private static NodeIdSource nodeId(ConfigNode selection) {
+  private static NodeIdSource nodeId(ConfigTreeNode selection) {
     return selection
         .getString("nodeIdLabel")
         .<NodeIdSource>map(NodeIdSource.Label::new)

@@ -1,10 +1,10 @@
 package dev.sluice.app.roller.config;
 
-import dev.sluice.kubernetes.model.KubernetesSettings;
+import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.RollLoopConfig;
+import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,7 +25,7 @@ import java.util.SortedMap;
 public record RollConfig(
     PlatformConfig platform,
     AdminConfig kafka,
-    List<NodeConfig> nodes,
+    List<RollNode> nodes,
     SortedMap<Integer, Map<String, String>> variables,
     RecoveryConfig recovery,
     ComparisonConfig comparison,
@@ -63,7 +63,7 @@ public record RollConfig(
     record Command(CommandPlatform.Commands commands) implements PlatformConfig {}
 
     /** Nodes that run as Kubernetes pods. */
-    record Kubernetes(KubernetesSettings settings) implements PlatformConfig {}
+    record Kubernetes(PodRollSettings settings) implements PlatformConfig {}
   }
 
   /**

@@ -1,8 +1,8 @@
 package dev.sluice.app.roller.config;
 
 import dev.sluice.app.config.ConfigIssue;
-import dev.sluice.app.config.ConfigNode;
 import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.app.config.FileReadResult;
 import dev.sluice.app.config.YamlDocument;
 import java.nio.file.Path;
@@ -61,7 +61,8 @@ public final class RollConfigLoader {
       return new Result.Rejected(document.issues().sorted());
     }
     schema.validate(document);
-    var config = new RollConfigParser(ConfigNode.root(document), directory, environment).parse();
+    var config =
+        new RollConfigParser(ConfigTreeNode.root(document), directory, environment).parse();
     var issues = document.issues().sorted();
     return document.issues().hasErrors() || config.isEmpty()
         ? new Result.Rejected(issues)

@@ -1,14 +1,14 @@
 package dev.sluice.app.roller.config;
 
-import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.app.roller.config.RollConfig.AdminConfig;
 import dev.sluice.app.roller.config.RollConfig.ComparisonConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.app.roller.config.RollConfig.RecoveryConfig;
 import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.planner.snapshot.NodeRole;
-import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.RollLoopConfig;
+import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform;
 import dev.sluice.roller.platform.CommandPlatform.Commands;
 import dev.sluice.roller.platform.CommandTemplate;
@@ -38,12 +38,12 @@ final class RollConfigParser {
   private static final Duration DEFAULT_OBSERVATION_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration DEFAULT_PROBE_TIMEOUT = Duration.ofSeconds(3);
 
-  private final ConfigNode root;
+  private final ConfigTreeNode root;
   private final Path directory;
   private final Function<String, Optional<String>> environment;
 
   RollConfigParser(
-      ConfigNode root, Path directory, Function<String, Optional<String>> environment) {
+      ConfigTreeNode root, Path directory, Function<String, Optional<String>> environment) {
     this.root = root;
     this.directory = directory;
     this.environment = environment;
@@ -142,7 +142,7 @@ final class RollConfigParser {
                 command.getDuration("restartTimeout").orElse(DEFAULT_SHUTDOWN_TIMEOUT))));
   }
 
-  private static Optional<CommandTemplate> parseTemplate(ConfigNode command, String key) {
+  private static Optional<CommandTemplate> parseTemplate(ConfigTreeNode command, String key) {
     return command
         .getStringList(key)
         .filter(words -> !words.isEmpty() && !words.getFirst().isBlank())
@@ -167,7 +167,8 @@ final class RollConfigParser {
                     controllerProperties));
   }
 
-  private Map<String, String> clientProperties(ConfigNode kafka, String inlineKey, String fileKey) {
+  private Map<String, String> clientProperties(
+      ConfigTreeNode kafka, String inlineKey, String fileKey) {
     var properties = new TreeMap<String, String>();
     kafka
         .getPath(fileKey, directory)
@@ -176,7 +177,7 @@ final class RollConfigParser {
     return properties;
   }
 
-  private static Map<String, String> loadProperties(ConfigNode kafka, String key, Path file) {
+  private static Map<String, String> loadProperties(ConfigTreeNode kafka, String key, Path file) {
     var properties = new Properties();
     try (var reader = Files.newBufferedReader(file)) {
       properties.load(reader);
@@ -187,9 +188,9 @@ final class RollConfigParser {
         .collect(Collectors.toMap(e -> e.getKey().toString(), e -> e.getValue().toString()));
   }
 
-  private List<NodeConfig> parseNodes(
+  private List<RollNode> parseNodes(
       SortedMap<Integer, Map<String, String>> variables, Set<Integer> skippedNodeIds) {
-    var nodes = new ArrayList<NodeConfig>();
+    var nodes = new ArrayList<RollNode>();
     for (var node : root.children("nodes")) {
       var id = node.getInt("id");
       if (id.isEmpty()) {
@@ -207,7 +208,7 @@ final class RollConfigParser {
           .ifPresent(
               roles ->
                   nodes.add(
-                      new NodeConfig(
+                      new RollNode(
                           id.get(),
                           roles,
                           node.getEndpoint("address")

@@ -1,11 +1,11 @@
 package dev.sluice.app.roller.config;
 
-import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.planner.model.SafetyRule;
+import dev.sluice.planner.policy.ActionDurationEstimates;
 import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.MaintenanceWindow;
-import dev.sluice.planner.policy.RestartEstimates;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
 import java.time.DateTimeException;
@@ -27,9 +27,9 @@ final class RollPolicyConfigParser {
 
   private static final Duration MAX_WINDOW_DURATION = Duration.ofDays(1);
 
-  private final ConfigNode policy;
+  private final ConfigTreeNode policy;
 
-  RollPolicyConfigParser(ConfigNode policy) {
+  RollPolicyConfigParser(ConfigTreeNode policy) {
     this.policy = policy;
   }
 
@@ -45,10 +45,11 @@ final class RollPolicyConfigParser {
         skippedNodeIds,
         parseExemptions(),
         parseMaintenanceWindows(),
-        new RestartEstimates(
-            duration("estimatedControllerRestartTime", RestartEstimates.DEFAULT.controller()),
-            duration("estimatedBrokerRestartTime", RestartEstimates.DEFAULT.broker()),
-            RestartEstimates.DEFAULT.reconfiguration()),
+        new ActionDurationEstimates(
+            duration(
+                "estimatedControllerRestartTime", ActionDurationEstimates.DEFAULT.controller()),
+            duration("estimatedBrokerRestartTime", ActionDurationEstimates.DEFAULT.broker()),
+            ActionDurationEstimates.DEFAULT.reconfiguration()),
         ConfigApprovals.NONE);
   }
 
@@ -97,7 +98,7 @@ final class RollPolicyConfigParser {
         .toList();
   }
 
-  private static Stream<MaintenanceWindow> parseWindow(ConfigNode window) {
+  private static Stream<MaintenanceWindow> parseWindow(ConfigTreeNode window) {
     var start = window.getString("start").map(LocalTime::parse);
     var duration = window.getDuration("duration");
     var zone = parseZone(window);
@@ -115,7 +116,7 @@ final class RollPolicyConfigParser {
         : Stream.of(new MaintenanceWindow(days, start.get(), duration.get(), zone.get()));
   }
 
-  private static Optional<ZoneId> parseZone(ConfigNode window) {
+  private static Optional<ZoneId> parseZone(ConfigTreeNode window) {
     try {
       return Optional.of(ZoneId.of(window.getString("zone").orElse("UTC")));
     } catch (DateTimeException _) {

@@ -90,7 +90,7 @@ class StatusTableTest {
         .asString()
         .contains("certificate expired at");
     assertThat(format(cluster.formatted("1970-03-03T00:00:00Z"))).hasSize(2);
-    assertThat(TlsFormatter.format(parse(cluster.formatted("1970-03-03T00:00:00Z"))))
+    assertThat(TlsStatusFormatter.format(parse(cluster.formatted("1970-03-03T00:00:00Z"))))
         .containsExactly(
             "orders, gateway tls: TLSv1.3; client certificate required; server certificate CN=orders for a.example, b.example, valid until 1970-03-03T00:00:00Z");
   }

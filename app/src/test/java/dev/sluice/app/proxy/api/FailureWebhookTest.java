@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.sluice.app.proxy.config.EscalationConfig;
-import dev.sluice.app.proxy.config.EscalationConfig.Argument;
+import dev.sluice.app.proxy.config.FailureWebhookConfig;
+import dev.sluice.app.proxy.config.FailureWebhookConfig.Argument;
 import dev.sluice.lifecycle.InitializationFailure;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.RetryDecision;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -101,9 +101,9 @@ class FailureWebhookTest {
     var args = List.of(Argument.VIRTUAL_CLUSTER, Argument.EXCEPTION_MESSAGE);
     try (var webhook =
         new FailureWebhook(
-            new EscalationConfig(url, "%s failed with %s", args), retriesEnabled, registry)) {
+            new FailureWebhookConfig(url, "%s failed with %s", args), retriesEnabled, registry)) {
       webhook.start();
-      var before = LifecycleSnapshot.start("orders", Barrier.OPEN, NOW).snapshot();
+      var before = VirtualClusterLifecycle.start("orders", Barrier.OPEN, NOW).snapshot();
       var failure = new InitializationFailure(NOW, 1, 1, "port_busy", "the port is busy");
       var failed = before.handle(new PrepareFailed(failure, retryDecision), NOW);
       webhook.onFailed(failed.snapshot(), (Failed) failed.snapshot().state());

@@ -75,7 +75,7 @@ class ManagementServerTest {
   void setUp() throws IOException {
     var basePort = LoopbackPorts.consecutive(4);
     conflictingSocket = LoopbackPorts.occupy(basePort + 2);
-    var metrics = new LifecycleMetrics(registry);
+    var metrics = new LifecycleStateMetrics(registry);
     proxy =
         Proxy.start(
             new ProxyConfig(

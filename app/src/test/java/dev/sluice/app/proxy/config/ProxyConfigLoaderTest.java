@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigSchema;
-import dev.sluice.app.proxy.config.EscalationConfig.Argument;
+import dev.sluice.app.proxy.config.FailureWebhookConfig.Argument;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.lifecycle.FailurePolicy;
@@ -135,7 +135,7 @@ class ProxyConfigLoaderTest {
                     new Retry(Retry.UNLIMITED, Duration.ofMillis(500), Duration.ofSeconds(90)))));
     assertThat(config.escalation())
         .contains(
-            new EscalationConfig(
+            new FailureWebhookConfig(
                 URI.create("http://localhost:9000/hook"),
                 "%s: %s, 100%% down",
                 List.of(Argument.VIRTUAL_CLUSTER, Argument.EXCEPTION_MESSAGE)));

@@ -10,9 +10,9 @@ import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.AllowDenyList;
 import dev.sluice.proxy.tls.FileReference;
-import dev.sluice.proxy.tls.KeyConfig;
+import dev.sluice.proxy.tls.KeyStoreConfig;
 import dev.sluice.proxy.tls.PasswordSource;
-import dev.sluice.proxy.tls.StoreConfig;
+import dev.sluice.proxy.tls.PrivateKeyConfig;
 import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TrustConfig;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
@@ -67,14 +67,14 @@ class TlsConfigParserTest {
         .isEqualTo(
             new TlsConfig(
                 Optional.of(
-                    new KeyConfig.PemFiles(
+                    new PrivateKeyConfig.PemFiles(
                         file("tls.crt"),
                         file("tls.key"),
                         Optional.of(new PasswordSource.Inline(SECRET)))),
                 new TrustConfig.Store(
-                    new StoreConfig(
+                    new KeyStoreConfig(
                         file("ca.p12"),
-                        StoreConfig.Type.PKCS12,
+                        KeyStoreConfig.Type.PKCS12,
                         Optional.of(new PasswordSource.FromFile(file("ca.pw")))),
                     ClientAuth.REQUESTED),
                 new AllowDenyList(List.of("TLSv1.3"), List.of()),
@@ -90,7 +90,7 @@ class TlsConfigParserTest {
     assertThat(tls.trust())
         .isEqualTo(
             new TrustConfig.Store(
-                new StoreConfig(file("b.pem"), StoreConfig.Type.PEM, Optional.empty()),
+                new KeyStoreConfig(file("b.pem"), KeyStoreConfig.Type.PEM, Optional.empty()),
                 ClientAuth.REQUIRED));
   }
 

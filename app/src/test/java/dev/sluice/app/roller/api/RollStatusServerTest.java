@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.cli.CommandLineFactory;
 import dev.sluice.app.console.Terminal;
-import dev.sluice.kubernetes.ControllerHealth;
+import dev.sluice.kubernetes.RollControllerHealth;
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.history.RollHistory;
@@ -13,6 +13,7 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollState;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
@@ -21,10 +22,9 @@ import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.Reassignments;
-import dev.sluice.planner.snapshot.RecoveryStatus;
 import dev.sluice.proxy.metrics.MetricDefinition;
 import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollExecutor.ActionResult;
+import dev.sluice.roller.RollActionExecutor.ActionResult;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollStatusTracker;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -71,7 +71,7 @@ class RollStatusServerTest {
                 new PlatformStatus(
                     ProcessState.RUNNING, NOW.minusSeconds(900), true, "", "a", "b", List.of()),
                 NOW),
-            Observed.known(RecoveryStatus.NOT_RECOVERING, NOW),
+            Observed.known(LogRecoveryStatus.NOT_RECOVERING, NOW),
             Observed.known(true, NOW),
             Observed.known(false, NOW),
             Observed.known(ConfigDiff.NONE, NOW));
@@ -112,7 +112,7 @@ class RollStatusServerTest {
   void shouldRequireConfiguredTokenExceptForProbes(@TempDir Path directory) throws Exception {
     simulateFailedRestart();
     var token = Files.writeString(directory.resolve("token"), "test-token");
-    var health = new ControllerHealth(Clock.systemUTC());
+    var health = new RollControllerHealth(Clock.systemUTC());
     health.reportLeading("waiting for payments-0");
     try (var server =
         RollStatusServer.start(

@@ -198,7 +198,7 @@ final class GroupRequestRewriter {
       return null;
     }
     try {
-      body.setSubscribedTopicRegex(PrefixedPattern.toBroker(prefix, regex));
+      body.setSubscribedTopicRegex(RegexPrefixer.toBroker(prefix, regex));
       return null;
     } catch (PatternSyntaxException e) {
       return new ConsumerGroupHeartbeatResponseData()

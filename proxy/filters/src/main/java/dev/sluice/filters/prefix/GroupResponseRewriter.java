@@ -153,8 +153,7 @@ final class GroupResponseRewriter {
       for (var member : group.members()) {
         member
             .setSubscribedTopicNames(prefix.strip(member.subscribedTopicNames()))
-            .setSubscribedTopicRegex(
-                PrefixedPattern.toClient(prefix, member.subscribedTopicRegex()));
+            .setSubscribedTopicRegex(RegexPrefixer.toClient(prefix, member.subscribedTopicRegex()));
         rename(member.assignment());
         rename(member.targetAssignment());
       }

@@ -46,7 +46,7 @@ final class StreamsRequestRewriter {
       return null;
     }
     try {
-      PrefixedPattern.checkCost(
+      RegexPrefixer.checkCost(
           body.topology().subtopologies().stream()
               .flatMap(subtopology -> subtopology.sourceTopicRegex().stream())
               .toList());
@@ -73,7 +73,7 @@ final class StreamsRequestRewriter {
         .forEach(topic -> topic.setName(prefix.prepend(topic.name())));
     var patterns = new ArrayList<String>();
     for (var pattern : subtopology.sourceTopicRegex()) {
-      patterns.add(PrefixedPattern.toBroker(prefix, pattern));
+      patterns.add(RegexPrefixer.toBroker(prefix, pattern));
     }
     subtopology.setSourceTopicRegex(patterns);
   }

@@ -27,11 +27,11 @@ final class TopicIdGuard {
   private record RequestedIds(Map<Uuid, Uuid> originals) {}
 
   private final TenantPrefix prefix;
-  private final TopicOwnership ownership;
+  private final TopicIdOwnership ownership;
 
   TopicIdGuard(TenantPrefix prefix) {
     this.prefix = prefix;
-    this.ownership = new TopicOwnership(prefix);
+    this.ownership = new TopicIdOwnership(prefix);
   }
 
   CompletionStage<RequestFilterResult> onRequest(FilterContext context, ApiMessage request) {

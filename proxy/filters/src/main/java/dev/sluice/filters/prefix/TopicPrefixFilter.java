@@ -23,12 +23,12 @@ final class TopicPrefixFilter implements Filter {
     new TransactionRequestRewriter(prefix).addTo(requestRewriters);
     new GroupRequestRewriter(prefix).addTo(requestRewriters);
     new StreamsRequestRewriter(prefix).addTo(requestRewriters);
-    new ResourceRequestRewriter(prefix).addTo(requestRewriters);
+    new ConfigAndAclRequestRewriter(prefix).addTo(requestRewriters);
     new TopicResponseRewriter(prefix).addTo(responseRewriters);
     new TransactionResponseRewriter(prefix).addTo(responseRewriters);
     new GroupResponseRewriter(prefix).addTo(responseRewriters);
     new StreamsResponseRewriter(prefix).addTo(responseRewriters);
-    new ResourceResponseRewriter(prefix).addTo(responseRewriters);
+    new ConfigAndAclResponseRewriter(prefix).addTo(responseRewriters);
   }
 
   @Override

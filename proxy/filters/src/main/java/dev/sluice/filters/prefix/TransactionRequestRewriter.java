@@ -96,7 +96,7 @@ final class TransactionRequestRewriter {
       return null;
     }
     try {
-      body.setTransactionalIdPattern(PrefixedPattern.toBroker(prefix, pattern));
+      body.setTransactionalIdPattern(RegexPrefixer.toBroker(prefix, pattern));
       return null;
     } catch (PatternSyntaxException _) {
       return new ListTransactionsResponseData()

@@ -20,7 +20,9 @@ public record ListenerKey(BindAddress bindAddress, String hostNames)
   }
 
   /**
-   * Returns whether this listener gets the connections of a closed specific address on its port.
+   * Returns whether this listener binds a wildcard address, such as 0.0.0.0, on a port that is not
+   * shared through SNI. When a listener on a specific address of that port closes, new connections
+   * to that address arrive here.
    */
   boolean isExclusiveWildcard() {
     return bindAddress.isWildcard() && !bindAddress.shared();

@@ -195,7 +195,7 @@ public record ListenerSet(
     if (unreferenced.size() == next.size()) {
       return updateTo(new TreeMap<>(), new TreeMap<>());
     }
-    var reachable = new ReachableEndpoints(gateways);
+    var reachable = new ListenerLingerPolicy(gateways);
     var expiries = new TreeMap<ListenerKey, Instant>();
     unreferenced.forEach(
         (key, state) ->

@@ -7,7 +7,7 @@ public sealed interface ClientDrainEvent {
   long at();
 
   /** Another connection of the client must be quiesced. */
-  record ConnectionAdded(long at, ConnectionKey key) implements ClientDrainEvent {}
+  record ConnectionAdded(long at, ConnectionDrainKey key) implements ClientDrainEvent {}
 
   /** A connection of the client closed. */
   record ConnectionClosed(long at, long connectionId) implements ClientDrainEvent {}
@@ -19,5 +19,5 @@ public sealed interface ClientDrainEvent {
   record TimerExpired(long at) implements ClientDrainEvent {}
 
   /** All connections must start quiescing by an earlier deadline. */
-  record DeadlineTightened(long at, long startDeadline) implements ClientDrainEvent {}
+  record DeadlineTightened(long at, long quiesceAllDeadline) implements ClientDrainEvent {}
 }

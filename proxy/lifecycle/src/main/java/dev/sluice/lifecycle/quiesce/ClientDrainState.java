@@ -10,10 +10,10 @@ import java.util.SortedSet;
  * @param reconnectTimeouts how often the drain moved on before the client had reconnected
  */
 public record ClientDrainState(
-    ConnectionKey.ClientKey client,
+    ConnectionDrainKey.ClientKey client,
     List<NodeConnections> remainingNodes,
     Progress progress,
-    DrainPacing pacing,
+    DrainOrderTimeouts pacing,
     int reconnectTimeouts) {
 
   public ClientDrainState {
@@ -21,8 +21,8 @@ public record ClientDrainState(
   }
 
   /** Returns when all remaining connections start quiescing, in nanoseconds. */
-  long startDeadline() {
-    return pacing.startDeadline();
+  long quiesceAllDeadline() {
+    return pacing.quiesceAllDeadline();
   }
 
   /** Returns whether all of the client's connections have started quiescing. */

@@ -17,8 +17,9 @@ import java.util.TreeSet;
  * <p>Each client is drained node by node so that it always has a broker available. Clients are
  * drained independently, with staggered starts.
  *
- * <p>Each node gets an equal share of the remaining time. At {@link DrainPacing#startDeadline}, all
- * remaining connections start quiescing regardless of client behavior.
+ * <p>Each node gets an equal share of the remaining time. At {@link
+ * DrainOrderTimeouts#quiesceAllDeadline}, all remaining connections start quiescing regardless of
+ * client behavior.
  */
 public final class DrainOrder {
 
@@ -47,7 +48,7 @@ public final class DrainOrder {
   }
 
   /** Returns the latest time a connection can start quiescing and close within the grace period. */
-  public static long startDeadline(QuiesceOptions options) {
+  public static long quiesceAllDeadline(QuiesceOptions options) {
     return options.graceDeadline() - THROTTLE_PERIODS_TO_CLOSE * options.throttleNanos();
   }
 
@@ -57,15 +58,16 @@ public final class DrainOrder {
    * @param seed determines the staggered start times
    */
   public static List<Result> start(
-      long now, Collection<ConnectionKey> keys, DrainPacing pacing, long seed) {
-    SortedMap<ConnectionKey.ClientKey, SortedMap<Integer, List<Long>>> clients = new TreeMap<>();
+      long now, Collection<ConnectionDrainKey> keys, DrainOrderTimeouts pacing, long seed) {
+    SortedMap<ConnectionDrainKey.ClientKey, SortedMap<Integer, List<Long>>> clients =
+        new TreeMap<>();
     for (var key : keys) {
       clients
           .computeIfAbsent(key.client(), _ -> new TreeMap<>())
           .computeIfAbsent(key.nodeId(), _ -> new ArrayList<>())
           .add(key.connectionId());
     }
-    long spread = spread(clients.size(), Math.max(0, pacing.startDeadline() - now));
+    long spread = spread(clients.size(), Math.max(0, pacing.quiesceAllDeadline() - now));
     var results = new ArrayList<Result>();
     clients.forEach(
         (client, nodes) -> {
@@ -86,20 +88,20 @@ public final class DrainOrder {
   public static Result handle(ClientDrainState state, ClientDrainEvent event) {
     return switch (event) {
       case ClientDrainEvent.TimerExpired(long now) -> advance(state, now);
-      case ClientDrainEvent.ConnectionAdded(long now, ConnectionKey key) ->
+      case ClientDrainEvent.ConnectionAdded(long now, ConnectionDrainKey key) ->
           advance(withConnection(state, key, now), now);
       case ClientDrainEvent.ConnectionClosed(long now, long connectionId) ->
           advance(withoutConnection(state, connectionId), now);
       case ClientDrainEvent.ClientReconnected(long now, int nodeId) ->
           advance(onReconnected(state, nodeId), now);
-      case ClientDrainEvent.DeadlineTightened(long now, long startDeadline) ->
+      case ClientDrainEvent.DeadlineTightened(long now, long quiesceAllDeadline) ->
           advance(
-              startDeadline - state.startDeadline() < 0
+              quiesceAllDeadline - state.quiesceAllDeadline() < 0
                   ? new ClientDrainState(
                       state.client(),
                       state.remainingNodes(),
                       state.progress(),
-                      state.pacing().withStartDeadline(startDeadline),
+                      state.pacing().withQuiesceAllDeadline(quiesceAllDeadline),
                       state.reconnectTimeouts())
                   : state,
               now);
@@ -107,7 +109,7 @@ public final class DrainOrder {
   }
 
   private static Result advance(ClientDrainState state, long now) {
-    boolean overdue = now - state.startDeadline() >= 0;
+    boolean overdue = now - state.quiesceAllDeadline() >= 0;
     return switch (state.progress()) {
       case Progress.Done _ -> new Result(state, List.of(), OptionalLong.empty());
       case Progress.NotStarted(long startAt) ->
@@ -121,7 +123,7 @@ public final class DrainOrder {
         if (!open.isEmpty()) {
           yield waitUntil(state, deadline);
         }
-        if (nodeId == ConnectionKey.BOOTSTRAP) {
+        if (nodeId == ConnectionDrainKey.BOOTSTRAP) {
           yield quiesceNextNode(state, now, 0);
         }
         if (reconnected) {
@@ -151,8 +153,9 @@ public final class DrainOrder {
   }
 
   private static Result waitUntil(ClientDrainState state, long deadline) {
-    boolean capped = state.startDeadline() - deadline < 0;
-    return new Result(state, List.of(), OptionalLong.of(capped ? state.startDeadline() : deadline));
+    boolean capped = state.quiesceAllDeadline() - deadline < 0;
+    return new Result(
+        state, List.of(), OptionalLong.of(capped ? state.quiesceAllDeadline() : deadline));
   }
 
   /** Starts quiescing the next node's connections, or all remaining ones if time has run out. */
@@ -162,7 +165,7 @@ public final class DrainOrder {
         remainingNodes.isEmpty()
             ? state.reconnectTimeouts()
             : state.reconnectTimeouts() + newTimeouts;
-    long remainingNanos = state.startDeadline() - now;
+    long remainingNanos = state.quiesceAllDeadline() - now;
     if (remainingNodes.size() <= 1 || remainingNanos <= 0) {
       var toQuiesce =
           remainingNodes.stream().flatMap(node -> node.connectionIds().stream()).toList();
@@ -191,7 +194,7 @@ public final class DrainOrder {
    * to the last node.
    */
   private static ClientDrainState withConnection(
-      ClientDrainState state, ConnectionKey key, long now) {
+      ClientDrainState state, ConnectionDrainKey key, long now) {
     SortedMap<Integer, List<Long>> remainingNodes = new TreeMap<>();
     state
         .remainingNodes()
@@ -233,7 +236,8 @@ public final class DrainOrder {
           withProgress(state, new Progress.Closing(nodeId, open, true, deadline));
       case Progress.AwaitingReconnect(int nodeId, _) when nodeId == reconnectedNodeId ->
           withProgress(
-              state, new Progress.Closing(nodeId, new TreeSet<>(), true, state.startDeadline()));
+              state,
+              new Progress.Closing(nodeId, new TreeSet<>(), true, state.quiesceAllDeadline()));
       case Progress.Closing _,
           Progress.AwaitingReconnect _,
           Progress.Settling _,

@@ -21,7 +21,7 @@ public sealed interface ClusterReloadState {
    *
    * @param upstream present for a serving cluster; empty for one waiting at its barrier
    */
-  record Prepared(ClusterChange change, Optional<UpstreamIdentity> upstream)
+  record Prepared(ClusterChange change, Optional<UpstreamClusterMatch> upstream)
       implements ClusterReloadState {}
 
   /**

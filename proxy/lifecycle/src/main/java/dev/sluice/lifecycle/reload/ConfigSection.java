@@ -3,7 +3,10 @@ package dev.sluice.lifecycle.reload;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import java.util.Locale;
 
-/** A part of a virtual cluster's configuration and the switch mode required to change it. */
+/**
+ * A group of virtual cluster settings that a reload compares as a unit; not necessarily a YAML
+ * section. Each has the least disruptive {@link SwitchMode} that can apply a change to it.
+ */
 public enum ConfigSection {
   /** The drain timeout and related settings. */
   DRAIN_TIMEOUT("drainTimeout", SwitchMode.IN_PLACE),

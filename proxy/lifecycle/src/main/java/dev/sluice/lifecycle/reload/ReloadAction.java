@@ -33,13 +33,16 @@ public sealed interface ReloadAction {
   /** Submits the desired configuration as the next generation. */
   record Prepare(String name) implements Command {}
 
-  /** Starts the cluster behind a closed barrier. */
+  /**
+   * Initializes the cluster with its startup barrier closed: it binds its ports but serves no
+   * client connections until {@link Admit}.
+   */
   record Start(String name) implements Command {}
 
   /** Retries the cluster with its current configuration. */
   record Retry(String name) implements Command {}
 
-  /** Opens the barrier of a cluster that is not serving yet. */
+  /** Opens the startup barrier, so that the cluster serves clients as soon as it is prepared. */
   record Admit(String name) implements Command {}
 
   /** Switches to the prepared generation. */

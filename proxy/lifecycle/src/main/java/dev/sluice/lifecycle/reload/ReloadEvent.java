@@ -14,7 +14,7 @@ public sealed interface ReloadEvent {
   record PortsReleased(String name) implements ClusterEvent {}
 
   /** The next generation of a serving cluster is prepared. */
-  record Prepared(String name, UpstreamIdentity upstream) implements ClusterEvent {}
+  record Prepared(String name, UpstreamClusterMatch upstream) implements ClusterEvent {}
 
   /** The cluster is prepared and waiting at its barrier. */
   record BarrierReached(String name) implements ClusterEvent {}

@@ -64,7 +64,7 @@ public final class ReloadEventMapper {
     if (isReady(after) && !isReady(before)) {
       return Optional.of(
           after instanceof Serving
-              ? new ReloadEvent.Prepared(name, UpstreamIdentity.UNKNOWN)
+              ? new ReloadEvent.Prepared(name, UpstreamClusterMatch.UNKNOWN)
               : new ReloadEvent.BarrierReached(name));
     }
     if (code == Code.PREPARE_FAILED_NEXT_GENERATION) {

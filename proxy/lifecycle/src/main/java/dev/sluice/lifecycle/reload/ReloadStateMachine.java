@@ -164,7 +164,7 @@ public final class ReloadStateMachine {
     }
   }
 
-  private void onPrepared(ClusterChange change, Optional<UpstreamIdentity> upstream) {
+  private void onPrepared(ClusterChange change, Optional<UpstreamClusterMatch> upstream) {
     update(new ClusterReloadState.Prepared(change, upstream));
     if (state.commitState() == CommitState.COMMITTED) {
       activate(change, upstream);
@@ -225,7 +225,7 @@ public final class ReloadStateMachine {
    * Switches or admits a prepared cluster. The event decides which, not the plan, because the
    * cluster may have started serving while it waited for ports.
    */
-  private void activate(ClusterChange change, Optional<UpstreamIdentity> upstream) {
+  private void activate(ClusterChange change, Optional<UpstreamClusterMatch> upstream) {
     if (change instanceof Changed changed && upstream.isPresent()) {
       var decision =
           SwitchDecision.of(changed.changedSections(), upstream.get(), state.policy().strategy());

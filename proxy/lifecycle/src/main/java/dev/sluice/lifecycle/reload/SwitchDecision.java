@@ -38,11 +38,12 @@ public record SwitchDecision(SwitchMode mode, Reason reason, Set<ConfigSection> 
    * @param upstream only considered if the upstream addresses changed
    */
   public static SwitchDecision of(
-      Set<ConfigSection> changed, UpstreamIdentity upstream, ReloadStrategy strategy) {
-    if (changed.contains(ConfigSection.UPSTREAM_ADDRESSES) && upstream != UpstreamIdentity.SAME) {
+      Set<ConfigSection> changed, UpstreamClusterMatch upstream, ReloadStrategy strategy) {
+    if (changed.contains(ConfigSection.UPSTREAM_ADDRESSES)
+        && upstream != UpstreamClusterMatch.SAME) {
       return new SwitchDecision(
           SwitchMode.DRAIN,
-          upstream == UpstreamIdentity.OTHER
+          upstream == UpstreamClusterMatch.OTHER
               ? Reason.DIFFERENT_KAFKA_CLUSTER
               : Reason.UNKNOWN_KAFKA_CLUSTER,
           Set.of(ConfigSection.UPSTREAM_ADDRESSES));
@@ -65,7 +66,7 @@ public record SwitchDecision(SwitchMode mode, Reason reason, Set<ConfigSection> 
   /** Returns the modes that are possible before the upstream cluster ID is known. */
   public static List<SwitchMode> possibleModes(
       Set<ConfigSection> changed, ReloadStrategy strategy) {
-    return Stream.of(UpstreamIdentity.SAME, UpstreamIdentity.OTHER)
+    return Stream.of(UpstreamClusterMatch.SAME, UpstreamClusterMatch.OTHER)
         .map(upstream -> of(changed, upstream, strategy).mode())
         .distinct()
         .toList();

@@ -7,7 +7,7 @@ import dev.sluice.lifecycle.quiesce.ClientDrainEvent.ConnectionAdded;
 import dev.sluice.lifecycle.quiesce.ClientDrainEvent.ConnectionClosed;
 import dev.sluice.lifecycle.quiesce.ClientDrainEvent.DeadlineTightened;
 import dev.sluice.lifecycle.quiesce.ClientDrainEvent.TimerExpired;
-import dev.sluice.lifecycle.quiesce.ConnectionKey.ClientKey;
+import dev.sluice.lifecycle.quiesce.ConnectionDrainKey.ClientKey;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -23,10 +23,10 @@ class DrainOrderTest {
 
   private static final long NANOS_PER_MS = Duration.ofMillis(1).toNanos();
   private static final long START_DEADLINE = 7_600 * NANOS_PER_MS;
-  private static final DrainPacing PACING =
-      new DrainPacing(START_DEADLINE, QuiesceLimits.DEFAULT_RECONNECT_WAIT.toNanos());
+  private static final DrainOrderTimeouts PACING =
+      new DrainOrderTimeouts(START_DEADLINE, QuiesceLimits.DEFAULT_RECONNECT_WAIT.toNanos());
   private static final ClientKey CLIENT = new ClientKey("orders", "10.0.0.1");
-  private static final List<ConnectionKey> THREE_NODES =
+  private static final List<ConnectionDrainKey> THREE_NODES =
       List.of(key(12, 3), key(11, 1), key(10, 1), key(13, 2));
 
   private DrainOrder.Result result = DrainOrder.start(0, THREE_NODES, PACING, 42).getFirst();
@@ -102,7 +102,7 @@ class DrainOrderTest {
   @Test
   void shouldNotWaitForReconnectToBootstrap() {
     result =
-        DrainOrder.start(0, List.of(key(1, ConnectionKey.BOOTSTRAP), key(2, 1)), PACING, 42)
+        DrainOrder.start(0, List.of(key(1, ConnectionDrainKey.BOOTSTRAP), key(2, 1)), PACING, 42)
             .getFirst();
     assertThat(result.toQuiesce()).containsExactly(1L);
     handle(new ConnectionClosed(100 * NANOS_PER_MS, 1));
@@ -191,7 +191,7 @@ class DrainOrderTest {
    * clients always close and reconnect.
    */
   private static long simulateDrain(
-      List<ConnectionKey> keys, SplittableRandom random, boolean cooperative) {
+      List<ConnectionDrainKey> keys, SplittableRandom random, boolean cooperative) {
     var results = new ArrayList<>(DrainOrder.start(0, keys, PACING, random.nextLong()));
     var queue = new PriorityQueue<ScheduledEvent>();
     var started = new HashSet<Long>();
@@ -244,20 +244,20 @@ class DrainOrderTest {
     return !result.toQuiesce().isEmpty();
   }
 
-  private static List<ConnectionKey> clients(int count, int nodes) {
-    var keys = new ArrayList<ConnectionKey>();
+  private static List<ConnectionDrainKey> clients(int count, int nodes) {
+    var keys = new ArrayList<ConnectionDrainKey>();
     for (int client = 0; client < count; client++) {
       for (int nodeId = 0; nodeId < nodes; nodeId++) {
         keys.add(
-            new ConnectionKey(
+            new ConnectionDrainKey(
                 client * 10L + nodeId, new ClientKey("c" + client, "10.0.0.1"), nodeId));
       }
     }
     return keys;
   }
 
-  private static ConnectionKey key(long connection, int nodeId) {
-    return new ConnectionKey(connection, CLIENT, nodeId);
+  private static ConnectionDrainKey key(long connection, int nodeId) {
+    return new ConnectionDrainKey(connection, CLIENT, nodeId);
   }
 
   private void advancePastSettleTime(int sinceMs) {

@@ -38,7 +38,7 @@ class ReloadEventMapperTest {
   void shouldReportActivatedWhenHandoverCompletes() {
     handle(ACCEPTED, PREPARED, switchRequested(SwitchMode.HANDOVER, Fallback.ROLL_BACK));
     assertThat(reloadEvents)
-        .containsExactly(new ReloadEvent.Prepared("a", UpstreamIdentity.UNKNOWN));
+        .containsExactly(new ReloadEvent.Prepared("a", UpstreamClusterMatch.UNKNOWN));
 
     handle(new Quiesced(3));
     assertThat(reloadEvents).last().isEqualTo(new ReloadEvent.Activated("a"));

@@ -72,7 +72,7 @@ class ReloadStateMachineTest {
     start(ReloadPolicy.DEFAULT, changed("a", ConfigSection.GATEWAYS), changedAfter("b", "a"));
     assertThat(result.actions()).containsExactly(new Prepare("a"));
 
-    handle(new Prepared("a", UpstreamIdentity.SAME));
+    handle(new Prepared("a", UpstreamClusterMatch.SAME));
     assertThat(result.actions()).hasOnlyElementsOfType(ReloadAction.Switch.class);
     handle(new Activated("a"));
     assertThat(result.actions()).containsExactly(new AwaitPorts("b", portOwners("a")));
@@ -97,7 +97,7 @@ class ReloadStateMachineTest {
     handle(new RetryDue("b", ReloadPlanFixtures.NOON));
     assertThat(result.actions()).isEmpty();
 
-    handle(new Prepared("b", UpstreamIdentity.SAME));
+    handle(new Prepared("b", UpstreamClusterMatch.SAME));
     handle(new Activated("b"));
     assertThat(result.actions()).containsExactly(new AllowRetry("b", ReloadPlanFixtures.NOON));
     assertThat(result.state().deferredRetries()).isEmpty();
@@ -140,7 +140,7 @@ class ReloadStateMachineTest {
         ReloadPolicy.DEFAULT,
         changed("a", ConfigSection.GATEWAYS),
         changed("b", ConfigSection.LIMITS));
-    handle(new Prepared("a", UpstreamIdentity.SAME));
+    handle(new Prepared("a", UpstreamClusterMatch.SAME));
 
     assertThat(result.actions())
         .singleElement()
@@ -153,7 +153,7 @@ class ReloadStateMachineTest {
   @Test
   void shouldCompleteWhenAllClustersHaveOutcome() {
     start(ReloadPolicy.DEFAULT, changed("a", ConfigSection.LIMITS), removed("b"));
-    handle(new Prepared("a", UpstreamIdentity.SAME));
+    handle(new Prepared("a", UpstreamClusterMatch.SAME));
     handle(new Activated("a"));
     assertThat(result.state().isDone()).isFalse();
 
@@ -172,7 +172,7 @@ class ReloadStateMachineTest {
     handle(new PrepareFailed("a", CAUSE));
     assertThat(result.actions()).isEmpty();
 
-    handle(new Prepared("b", UpstreamIdentity.SAME));
+    handle(new Prepared("b", UpstreamClusterMatch.SAME));
     assertThat(outcome("a")).isEqualTo(new ClusterOutcome.PreviousRetained(CAUSE));
     assertThat(result.actions()).hasSize(1);
   }
@@ -184,7 +184,7 @@ class ReloadStateMachineTest {
     assertThat(result.actions()).isEmpty();
     assertThat(result.state().phase()).isEqualTo(Phase.PREPARING);
 
-    handle(new Prepared("b", UpstreamIdentity.SAME));
+    handle(new Prepared("b", UpstreamClusterMatch.SAME));
     assertThat(result.actions())
         .extracting(action -> action.getClass().getSimpleName())
         .containsExactly("Admit", "Switch", "Remove");
@@ -212,7 +212,7 @@ class ReloadStateMachineTest {
   void shouldIgnorePreparedEventAfterAbort() {
     start(ATOMIC, changed("a", ConfigSection.LIMITS), changed("b", ConfigSection.LIMITS));
     handle(new PrepareFailed("a", CAUSE));
-    handle(new Prepared("b", UpstreamIdentity.SAME));
+    handle(new Prepared("b", UpstreamClusterMatch.SAME));
 
     assertThat(result.actions()).isEmpty();
   }
@@ -221,7 +221,7 @@ class ReloadStateMachineTest {
   void shouldNotAbortAtomicReloadWhenRetryFails() {
     start(ATOMIC, changed("a", ConfigSection.LIMITS), retried("b"));
     handle(new Failed("b", CAUSE));
-    handle(new Prepared("a", UpstreamIdentity.SAME));
+    handle(new Prepared("a", UpstreamClusterMatch.SAME));
 
     assertThat(result.actions()).hasSize(1);
   }
@@ -271,7 +271,7 @@ class ReloadStateMachineTest {
     start(ATOMIC, removed("a"), changedAfter("b", "a"), changed("c", ConfigSection.LIMITS));
     assertThat(result.actions()).containsExactly(new Prepare("c"));
 
-    handle(new Prepared("c", UpstreamIdentity.SAME));
+    handle(new Prepared("c", UpstreamClusterMatch.SAME));
     handle(new Stopped("a"));
     handle(new PortsReleased("b"));
     assertThat(result.actions()).containsExactly(new Prepare("b"));
@@ -294,7 +294,7 @@ class ReloadStateMachineTest {
     start(ReloadPolicy.DEFAULT, removed("a"), waiting);
     handle(new Stopped("a"));
     handle(new PortsReleased("b"));
-    handle(new Prepared("b", UpstreamIdentity.SAME));
+    handle(new Prepared("b", UpstreamClusterMatch.SAME));
 
     assertThat(result.actions()).hasOnlyElementsOfType(ReloadAction.Switch.class);
   }
@@ -316,7 +316,7 @@ class ReloadStateMachineTest {
   @Test
   void shouldReportCauseAndModeOfRollback() {
     start(ReloadPolicy.DEFAULT, changed("a", ConfigSection.UPSTREAM_ADDRESSES));
-    handle(new Prepared("a", UpstreamIdentity.OTHER));
+    handle(new Prepared("a", UpstreamClusterMatch.OTHER));
     handle(new RolledBack("a", CAUSE));
 
     assertThat(outcome("a"))
@@ -331,7 +331,7 @@ class ReloadStateMachineTest {
   @Test
   void shouldReportFailureWhenRollbackFails() {
     start(ReloadPolicy.DEFAULT, changed("a", ConfigSection.UPSTREAM_ADDRESSES));
-    handle(new Prepared("a", UpstreamIdentity.OTHER));
+    handle(new Prepared("a", UpstreamClusterMatch.OTHER));
     handle(new Failed("a", CAUSE));
 
     assertThat(outcome("a")).isEqualTo(new ClusterOutcome.Failed(CAUSE));
@@ -355,7 +355,7 @@ class ReloadStateMachineTest {
     assertThat(result.actions()).isEmpty();
     assertThat(result.state().isDone()).isTrue();
     assertThat(outcome("c")).isEqualTo(new ClusterOutcome.Aborted());
-    handle(new Prepared("a", UpstreamIdentity.SAME));
+    handle(new Prepared("a", UpstreamClusterMatch.SAME));
     assertThat(result.actions()).isEmpty();
   }
 

@@ -32,7 +32,7 @@ class SwitchDecisionTest {
   void shouldChooseMinimumModeForEachSection(ConfigSection section, SwitchMode mode) {
     assertThat(
             SwitchDecision.of(
-                Set.of(section), UpstreamIdentity.SAME, ReloadStrategy.LEAST_DISRUPTIVE))
+                Set.of(section), UpstreamClusterMatch.SAME, ReloadStrategy.LEAST_DISRUPTIVE))
         .isEqualTo(new SwitchDecision(mode, Reason.CHANGED_SECTIONS, Set.of(section)));
   }
 
@@ -41,7 +41,7 @@ class SwitchDecisionTest {
     var decision =
         SwitchDecision.of(
             EnumSet.of(ConfigSection.LIMITS, ConfigSection.GATEWAYS),
-            UpstreamIdentity.SAME,
+            UpstreamClusterMatch.SAME,
             ReloadStrategy.LEAST_DISRUPTIVE);
 
     assertThat(decision)
@@ -53,21 +53,21 @@ class SwitchDecisionTest {
 
   @Test
   void shouldDrainWhenKafkaClusterDiffers() {
-    assertThat(decideForNewUpstream(UpstreamIdentity.OTHER))
+    assertThat(decideForNewUpstream(UpstreamClusterMatch.OTHER))
         .extracting(SwitchDecision::mode, SwitchDecision::reason)
         .containsExactly(SwitchMode.DRAIN, Reason.DIFFERENT_KAFKA_CLUSTER);
   }
 
   @Test
   void shouldDrainWhenKafkaClusterIsUnknown() {
-    assertThat(decideForNewUpstream(UpstreamIdentity.UNKNOWN))
+    assertThat(decideForNewUpstream(UpstreamClusterMatch.UNKNOWN))
         .extracting(SwitchDecision::mode, SwitchDecision::reason)
         .containsExactly(SwitchMode.DRAIN, Reason.UNKNOWN_KAFKA_CLUSTER);
   }
 
   @ParameterizedTest
-  @EnumSource(UpstreamIdentity.class)
-  void shouldIgnoreUpstreamIdentityWhenAddressesAreUnchanged(UpstreamIdentity upstream) {
+  @EnumSource(UpstreamClusterMatch.class)
+  void shouldIgnoreUpstreamIdentityWhenAddressesAreUnchanged(UpstreamClusterMatch upstream) {
     assertThat(
             SwitchDecision.of(
                     Set.of(ConfigSection.LIMITS), upstream, ReloadStrategy.LEAST_DISRUPTIVE)
@@ -78,23 +78,23 @@ class SwitchDecisionTest {
   @ParameterizedTest
   @EnumSource(ConfigSection.class)
   void shouldAlwaysDrainWithDrainStrategy(ConfigSection section) {
-    assertThat(SwitchDecision.of(Set.of(section), UpstreamIdentity.SAME, ReloadStrategy.DRAIN))
+    assertThat(SwitchDecision.of(Set.of(section), UpstreamClusterMatch.SAME, ReloadStrategy.DRAIN))
         .isEqualTo(new SwitchDecision(SwitchMode.DRAIN, Reason.DRAIN_STRATEGY, Set.of()));
   }
 
   @Test
   void shouldCompareKafkaClustersById() {
-    assertThat(UpstreamIdentity.of(Optional.of("a"), Optional.of("a")))
-        .isEqualTo(UpstreamIdentity.SAME);
-    assertThat(UpstreamIdentity.of(Optional.of("a"), Optional.of("b")))
-        .isEqualTo(UpstreamIdentity.OTHER);
-    assertThat(UpstreamIdentity.of(Optional.of("a"), Optional.empty()))
-        .isEqualTo(UpstreamIdentity.UNKNOWN);
-    assertThat(UpstreamIdentity.of(Optional.empty(), Optional.of("a")))
-        .isEqualTo(UpstreamIdentity.UNKNOWN);
+    assertThat(UpstreamClusterMatch.of(Optional.of("a"), Optional.of("a")))
+        .isEqualTo(UpstreamClusterMatch.SAME);
+    assertThat(UpstreamClusterMatch.of(Optional.of("a"), Optional.of("b")))
+        .isEqualTo(UpstreamClusterMatch.OTHER);
+    assertThat(UpstreamClusterMatch.of(Optional.of("a"), Optional.empty()))
+        .isEqualTo(UpstreamClusterMatch.UNKNOWN);
+    assertThat(UpstreamClusterMatch.of(Optional.empty(), Optional.of("a")))
+        .isEqualTo(UpstreamClusterMatch.UNKNOWN);
   }
 
-  private static SwitchDecision decideForNewUpstream(UpstreamIdentity upstream) {
+  private static SwitchDecision decideForNewUpstream(UpstreamClusterMatch upstream) {
     return SwitchDecision.of(
         EnumSet.of(ConfigSection.UPSTREAM_ADDRESSES, ConfigSection.LIMITS),
         upstream,

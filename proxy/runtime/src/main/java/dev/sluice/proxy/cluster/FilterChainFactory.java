@@ -8,7 +8,7 @@ import dev.sluice.proxy.config.ListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.filter.DefaultFilterKafkaClient;
 import dev.sluice.proxy.filter.FilterChain;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -29,14 +29,14 @@ public final class FilterChainFactory {
   private final int generation;
   private final VirtualClusterConfig clusterConfig;
   private final UpstreamCluster upstream;
-  private final NetworkContext network;
+  private final ProxyContext network;
   private final Promise<FilterChain> promise;
 
   private FilterChainFactory(
       int generation,
       VirtualClusterConfig clusterConfig,
       UpstreamCluster upstream,
-      NetworkContext network,
+      ProxyContext network,
       Promise<FilterChain> promise) {
     this.generation = generation;
     this.clusterConfig = clusterConfig;
@@ -55,7 +55,7 @@ public final class FilterChainFactory {
       int generation,
       VirtualClusterConfig clusterConfig,
       UpstreamCluster upstream,
-      NetworkContext network) {
+      ProxyContext network) {
     var controlExecutor = network.controlExecutor();
     var filters = clusterConfig.filters();
     if (filters.isEmpty()) {

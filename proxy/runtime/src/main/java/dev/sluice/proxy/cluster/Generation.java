@@ -2,8 +2,8 @@ package dev.sluice.proxy.cluster;
 
 import dev.sluice.lifecycle.listener.ListenerKey;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.connection.ConnectionContext;
 import dev.sluice.proxy.connection.ConnectionRegistry;
+import dev.sluice.proxy.connection.SharedConnectionContext;
 import dev.sluice.proxy.connection.UpstreamReconnectPolicy;
 import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.listener.GatewayEndpoints;
@@ -19,7 +19,7 @@ import java.util.Set;
  */
 public final class Generation {
 
-  private final ConnectionContext context;
+  private final SharedConnectionContext context;
   private final ConnectionRegistry connections;
   private final GatewayEndpoints endpoints;
   private final Set<ListenerKey> listenerKeys;

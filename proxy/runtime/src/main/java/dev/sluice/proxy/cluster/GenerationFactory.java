@@ -4,16 +4,16 @@ import dev.sluice.lifecycle.listener.ListenerKey;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.connection.ConnectionContext;
 import dev.sluice.proxy.connection.ConnectionRegistry;
+import dev.sluice.proxy.connection.SharedConnectionContext;
 import dev.sluice.proxy.filter.FilterChain;
 import dev.sluice.proxy.listener.GatewayEndpoints;
 import dev.sluice.proxy.listener.ListenerManager;
 import dev.sluice.proxy.listener.PortBindException;
-import dev.sluice.proxy.metrics.ClusterMetrics;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.metrics.VirtualClusterMetrics;
+import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.netty.util.concurrent.Future;
@@ -48,7 +48,7 @@ final class GenerationFactory {
    * @param connectionCount the connections that count towards {@code maxConnections}
    */
   record ClusterResources(
-      ClusterMetrics metrics,
+      VirtualClusterMetrics metrics,
       LogRateLimiter<DisconnectCause> logLimiter,
       AtomicInteger connectionCount) {}
 
@@ -57,7 +57,7 @@ final class GenerationFactory {
   private final List<NodeAddressMapping> gateways;
   private final ClusterResources cluster;
   private final ListenerManager listenerManager;
-  private final NetworkContext network;
+  private final ProxyContext network;
   private final Promise<Generation> promise;
   private Stage stage = Stage.PREPARING;
   private boolean cancelled;
@@ -68,7 +68,7 @@ final class GenerationFactory {
       VirtualClusterConfig config,
       ClusterResources cluster,
       ListenerManager listenerManager,
-      NetworkContext network) {
+      ProxyContext network) {
     this.number = number;
     this.config = config;
     this.gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
@@ -90,7 +90,7 @@ final class GenerationFactory {
       ClusterResources cluster,
       boolean previousServing,
       ListenerManager listenerManager,
-      NetworkContext network) {
+      ProxyContext network) {
     var factory = new GenerationFactory(number, config, cluster, listenerManager, network);
     factory.resolveBootstrapServers(previousServing ? DISCOVERY_TIMEOUT : Duration.ZERO);
     return factory;
@@ -147,7 +147,7 @@ final class GenerationFactory {
               if (continueOrFail(future)) {
                 closeOnFailure(future.getNow());
                 var context =
-                    new ConnectionContext(
+                    new SharedConnectionContext(
                         number,
                         config,
                         gateways,
@@ -173,7 +173,7 @@ final class GenerationFactory {
         });
   }
 
-  private void resolveEndpoints(ConnectionContext context, Duration discoveryTimeout) {
+  private void resolveEndpoints(SharedConnectionContext context, Duration discoveryTimeout) {
     GatewayEndpoints.resolve(gateways, network.controlExecutor())
         .addListener(
             (Future<GatewayEndpoints> future) -> {
@@ -191,7 +191,7 @@ final class GenerationFactory {
   }
 
   private void bindListeners(
-      ConnectionContext context, GatewayEndpoints endpoints, Duration discoveryTimeout) {
+      SharedConnectionContext context, GatewayEndpoints endpoints, Duration discoveryTimeout) {
     stage = Stage.BINDING;
     listenerManager
         .acquire(endpoints.all())

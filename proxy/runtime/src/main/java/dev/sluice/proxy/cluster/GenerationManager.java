@@ -4,10 +4,10 @@ import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.listener.ListenerManager;
-import dev.sluice.proxy.metrics.ClusterMetrics;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.metrics.VirtualClusterMetrics;
+import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.tls.ServerTlsContext;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -42,8 +42,8 @@ public final class GenerationManager {
     void onFailed(int generation, int attempt, Throwable cause);
   }
 
-  private final NetworkContext network;
-  private final ClusterMetrics metrics;
+  private final ProxyContext network;
+  private final VirtualClusterMetrics metrics;
   private final LogRateLimiter<DisconnectCause> logLimiter;
   private final ListenerManager listenerManager;
   private final Callbacks callbacks;
@@ -57,8 +57,8 @@ public final class GenerationManager {
   private final NavigableMap<Integer, Generation> active = new ConcurrentSkipListMap<>();
 
   GenerationManager(
-      NetworkContext network,
-      ClusterMetrics metrics,
+      ProxyContext network,
+      VirtualClusterMetrics metrics,
       LogRateLimiter<DisconnectCause> logLimiter,
       ListenerManager listenerManager,
       Callbacks callbacks) {

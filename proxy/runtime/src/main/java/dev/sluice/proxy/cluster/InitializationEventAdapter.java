@@ -4,7 +4,7 @@ import dev.sluice.lifecycle.InitializationFailure;
 import dev.sluice.lifecycle.LifecycleEvent;
 import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.proxy.config.InitializationException;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.ProxyContext;
 import java.time.Instant;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -21,13 +21,13 @@ final class InitializationEventAdapter implements GenerationManager.Callbacks {
   }
 
   private final String virtualCluster;
-  private final NetworkContext network;
+  private final ProxyContext network;
   private final RetryDecider retryDecider;
   private final Consumer<LifecycleEvent> eventSink;
 
   InitializationEventAdapter(
       String virtualCluster,
-      NetworkContext network,
+      ProxyContext network,
       RetryDecider retryDecider,
       Consumer<LifecycleEvent> eventSink) {
     this.virtualCluster = virtualCluster;

@@ -1,7 +1,7 @@
 package dev.sluice.proxy.cluster;
 
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 
 /**
@@ -12,13 +12,14 @@ import dev.sluice.lifecycle.VirtualClusterState.Failed;
 public interface LifecycleListener {
 
   /** Called for every lifecycle event, including ignored and rejected ones. */
-  void onTransition(LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result);
+  void onTransition(
+      VirtualClusterLifecycle before, VirtualClusterLifecycle after, TransitionResult result);
 
   /**
    * Called when a virtual cluster fails and the failure policy applies. Not called for a cluster
    * that a reload added and is rolling back.
    */
-  default void onFailed(LifecycleSnapshot lifecycle, Failed state) {}
+  default void onFailed(VirtualClusterLifecycle lifecycle, Failed state) {}
 
   /** Called when a virtual cluster has been added. */
   default void onAdded(String name) {}

@@ -1,8 +1,8 @@
 package dev.sluice.proxy.cluster;
 
 import dev.sluice.lifecycle.LifecycleEvent;
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
@@ -49,7 +49,7 @@ public final class RestartOperation {
         .thenApply(lifecycle -> switchIfReady(lifecycle, nextGeneration));
   }
 
-  private TransitionResult switchIfReady(LifecycleSnapshot lifecycle, int nextGeneration) {
+  private TransitionResult switchIfReady(VirtualClusterLifecycle lifecycle, int nextGeneration) {
     if (!hasChange(lifecycle, new GenerationChange.Ready(nextGeneration))) {
       return new TransitionResult.Updated(lifecycle.state(), List.of(), lifecycle.reason());
     }
@@ -68,7 +68,7 @@ public final class RestartOperation {
             nextGeneration, switchMode, Fallback.ROLL_BACK, deadline));
   }
 
-  private static boolean hasChange(LifecycleSnapshot lifecycle, GenerationChange change) {
+  private static boolean hasChange(VirtualClusterLifecycle lifecycle, GenerationChange change) {
     return lifecycle.state() instanceof Serving serving && serving.change().equals(change);
   }
 }

@@ -1,6 +1,6 @@
 package dev.sluice.proxy.cluster;
 
-import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,7 +16,8 @@ import java.util.function.Supplier;
 final class StateWaiters {
 
   private record Waiter(
-      Predicate<LifecycleSnapshot> condition, CompletableFuture<LifecycleSnapshot> future) {}
+      Predicate<VirtualClusterLifecycle> condition,
+      CompletableFuture<VirtualClusterLifecycle> future) {}
 
   private final EventExecutor controlExecutor;
   private final List<Waiter> waiters = new ArrayList<>();
@@ -26,24 +27,24 @@ final class StateWaiters {
   }
 
   /** Returns a stage for the first matching snapshot, which may be the current one. */
-  CompletionStage<LifecycleSnapshot> await(
-      Predicate<LifecycleSnapshot> condition, LifecycleSnapshot current) {
+  CompletionStage<VirtualClusterLifecycle> await(
+      Predicate<VirtualClusterLifecycle> condition, VirtualClusterLifecycle current) {
     if (condition.test(current)) {
       return CompletableFuture.completedFuture(current);
     }
-    var future = new CompletableFuture<LifecycleSnapshot>();
+    var future = new CompletableFuture<VirtualClusterLifecycle>();
     waiters.add(new Waiter(condition, future));
     return future;
   }
 
   /** Checks the conditions after the current control thread task completes. */
-  void onStateChanged(Supplier<LifecycleSnapshot> lifecycle) {
+  void onStateChanged(Supplier<VirtualClusterLifecycle> lifecycle) {
     if (!waiters.isEmpty()) {
       controlExecutor.execute(() -> completeSatisfied(lifecycle.get()));
     }
   }
 
-  private void completeSatisfied(LifecycleSnapshot lifecycle) {
+  private void completeSatisfied(VirtualClusterLifecycle lifecycle) {
     var satisfied = waiters.stream().filter(waiter -> waiter.condition.test(lifecycle)).toList();
     waiters.removeAll(satisfied);
     satisfied.forEach(waiter -> waiter.future.complete(lifecycle));

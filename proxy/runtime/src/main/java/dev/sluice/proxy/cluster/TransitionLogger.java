@@ -1,8 +1,8 @@
 package dev.sluice.proxy.cluster;
 
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.proxy.config.ListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -23,7 +23,7 @@ final class TransitionLogger implements LifecycleListener {
 
   @Override
   public void onTransition(
-      LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result) {
+      VirtualClusterLifecycle before, VirtualClusterLifecycle after, TransitionResult result) {
     switch (result) {
       case TransitionResult.Transitioned transitioned ->
           (transitioned.state() instanceof VirtualClusterState.Failed
@@ -56,7 +56,7 @@ final class TransitionLogger implements LifecycleListener {
     }
   }
 
-  private String describeTransition(LifecycleSnapshot before, LifecycleSnapshot after) {
+  private String describeTransition(VirtualClusterLifecycle before, VirtualClusterLifecycle after) {
     var subject = "Virtual cluster " + after.name();
     var reason = after.reason();
     return switch (after.state().kind()) {

@@ -2,8 +2,8 @@ package dev.sluice.proxy.cluster;
 
 import dev.sluice.lifecycle.LifecycleAction;
 import dev.sluice.lifecycle.LifecycleEvent;
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
@@ -14,14 +14,14 @@ import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.drain.DrainManager;
 import dev.sluice.proxy.drain.DrainOperation;
-import dev.sluice.proxy.listener.ListenerContext;
 import dev.sluice.proxy.listener.ListenerManager;
+import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.metrics.CertificateMetrics;
-import dev.sluice.proxy.metrics.ClusterMetrics;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
-import dev.sluice.proxy.net.ClusterTimers;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.metrics.VirtualClusterMetrics;
+import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.VirtualClusterTimers;
 import io.netty.util.concurrent.Future;
 import java.time.Instant;
 import java.util.List;
@@ -42,7 +42,8 @@ public final class VirtualCluster {
 
   /** Receives each transition on the control thread, before its actions are executed. */
   interface Listener {
-    void onTransition(LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result);
+    void onTransition(
+        VirtualClusterLifecycle before, VirtualClusterLifecycle after, TransitionResult result);
 
     /** Called when an automatic retry is due. The listener decides when to trigger it. */
     void onRetryDue(VirtualCluster cluster, Instant dueAt);
@@ -51,17 +52,17 @@ public final class VirtualCluster {
   private static final Logger LOG = LoggerFactory.getLogger(VirtualCluster.class);
 
   /** The lifecycle and its configuration, published together. */
-  private record Snapshot(LifecycleSnapshot lifecycle, VirtualClusterConfig config) {}
+  private record Snapshot(VirtualClusterLifecycle lifecycle, VirtualClusterConfig config) {}
 
-  private final NetworkContext network;
+  private final ProxyContext network;
   private final Listener listener;
-  private final ClusterMetrics metrics;
+  private final VirtualClusterMetrics metrics;
   private final CertificateMetrics certificateMetrics;
   private final LogRateLimiter<DisconnectCause> logLimiter;
   private final ListenerManager listenerManager;
   private final GenerationManager generations;
   private final DrainManager drainManager;
-  private final ClusterTimers timers;
+  private final VirtualClusterTimers timers;
   private final StateWaiters stateWaiters;
   private final TransitionResult initialTransition;
 
@@ -74,15 +75,15 @@ public final class VirtualCluster {
    */
   VirtualCluster(
       VirtualClusterConfig config,
-      LifecycleSnapshot.Update initial,
-      NetworkContext network,
-      ListenerContext listenerContext,
+      VirtualClusterLifecycle.Update initial,
+      ProxyContext network,
+      ListenerRegistries listenerContext,
       InitializationEventAdapter.RetryDecider retryDecider,
       Listener listener) {
     this.network = network;
     this.listener = listener;
     this.metrics =
-        new ClusterMetrics(
+        new VirtualClusterMetrics(
             network.meterRegistry(), config.name(), this::connectionCount, this::limits);
     this.logLimiter =
         new LogRateLimiter<>(
@@ -97,14 +98,14 @@ public final class VirtualCluster {
             listenerManager,
             new InitializationEventAdapter(config.name(), network, retryDecider, this::handle));
     this.drainManager = new DrainManager(config.name(), network, metrics);
-    this.timers = new ClusterTimers(network);
+    this.timers = new VirtualClusterTimers(network);
     this.stateWaiters = new StateWaiters(network.controlExecutor());
     this.initialTransition = initial.result();
     this.snapshot = new Snapshot(initial.snapshot(), config);
     generations.configure(initial.snapshot().generation(), config);
   }
 
-  public LifecycleSnapshot lifecycle() {
+  public VirtualClusterLifecycle lifecycle() {
     return snapshot.lifecycle;
   }
 
@@ -184,7 +185,8 @@ public final class VirtualCluster {
     return apply(before, before.handle(event, network.clock().instant()));
   }
 
-  private TransitionResult apply(LifecycleSnapshot before, LifecycleSnapshot.Update update) {
+  private TransitionResult apply(
+      VirtualClusterLifecycle before, VirtualClusterLifecycle.Update update) {
     snapshot = new Snapshot(update.snapshot(), generations.config(update.snapshot().generation()));
     listener.onTransition(before, update.snapshot(), update.result());
     update.result().actions().forEach(this::execute);
@@ -193,18 +195,19 @@ public final class VirtualCluster {
   }
 
   /** Submits a validated configuration as the next generation. */
-  public ConfigSubmission submit(VirtualClusterConfig config) {
+  public ConfigSubmissionResult submit(VirtualClusterConfig config) {
     int generation = lifecycle().nextGeneration();
     generations.configure(generation, config);
     var result = handle(new LifecycleEvent.ConfigurationAccepted(generation));
     if (result instanceof TransitionResult.Rejected) {
       generations.removeConfig(generation);
     }
-    return new ConfigSubmission(generation, result);
+    return new ConfigSubmissionResult(generation, result);
   }
 
   /** Returns a stage that completes once the lifecycle satisfies the condition. */
-  public CompletionStage<LifecycleSnapshot> awaitState(Predicate<LifecycleSnapshot> condition) {
+  public CompletionStage<VirtualClusterLifecycle> awaitState(
+      Predicate<VirtualClusterLifecycle> condition) {
     return stateWaiters.await(condition, lifecycle());
   }
 
@@ -212,7 +215,7 @@ public final class VirtualCluster {
    * Returns a future that completes once released ports are closed and drain reports are published.
    */
   public Future<?> whenReleased() {
-    return drainManager.whenReportedAnd(generations.whenReleased());
+    return drainManager.combineWithPendingReports(generations.whenReleased());
   }
 
   void removeMetrics() {
@@ -245,14 +248,14 @@ public final class VirtualCluster {
       case LifecycleAction.ReleaseAll _ -> releaseAll();
       case LifecycleAction.ScheduleRetry(Instant retryAt) ->
           timers.schedule(
-              ClusterTimers.Type.RETRY, retryAt, () -> listener.onRetryDue(this, retryAt));
-      case LifecycleAction.CancelRetry _ -> timers.cancel(ClusterTimers.Type.RETRY);
+              VirtualClusterTimers.Type.RETRY, retryAt, () -> listener.onRetryDue(this, retryAt));
+      case LifecycleAction.CancelRetry _ -> timers.cancel(VirtualClusterTimers.Type.RETRY);
     }
   }
 
   private void reportPrepared(int generation) {
     if (state() instanceof Initializing(_, _, Setup.AfterDrain(_, _, Instant holdDeadline), _)) {
-      timers.schedule(ClusterTimers.Type.HOLD, holdDeadline, this::onHoldTimeout);
+      timers.schedule(VirtualClusterTimers.Type.HOLD, holdDeadline, this::onHoldTimeout);
     }
     // Deferred so that the remaining actions of this transition run first.
     network.controlExecutor().execute(() -> handle(new LifecycleEvent.Prepared(generation, 1)));
@@ -262,11 +265,11 @@ public final class VirtualCluster {
   private void onHoldTimeout() {
     listenerManager.rejectPending();
     var nextDeadline = network.clock().instant().plus(Setup.MAX_HOLD_AFTER_DRAIN);
-    timers.schedule(ClusterTimers.Type.HOLD, nextDeadline, this::onHoldTimeout);
+    timers.schedule(VirtualClusterTimers.Type.HOLD, nextDeadline, this::onHoldTimeout);
   }
 
   private void admit(int generation) {
-    timers.cancel(ClusterTimers.Type.HOLD);
+    timers.cancel(VirtualClusterTimers.Type.HOLD);
     drainManager.complete();
     var admitted = generations.get(generation);
     admitted.connections().setDrainListener(null);
@@ -315,7 +318,7 @@ public final class VirtualCluster {
 
   private void scheduleDeadline(Instant deadline) {
     timers.schedule(
-        ClusterTimers.Type.DEADLINE,
+        VirtualClusterTimers.Type.DEADLINE,
         deadline,
         () -> handle(new LifecycleEvent.DeadlinePassed(deadline)));
   }

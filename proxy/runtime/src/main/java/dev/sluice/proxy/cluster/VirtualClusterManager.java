@@ -3,10 +3,10 @@ package dev.sluice.proxy.cluster;
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.LifecycleEvent;
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.StartupBarrier;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
@@ -14,8 +14,8 @@ import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.listener.ListenerContext;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.listener.ListenerRegistries;
+import dev.sluice.proxy.net.ProxyContext;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.PromiseCombiner;
@@ -49,11 +49,11 @@ public final class VirtualClusterManager {
   private static final int MAX_REMOVED_LIFECYCLES = 1_000;
 
   private final ProxyConfig config;
-  private final NetworkContext network;
-  private final ListenerContext listenerContext;
+  private final ProxyContext network;
+  private final ListenerRegistries listenerContext;
   private final Runnable onShutdownComplete;
   private final List<LifecycleListener> listeners = new CopyOnWriteArrayList<>();
-  private final Map<String, LifecycleSnapshot> removedLifecycles = new LinkedHashMap<>();
+  private final Map<String, VirtualClusterLifecycle> removedLifecycles = new LinkedHashMap<>();
 
   /** Copy-on-write. */
   private volatile SequencedMap<String, VirtualCluster> clusters = new LinkedHashMap<>();
@@ -73,8 +73,8 @@ public final class VirtualClusterManager {
    */
   public VirtualClusterManager(
       ProxyConfig config,
-      NetworkContext network,
-      ListenerContext listenerContext,
+      ProxyContext network,
+      ListenerRegistries listenerContext,
       LifecycleListener listener,
       Runnable onShutdownComplete) {
     this.config = config;
@@ -135,7 +135,7 @@ public final class VirtualClusterManager {
     var previous = removedLifecycles.remove(clusterConfig.name());
     var initial =
         previous == null
-            ? LifecycleSnapshot.start(clusterConfig.name(), barrier, now)
+            ? VirtualClusterLifecycle.start(clusterConfig.name(), barrier, now)
             : previous.restart(barrier, now);
     return new VirtualCluster(
         clusterConfig, initial, network, listenerContext, this::decideRetry, new ClusterListener());
@@ -225,7 +225,7 @@ public final class VirtualClusterManager {
 
     @Override
     public void onTransition(
-        LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result) {
+        VirtualClusterLifecycle before, VirtualClusterLifecycle after, TransitionResult result) {
       notifyListeners(after.name(), listener -> listener.onTransition(before, after, result));
       if (!(result instanceof TransitionResult.Ignored
           || result instanceof TransitionResult.Rejected)) {
@@ -254,7 +254,8 @@ public final class VirtualClusterManager {
     }
   }
 
-  private void afterTransition(LifecycleSnapshot after, FailurePolicy.FailureOutcome decision) {
+  private void afterTransition(
+      VirtualClusterLifecycle after, FailurePolicy.FailureOutcome decision) {
     if (after.state() instanceof Stopped(_, var stopReason, _)
         && stopReason == StopReason.REMOVED) {
       cluster(after.name())

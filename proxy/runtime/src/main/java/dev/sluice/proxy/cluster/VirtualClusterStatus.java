@@ -1,6 +1,6 @@
 package dev.sluice.proxy.cluster;
 
-import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.drain.DrainProgress;
 import dev.sluice.proxy.drain.DrainReport;
@@ -27,7 +27,7 @@ import java.util.SortedSet;
  *     closing times
  */
 public record VirtualClusterStatus(
-    LifecycleSnapshot lifecycle,
+    VirtualClusterLifecycle lifecycle,
     VirtualClusterConfig config,
     int connections,
     int requestsInFlight,

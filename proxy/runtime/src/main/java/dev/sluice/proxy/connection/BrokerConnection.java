@@ -2,14 +2,14 @@ package dev.sluice.proxy.connection;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.sluice.protocol.MetadataProbe;
-import dev.sluice.protocol.MetadataProbe.ClusterMetadata;
+import dev.sluice.protocol.MetadataProbeCodec;
+import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.GracefulChannelCloser;
 import dev.sluice.proxy.net.TlsChannels;
 import dev.sluice.proxy.upstream.BrokerClient;
-import dev.sluice.proxy.upstream.BrokerRoute;
+import dev.sluice.proxy.upstream.BrokerRouteVerifier;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -35,7 +35,7 @@ final class BrokerConnection {
     /**
      * Adds the handlers to a new broker channel. The last one must be the one that reads responses.
      */
-    void onBrokerConnected(SocketChannel channel, FilterRequestHandler filterRequests);
+    void onBrokerConnected(SocketChannel channel, FilterOriginatedRequestHandler filterRequests);
 
     /** Called when an {@code acks=0} request has completed. */
     void onServed();
@@ -49,8 +49,8 @@ final class BrokerConnection {
 
   private record BrokerChannel(
       SocketChannel channel,
-      BrokerRoute route,
-      FilterRequestHandler filterRequests,
+      BrokerRouteVerifier route,
+      FilterOriginatedRequestHandler filterRequests,
       GracefulChannelCloser closer) {}
 
   private final ConnectionState state;
@@ -121,8 +121,8 @@ final class BrokerConnection {
     boolean metadataAllowed =
         clientInfo.hasAuthenticated() || state.context().upstream().clusterId().isPresent();
     var action = current.route().actionFor(apiKey, apiVersion, metadataAllowed);
-    if (action != BrokerRoute.Action.FORWARD && !inFlight.isEmpty()) {
-      reads.pause(PauseReason.IN_FLIGHT_FULL); // Resumed after each response.
+    if (action != BrokerRouteVerifier.Action.FORWARD && !inFlight.isEmpty()) {
+      reads.pause(PauseReason.AWAITING_RESPONSES); // Resumed after each response.
       return false;
     }
     switch (action) {
@@ -140,7 +140,7 @@ final class BrokerConnection {
               DisconnectCause.UPSTREAM_UNREACHABLE,
               "broker " + nodeId + " is offline, does not exist, or is outside nodeIdRanges");
     }
-    return action == BrokerRoute.Action.FORWARD;
+    return action == BrokerRouteVerifier.Action.FORWARD;
   }
 
   private void verifyRoute(BrokerChannel current, int nodeId) {
@@ -153,7 +153,7 @@ final class BrokerConnection {
                 .newFailedFuture(
                     new IOException("the connection is waiting for an earlier response"))
             : BrokerClient.probe(
-                current.channel(), MetadataProbe::metadataRequest, MetadataProbe::parse);
+                current.channel(), MetadataProbeCodec::metadataRequest, MetadataProbeCodec::parse);
     lookup.addListener(
         _ -> {
           // A reload may have replaced the upstream connection in the meantime.
@@ -165,7 +165,8 @@ final class BrokerConnection {
         });
   }
 
-  private void onLookupComplete(BrokerRoute route, int nodeId, Future<ClusterMetadata> lookup) {
+  private void onLookupComplete(
+      BrokerRouteVerifier route, int nodeId, Future<ClusterMetadata> lookup) {
     if (!lookup.isSuccess()) {
       route.onVerified(null);
       listener.onCloseRequired(
@@ -232,12 +233,13 @@ final class BrokerConnection {
   private void attach(SocketChannel channel) {
     sentAcksZero = false;
     var filterRequests =
-        new FilterRequestHandler(state, inFlight, reads, channel, () -> atFrameBoundary, listener);
+        new FilterOriginatedRequestHandler(
+            state, inFlight, reads, channel, () -> atFrameBoundary, listener);
     var closer =
         new GracefulChannelCloser(
             channel, state.context().idleTimeout(), listener::onBrokerOutputChanged);
     listener.onBrokerConnected(channel, filterRequests);
-    upstream = new BrokerChannel(channel, BrokerRoute.of(channel), filterRequests, closer);
+    upstream = new BrokerChannel(channel, BrokerRouteVerifier.of(channel), filterRequests, closer);
     reads.attachBroker(channel, filterRequests::hasPendingRequests);
   }
 
@@ -249,7 +251,9 @@ final class BrokerConnection {
   }
 
   /**
-   * Follows a change of the connection's context.
+   * Updates the broker channel after the client connection has switched to another generation.
+   * Restarts a connect in progress with the new settings; otherwise adopts {@code newChannel}, if
+   * any, abandoning the responses due on the old channel.
    *
    * @param newChannel the replacement upstream channel, or null to keep the current one
    */
@@ -323,7 +327,7 @@ final class BrokerConnection {
    * Handles the broker's EOF and returns whether {@link #awaitRequestsProcessed} was waiting for
    * it.
    */
-  boolean maybeCompleteAwait() {
+  boolean consumeExpectedEof() {
     var callback = onRequestsProcessed;
     var previous = upstream;
     if (callback == null || previous == null) {

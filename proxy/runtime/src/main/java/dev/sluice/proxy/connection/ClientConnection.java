@@ -1,16 +1,16 @@
 package dev.sluice.proxy.connection;
 
-import dev.sluice.lifecycle.quiesce.ConnectionKey;
+import dev.sluice.lifecycle.quiesce.ConnectionDrainKey;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
 import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.proxy.config.NetworkConfig;
-import dev.sluice.proxy.connection.RemainingConnection.BlockedBy;
+import dev.sluice.proxy.connection.UndrainedConnectionInfo.BlockedBy;
 import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.AcceptedConnection;
-import dev.sluice.proxy.net.ProxyProtocolDetector;
+import dev.sluice.proxy.net.ProxyProtocolHeaderReader;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.SocketChannel;
@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * client channel: [PROXY protocol] → [TLS] → RequestHandler → [filters] → BrokerConnection
- * broker channel: [TLS] → FilterRequestHandler → ResponseHandler → [filters] → ResponseWriter
+ * broker channel: [TLS] → FilterOriginatedRequestHandler → ResponseHandler
+ *                 → [filters] → ResponseWriter
  * </pre>
  *
  * <p>This class creates the parts from the lowest layer up: state, filters, writers, readers and
@@ -110,7 +111,7 @@ public final class ClientConnection {
     var context = state.context();
     // On an SNI port, the listener has already read the PROXY protocol header.
     if (endpoint.sniHosts().isEmpty()) {
-      ProxyProtocolDetector.maybeInstall(
+      ProxyProtocolHeaderReader.maybeInstall(
           channel,
           endpoint.gateway().proxyProtocol(),
           state::setRemoteAddress,
@@ -121,7 +122,8 @@ public final class ClientConnection {
   }
 
   /** Completes the pipeline of a connected broker channel, which already has its TLS handler. */
-  private void initBrokerPipeline(SocketChannel channel, FilterRequestHandler filterRequests) {
+  private void initBrokerPipeline(
+      SocketChannel channel, FilterOriginatedRequestHandler filterRequests) {
     var frameReader =
         new ResponseFrameReader(
             state, inFlight, timeouts, filters, responseWriter, events::onResponseFiltered);
@@ -136,7 +138,7 @@ public final class ClientConnection {
   }
 
   /** Identifies the client and the requested node for drain scheduling. Thread-safe. */
-  public ConnectionKey key(long connectionId) {
+  public ConnectionDrainKey key(long connectionId) {
     return clientInfo.connectionKey(connectionId, state.remoteAddress());
   }
 
@@ -178,9 +180,11 @@ public final class ClientConnection {
   }
 
   /**
-   * Closes the connection immediately. Thread-safe.
+   * Closes the connection without waiting for in-flight requests, discarding unwritten responses
+   * and canceling any generation switch. Thread-safe: the close runs later on the event loop.
    *
-   * @return a future that completes once the lost requests have been reported to the generation
+   * @return a future that completes once the requests left without a response have been counted for
+   *     the drain report
    */
   public Future<?> forceClose() {
     return eventLoop()
@@ -205,7 +209,7 @@ public final class ClientConnection {
   }
 
   /** Describes what currently keeps this connection from draining. */
-  public RemainingConnection describeRemaining(long nowNanos) {
+  public UndrainedConnectionInfo describeDrainBlocker(long nowNanos) {
     boolean awaitingResponse = inFlight.hasPendingResponse();
     long position = awaitingResponse ? inFlight.respondedPosition() : inFlight.writtenPosition();
     boolean hasInFlight = !inFlight.isEmpty();
@@ -225,7 +229,7 @@ public final class ClientConnection {
     } else {
       blockedBy = closer.isClientOutputComplete() ? BlockedBy.CLIENT_CLOSE : BlockedBy.SCHEDULED;
     }
-    return new RemainingConnection(
+    return new UndrainedConnectionInfo(
         clientInfo.clientId(),
         state.remoteAddress(),
         blockedBy,
@@ -266,7 +270,8 @@ public final class ClientConnection {
     }
 
     @Override
-    public void onBrokerConnected(SocketChannel channel, FilterRequestHandler filterRequests) {
+    public void onBrokerConnected(
+        SocketChannel channel, FilterOriginatedRequestHandler filterRequests) {
       initBrokerPipeline(channel, filterRequests);
     }
 

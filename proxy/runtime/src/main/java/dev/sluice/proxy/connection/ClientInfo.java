@@ -2,7 +2,7 @@ package dev.sluice.proxy.connection;
 
 import dev.sluice.lifecycle.quiesce.ClientTraits;
 import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
-import dev.sluice.lifecycle.quiesce.ConnectionKey;
+import dev.sluice.lifecycle.quiesce.ConnectionDrainKey;
 import dev.sluice.protocol.ApiRegistry;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
@@ -52,7 +52,7 @@ final class ClientInfo {
   }
 
   void onRequest(short apiKey) {
-    if (RequestClassifier.usesShareSession(apiKey)) {
+    if (QuiesceRequestClassifier.usesShareSession(apiKey)) {
       shareConsumer = true;
     } else if (ApiRegistry.isAuthentication(apiKey)) {
       authenticated = true;
@@ -71,12 +71,13 @@ final class ClientInfo {
     return authenticated;
   }
 
-  public ConnectionKey connectionKey(long connectionId, @Nullable InetSocketAddress remoteAddress) {
+  public ConnectionDrainKey connectionKey(
+      long connectionId, @Nullable InetSocketAddress remoteAddress) {
     var address = remoteAddress == null ? "" : remoteAddress.getAddress().getHostAddress();
-    return new ConnectionKey(
+    return new ConnectionDrainKey(
         connectionId,
-        new ConnectionKey.ClientKey(clientId, address),
-        nodeId.orElse(ConnectionKey.BOOTSTRAP));
+        new ConnectionDrainKey.ClientKey(clientId, address),
+        nodeId.orElse(ConnectionDrainKey.BOOTSTRAP));
   }
 
   ClientTraits traits(SocketChannel channel) {

@@ -7,8 +7,8 @@ import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.RequestHeaderParser;
 import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.filter.FilterChain;
+import dev.sluice.proxy.filter.FilterChainInvocation;
 import dev.sluice.proxy.filter.FilterException;
-import dev.sluice.proxy.filter.FilterInvocation;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Decoding, filters and encoding run on the chain's executor. All state is confined to the
  * connection's event loop.
  */
-final class ConnectionFilters implements FilterInvocation.Connection {
+final class ConnectionFilters implements FilterChainInvocation.Connection {
 
   private static final long NONE = -1;
 
@@ -63,7 +63,7 @@ final class ConnectionFilters implements FilterInvocation.Connection {
   private final Listener listener;
 
   /** Invocations that await a response, by request position. */
-  private final Map<Long, FilterInvocation> invocations = new HashMap<>();
+  private final Map<Long, FilterChainInvocation> invocations = new HashMap<>();
 
   /** The position of the request being buffered or filtered, or {@link #NONE}. */
   private long pendingPosition = NONE;
@@ -140,7 +140,7 @@ final class ConnectionFilters implements FilterInvocation.Connection {
     short apiKey = header.requestApiKey();
     short version = header.requestApiVersion();
     var invocation =
-        new FilterInvocation(
+        new FilterChainInvocation(
             chain,
             new RequestHeader(apiKey, version, header.correlationId(), header.clientId()),
             this);
@@ -196,7 +196,7 @@ final class ConnectionFilters implements FilterInvocation.Connection {
     var invocation =
         existing != null
             ? existing
-            : new FilterInvocation(
+            : new FilterChainInvocation(
                 chain(),
                 new RequestHeader(
                     apiKey, version, inFlight.correlationId(position), clientInfo.clientId()),

@@ -168,7 +168,7 @@ final class ConnectionQuiescer implements TrafficInterceptor {
                   : PendingRequest.Stage.FORWARDED;
       requests.add(
           PendingRequest.of(
-              RequestClassifier.classify(position, inFlight),
+              QuiesceRequestClassifier.classify(position, inFlight),
               stage,
               inFlight.receivedNanos(position)));
     }
@@ -183,7 +183,7 @@ final class ConnectionQuiescer implements TrafficInterceptor {
     }
     var trait = acknowledging ? RequestTrait.ACKNOWLEDGING : RequestTrait.NONE;
     var request =
-        RequestClassifier.classify(
+        QuiesceRequestClassifier.classify(
             inFlight.nextPosition(), header.apiKey(), header.apiVersion(), maxWaitMs, trait);
     return decide(new QuiesceEvent.RequestRead(System.nanoTime(), request));
   }

@@ -48,7 +48,7 @@ public final class ConnectionRegistry {
     void onFirstResponse(ClientConnection connection);
   }
 
-  private final ConnectionContext context;
+  private final SharedConnectionContext context;
   private final Set<ClientConnection> connections = ConcurrentHashMap.newKeySet();
 
   /** Connections that count towards {@code maxConnections}; shared by a cluster's generations. */
@@ -63,12 +63,12 @@ public final class ConnectionRegistry {
   private volatile @Nullable DrainListener drainListener;
   private volatile @Nullable ReconnectListener reconnectListener;
 
-  public ConnectionRegistry(ConnectionContext context, AtomicInteger admittedCount) {
+  public ConnectionRegistry(SharedConnectionContext context, AtomicInteger admittedCount) {
     this.admittedCount = admittedCount;
     this.context = context;
   }
 
-  public ConnectionContext context() {
+  public SharedConnectionContext context() {
     return context;
   }
 

@@ -3,7 +3,7 @@ package dev.sluice.proxy.connection;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.listener.GatewayEndpoint;
-import dev.sluice.proxy.metrics.ClusterMetrics;
+import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.AcceptedConnection;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.SocketChannel;
@@ -19,7 +19,7 @@ final class ConnectionState {
 
   private final SocketChannel clientChannel;
   private final OptionalInt nodeId;
-  private volatile ConnectionContext context;
+  private volatile SharedConnectionContext context;
   private NodeAddressMapping gateway;
   private volatile InetSocketAddress remoteAddress;
   private TrafficInterceptor interceptor = TrafficInterceptor.NONE;
@@ -29,7 +29,7 @@ final class ConnectionState {
   private boolean deregistered;
 
   ConnectionState(
-      ConnectionContext context, GatewayEndpoint endpoint, AcceptedConnection accepted) {
+      SharedConnectionContext context, GatewayEndpoint endpoint, AcceptedConnection accepted) {
     this.clientChannel = accepted.channel();
     this.nodeId = endpoint.nodeIdFor(accepted);
     this.context = context;
@@ -50,11 +50,11 @@ final class ConnectionState {
     return nodeId;
   }
 
-  ConnectionContext context() {
+  SharedConnectionContext context() {
     return context;
   }
 
-  ClusterMetrics metrics() {
+  VirtualClusterMetrics metrics() {
     return context.metrics();
   }
 
@@ -66,7 +66,7 @@ final class ConnectionState {
     return gateway;
   }
 
-  void switchContext(ConnectionContext context, NodeAddressMapping gateway) {
+  void switchContext(SharedConnectionContext context, NodeAddressMapping gateway) {
     this.context = context;
     this.gateway = gateway;
   }

@@ -38,7 +38,9 @@ final class GenerationSwitch {
    * @param onSwitched runs when the connection has adopted the context
    */
   record Target(
-      ConnectionContext context, UpstreamReconnectPolicy reconnectPolicy, Runnable onSwitched) {}
+      SharedConnectionContext context,
+      UpstreamReconnectPolicy reconnectPolicy,
+      Runnable onSwitched) {}
 
   /**
    * A generation switch that is performed once the connection has no requests in flight.

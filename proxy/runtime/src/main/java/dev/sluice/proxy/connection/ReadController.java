@@ -20,7 +20,8 @@ final class ReadController {
   enum PauseReason {
     CONNECTING,
     UPSTREAM_UNWRITABLE,
-    IN_FLIGHT_FULL,
+    /** The in-flight limit is reached, or a route check needs earlier requests to complete. */
+    AWAITING_RESPONSES,
     FILTERING
   }
 

@@ -135,8 +135,8 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     short apiKey = headerParser.apiKey();
     maxWaitMs = NOT_A_FETCH;
     boolean acknowledging = false;
-    if (apiKey == RequestClassifier.FETCH
-        || (apiKey == RequestClassifier.SHARE_FETCH && state.isIntercepted())) {
+    if (apiKey == QuiesceRequestClassifier.FETCH
+        || (apiKey == QuiesceRequestClassifier.SHARE_FETCH && state.isIntercepted())) {
       if (fetchParser == null) {
         fetchParser = new FetchRequestParser();
       }

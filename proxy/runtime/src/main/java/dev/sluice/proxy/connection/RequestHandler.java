@@ -281,7 +281,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     }
     if (inFlight.size() >= limits.maxInFlightRequests()) {
       state.metrics().recordLimitReached(LimitType.MAX_IN_FLIGHT_REQUESTS);
-      reads.pause(PauseReason.IN_FLIGHT_FULL);
+      reads.pause(PauseReason.AWAITING_RESPONSES);
       return false;
     }
     int availableBytes = in.writerIndex() - index;

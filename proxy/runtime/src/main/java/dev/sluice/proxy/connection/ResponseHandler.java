@@ -136,7 +136,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    if (TlsChannels.isEndOfInput(event) && !broker.maybeCompleteAwait()) {
+    if (TlsChannels.isEndOfInput(event) && !broker.consumeExpectedEof()) {
       eofPending = isBlockedByFilter();
       if (!eofPending) {
         listener.onUpstreamInputClosed();
@@ -146,7 +146,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    if (!broker.maybeCompleteAwait()) {
+    if (!broker.consumeExpectedEof()) {
       listener.onUpstreamInactive();
     }
   }

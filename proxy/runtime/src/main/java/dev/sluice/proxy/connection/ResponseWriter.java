@@ -115,7 +115,7 @@ final class ResponseWriter {
     state.metrics().recordCompleted(completedResponses);
     state.interceptor().onResponseWritten(position);
     if (inFlight.size() < state.limits().maxInFlightRequests()) {
-      reads.resume(PauseReason.IN_FLIGHT_FULL);
+      reads.resume(PauseReason.AWAITING_RESPONSES);
     }
     listener.onRequestsCompleted();
   }
@@ -252,7 +252,7 @@ final class ResponseWriter {
     short apiKey = inFlight.apiKey(position);
     short version = inFlight.version(position);
     int correlationId = inFlight.correlationId(position);
-    return apiKey == RequestClassifier.FETCH
+    return apiKey == QuiesceRequestClassifier.FETCH
         ? EmptyFetchResponses.forFetch(
             version, correlationId, throttleTimeMs, inFlight.sessionId(position), allocator)
         : NotCoordinatorResponses.create(apiKey, version, correlationId, throttleTimeMs, allocator);

@@ -4,9 +4,9 @@ import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.proxy.config.ListFormat;
 import dev.sluice.proxy.connection.ConnectionRegistry;
-import dev.sluice.proxy.connection.RemainingConnection;
-import dev.sluice.proxy.metrics.ClusterMetrics;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.connection.UndrainedConnectionInfo;
+import dev.sluice.proxy.metrics.VirtualClusterMetrics;
+import dev.sluice.proxy.net.ProxyContext;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.PromiseCombiner;
@@ -30,8 +30,8 @@ public final class DrainManager {
   private static final Logger LOG = LoggerFactory.getLogger(DrainManager.class);
 
   private final String virtualCluster;
-  private final NetworkContext network;
-  private final ClusterMetrics metrics;
+  private final ProxyContext network;
+  private final VirtualClusterMetrics metrics;
 
   /** Succeeds once all force-closed connections are counted and all reports are published. */
   private Future<?> reportFuture;
@@ -40,7 +40,7 @@ public final class DrainManager {
   private volatile @Nullable DrainOperation activeDrain;
   private volatile @Nullable DrainReport lastReport;
 
-  public DrainManager(String virtualCluster, NetworkContext network, ClusterMetrics metrics) {
+  public DrainManager(String virtualCluster, ProxyContext network, VirtualClusterMetrics metrics) {
     this.virtualCluster = virtualCluster;
     this.network = network;
     this.metrics = metrics;
@@ -70,7 +70,7 @@ public final class DrainManager {
     activeDrain = new DrainOperation(scope, window, network.controlExecutor(), callbacks);
   }
 
-  private void logSlowDrain(List<RemainingConnection> blockedBy) {
+  private void logSlowDrain(List<UndrainedConnectionInfo> blockedBy) {
     var drain = activeDrain;
     if (drain != null) {
       var progress = drain.progress();
@@ -184,7 +184,7 @@ public final class DrainManager {
   }
 
   /** Returns a future that completes once all reports are published and {@code other} is done. */
-  public Future<?> whenReportedAnd(Future<?> other) {
+  public Future<?> combineWithPendingReports(Future<?> other) {
     return combine(reportFuture, other);
   }
 

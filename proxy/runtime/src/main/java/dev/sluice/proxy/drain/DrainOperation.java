@@ -7,7 +7,7 @@ import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.DrainStrategy;
 import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionRegistry;
-import dev.sluice.proxy.connection.RemainingConnection;
+import dev.sluice.proxy.connection.UndrainedConnectionInfo;
 import dev.sluice.proxy.connection.UpstreamReconnectPolicy;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
@@ -97,7 +97,7 @@ public final class DrainOperation
    * @param onDrained called when no connection remains, possibly more than once
    * @param onSlow called at most once, with a sample of the remaining connections
    */
-  record Callbacks(Runnable onDrained, Consumer<List<RemainingConnection>> onSlow) {}
+  record Callbacks(Runnable onDrained, Consumer<List<UndrainedConnectionInfo>> onSlow) {}
 
   record Window(Instant startedAt, Instant deadline) {
 

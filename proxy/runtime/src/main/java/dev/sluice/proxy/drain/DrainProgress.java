@@ -2,7 +2,7 @@ package dev.sluice.proxy.drain;
 
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.lifecycle.quiesce.QuiesceReport;
-import dev.sluice.proxy.connection.RemainingConnection;
+import dev.sluice.proxy.connection.UndrainedConnectionInfo;
 import java.time.Instant;
 import java.util.List;
 
@@ -20,7 +20,7 @@ public record DrainProgress(
     Instant deadline,
     int initialConnections,
     int remainingConnections,
-    List<RemainingConnection> blockedBy,
+    List<UndrainedConnectionInfo> blockedBy,
     QuiesceReport totals) {
 
   public DrainProgress {

@@ -2,9 +2,9 @@ package dev.sluice.proxy.drain;
 
 import dev.sluice.lifecycle.quiesce.ClientDrainEvent;
 import dev.sluice.lifecycle.quiesce.ClientDrainState;
-import dev.sluice.lifecycle.quiesce.ConnectionKey;
+import dev.sluice.lifecycle.quiesce.ConnectionDrainKey;
 import dev.sluice.lifecycle.quiesce.DrainOrder;
-import dev.sluice.lifecycle.quiesce.DrainPacing;
+import dev.sluice.lifecycle.quiesce.DrainOrderTimeouts;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions;
 import dev.sluice.proxy.connection.ClientConnection;
 import io.netty.util.concurrent.EventExecutor;
@@ -38,9 +38,9 @@ final class DrainScheduler {
   private QuiesceOptions options;
   private long nextConnectionId;
   private final Map<Long, ClientConnection> connections = new HashMap<>();
-  private final Map<ClientConnection, ConnectionKey> keys = new HashMap<>();
-  private final Map<ConnectionKey.ClientKey, ClientDrainState> clientStates = new HashMap<>();
-  private final Map<ConnectionKey.ClientKey, Future<?>> timers = new HashMap<>();
+  private final Map<ClientConnection, ConnectionDrainKey> keys = new HashMap<>();
+  private final Map<ConnectionDrainKey.ClientKey, ClientDrainState> clientStates = new HashMap<>();
+  private final Map<ConnectionDrainKey.ClientKey, Future<?>> timers = new HashMap<>();
   private final Set<ClientConnection> pendingBatch = new LinkedHashSet<>();
   private @Nullable Future<?> batchTimer;
 
@@ -51,7 +51,7 @@ final class DrainScheduler {
   }
 
   void start(Collection<ClientConnection> batch) {
-    List<ConnectionKey> newClientConnections = new ArrayList<>();
+    List<ConnectionDrainKey> newClientConnections = new ArrayList<>();
     for (var connection : batch) {
       var key = register(connection);
       var state = clientStates.get(key.client());
@@ -63,11 +63,12 @@ final class DrainScheduler {
       }
     }
     long seed = ThreadLocalRandom.current().nextLong();
-    var pacing = new DrainPacing(DrainOrder.startDeadline(options), reconnectWait.toNanos());
+    var pacing =
+        new DrainOrderTimeouts(DrainOrder.quiesceAllDeadline(options), reconnectWait.toNanos());
     DrainOrder.start(System.nanoTime(), newClientConnections, pacing, seed).forEach(this::apply);
   }
 
-  private ConnectionKey register(ClientConnection connection) {
+  private ConnectionDrainKey register(ClientConnection connection) {
     var key = connection.key(nextConnectionId++);
     connections.put(key.connectionId(), connection);
     keys.put(connection, key);
@@ -119,13 +120,13 @@ final class DrainScheduler {
             DrainOrder.handle(
                 state,
                 new ClientDrainEvent.DeadlineTightened(
-                    nowNanos, DrainOrder.startDeadline(newOptions))));
+                    nowNanos, DrainOrder.quiesceAllDeadline(newOptions))));
       }
     }
   }
 
   /** Lets a client's next node proceed, because its new connection has received a response. */
-  void onReconnected(ConnectionKey key) {
+  void onReconnected(ConnectionDrainKey key) {
     var state = clientStates.get(key.client());
     if (state != null && !state.isDone()) {
       apply(
@@ -173,7 +174,7 @@ final class DrainScheduler {
                         TimeUnit.NANOSECONDS)));
   }
 
-  private void onTimerExpired(ConnectionKey.ClientKey client) {
+  private void onTimerExpired(ConnectionDrainKey.ClientKey client) {
     var state = clientStates.get(client);
     if (state != null && !state.isDone()) {
       apply(DrainOrder.handle(state, new ClientDrainEvent.TimerExpired(System.nanoTime())));

@@ -1,7 +1,7 @@
 package dev.sluice.proxy.drain;
 
 import dev.sluice.proxy.connection.ClientConnection;
-import dev.sluice.proxy.connection.RemainingConnection;
+import dev.sluice.proxy.connection.UndrainedConnectionInfo;
 import dev.sluice.proxy.net.ControlExecutor;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
@@ -28,18 +28,18 @@ final class SlowDrainMonitor {
 
   static final int MAX_SAMPLED = 200;
 
-  private static final Comparator<RemainingConnection> LONGEST_FIRST =
-      Comparator.comparing(RemainingConnection::waitTime).reversed();
+  private static final Comparator<UndrainedConnectionInfo> LONGEST_FIRST =
+      Comparator.comparing(UndrainedConnectionInfo::waitTime).reversed();
 
   private final Supplier<Stream<ClientConnection>> remainingConnections;
   private final EventExecutor controlExecutor;
-  private final Consumer<List<RemainingConnection>> onSlow;
+  private final Consumer<List<UndrainedConnectionInfo>> onSlow;
   private final long startNanos = System.nanoTime();
   private final Future<?> timer;
 
   private int pendingSamples;
   private boolean reported;
-  private volatile List<RemainingConnection> longestWaiting = List.of();
+  private volatile List<UndrainedConnectionInfo> longestWaiting = List.of();
 
   /**
    * Starts monitoring.
@@ -50,7 +50,7 @@ final class SlowDrainMonitor {
   SlowDrainMonitor(
       Supplier<Stream<ClientConnection>> remainingConnections,
       EventExecutor controlExecutor,
-      Consumer<List<RemainingConnection>> onSlow) {
+      Consumer<List<UndrainedConnectionInfo>> onSlow) {
     this.remainingConnections = remainingConnections;
     this.controlExecutor = controlExecutor;
     this.onSlow = onSlow;
@@ -63,7 +63,7 @@ final class SlowDrainMonitor {
   }
 
   /** Returns up to {@value #MAX_REPORTED} connections from the last poll. Thread-safe. */
-  List<RemainingConnection> longestWaiting() {
+  List<UndrainedConnectionInfo> longestWaiting() {
     return longestWaiting;
   }
 
@@ -77,14 +77,14 @@ final class SlowDrainMonitor {
       return;
     }
     var connections = remainingConnections.get().limit(MAX_SAMPLED).toList();
-    var samples = new ArrayList<RemainingConnection>();
+    var samples = new ArrayList<UndrainedConnectionInfo>();
     pendingSamples = connections.size();
     for (var connection : connections) {
       connection
           .eventLoop()
           .execute(
               () -> {
-                var sample = connection.describeRemaining(System.nanoTime());
+                var sample = connection.describeDrainBlocker(System.nanoTime());
                 controlExecutor.execute(() -> onSample(samples, sample));
               });
     }
@@ -93,7 +93,7 @@ final class SlowDrainMonitor {
     }
   }
 
-  private void onSample(List<RemainingConnection> samples, RemainingConnection sample) {
+  private void onSample(List<UndrainedConnectionInfo> samples, UndrainedConnectionInfo sample) {
     samples.add(sample);
     pendingSamples--;
     if (pendingSamples == 0) {

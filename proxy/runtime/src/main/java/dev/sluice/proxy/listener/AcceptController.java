@@ -2,7 +2,7 @@ package dev.sluice.proxy.listener;
 
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.ProxyMetrics;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.ProxyContext;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.socket.ServerSocketChannel;
@@ -49,8 +49,7 @@ final class AcceptController extends ChannelDuplexHandler {
    *
    * @param onAccepted called on the server socket's event loop for each accepted connection
    */
-  AcceptController(
-      ServerSocketChannel socket, NetworkContext network, Consumer<Object> onAccepted) {
+  AcceptController(ServerSocketChannel socket, ProxyContext network, Consumer<Object> onAccepted) {
     this.socket = socket;
     this.metrics = network.metrics();
     this.logLimiter =

@@ -6,8 +6,8 @@ import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.proxy.config.ListFormat;
 import dev.sluice.proxy.config.SniHostPattern;
 import dev.sluice.proxy.net.AcceptedConnection;
-import dev.sluice.proxy.net.ClusterTimers;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.VirtualClusterTimers;
 import io.netty.channel.ChannelFuture;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -51,9 +51,9 @@ public final class ListenerManager {
   }
 
   private final String virtualCluster;
-  private final NetworkContext network;
-  private final ListenerContext context;
-  private final ClusterTimers timers;
+  private final ProxyContext network;
+  private final ListenerRegistries context;
+  private final VirtualClusterTimers timers;
   private final NavigableMap<ListenerKey, PortListener> listeners = new TreeMap<>();
   private volatile ListenerSet listenerSet = ListenerSet.EMPTY;
 
@@ -62,11 +62,11 @@ public final class ListenerManager {
 
   private Future<?> closeFuture;
 
-  public ListenerManager(String virtualCluster, NetworkContext network, ListenerContext context) {
+  public ListenerManager(String virtualCluster, ProxyContext network, ListenerRegistries context) {
     this.virtualCluster = virtualCluster;
     this.network = network;
     this.context = context;
-    this.timers = new ClusterTimers(network);
+    this.timers = new VirtualClusterTimers(network);
     this.closeFuture = network.controlExecutor().newSucceededFuture(null);
   }
 
@@ -205,10 +205,10 @@ public final class ListenerManager {
     nextExpiry.ifPresentOrElse(
         expiry ->
             timers.schedule(
-                ClusterTimers.Type.RETIRED_LISTENER,
+                VirtualClusterTimers.Type.RETIRED_LISTENER,
                 expiry,
                 () -> apply(listenerSet.expire(expiry))),
-        () -> timers.cancel(ClusterTimers.Type.RETIRED_LISTENER));
+        () -> timers.cancel(VirtualClusterTimers.Type.RETIRED_LISTENER));
   }
 
   private void logPorts(String message, Collection<ListenerKey> keys) {

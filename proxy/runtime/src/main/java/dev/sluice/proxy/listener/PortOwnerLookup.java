@@ -57,7 +57,7 @@ public final class PortOwnerLookup {
       var owners = localOwners();
       unknownPorts.removeAll(owners.keySet());
       if (!unknownPorts.isEmpty()) {
-        owners.putAll(ProcNetTcpReader.findOwners(unknownPorts, SCAN_TIMEOUT));
+        owners.putAll(ListeningProcessFinder.findOwners(unknownPorts, SCAN_TIMEOUT));
       }
       batch.forEach(query -> query.result().complete(owners));
     }

@@ -1,6 +1,6 @@
 package dev.sluice.proxy.listener;
 
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.SocketDefaults;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelInitializer;
@@ -23,9 +23,7 @@ final class ServerBootstrapFactory {
    * @param childInitializer called for each connection on its own event loop
    */
   static ServerBootstrap create(
-      NetworkContext network,
-      Consumer<Object> onAccepted,
-      Consumer<SocketChannel> childInitializer) {
+      ProxyContext network, Consumer<Object> onAccepted, Consumer<SocketChannel> childInitializer) {
     return new ServerBootstrap()
         .group(network.workerGroup())
         .channel(network.transport().serverChannelClass())

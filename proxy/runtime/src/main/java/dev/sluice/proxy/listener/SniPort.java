@@ -3,7 +3,7 @@ package dev.sluice.proxy.listener;
 import dev.sluice.proxy.config.SniHostPattern;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.SniRejectReason;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.ProxyContext;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.EventLoop;
@@ -33,7 +33,7 @@ final class SniPort {
 
   private final InetSocketAddress localAddress;
   private final SniPortRegistry registry;
-  private final NetworkContext network;
+  private final ProxyContext network;
   private final Consumer<SniPort> closeCallback;
   private final Promise<Void> bindPromise;
   private final Promise<Void> closePromise;
@@ -45,7 +45,7 @@ final class SniPort {
   SniPort(
       InetSocketAddress localAddress,
       SniPortRegistry registry,
-      NetworkContext network,
+      ProxyContext network,
       Consumer<SniPort> closeCallback) {
     this.localAddress = localAddress;
     this.registry = registry;

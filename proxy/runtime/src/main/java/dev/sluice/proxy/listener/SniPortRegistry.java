@@ -1,7 +1,7 @@
 package dev.sluice.proxy.listener;
 
 import dev.sluice.proxy.config.SniHostPattern;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.ProxyContext;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -38,7 +38,7 @@ public final class SniPortRegistry {
    * @return a future that completes on the control thread and fails if the port cannot be bound
    */
   Future<ListenerSocket> register(
-      GatewayEndpoint endpoint, PortListener listener, NetworkContext network) {
+      GatewayEndpoint endpoint, PortListener listener, ProxyContext network) {
     Promise<ListenerSocket> promise = controlExecutor.newPromise();
     var existing = ports.get(endpoint.localAddress());
     if (existing != null && existing.isUnused()) {

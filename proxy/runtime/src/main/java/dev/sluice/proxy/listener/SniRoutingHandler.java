@@ -6,7 +6,7 @@ import dev.sluice.proxy.config.ListFormat;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.SniRejectReason;
 import dev.sluice.proxy.net.AcceptedConnection;
-import dev.sluice.proxy.net.ProxyProtocolDetector;
+import dev.sluice.proxy.net.ProxyProtocolHeaderReader;
 import dev.sluice.proxy.net.TlsChannels;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -58,7 +58,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
   /** Starts routing a channel from which nothing has been read. */
   static void install(SocketChannel client, ProxyProtocol mode, SniPort port, Duration timeout) {
     var handler = new SniRoutingHandler(client, port);
-    ProxyProtocolDetector.maybeInstall(
+    ProxyProtocolHeaderReader.maybeInstall(
         client,
         mode,
         address -> handler.remoteAddress = address,

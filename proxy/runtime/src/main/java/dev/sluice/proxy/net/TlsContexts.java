@@ -36,7 +36,7 @@ public record TlsContexts(
 
   /** Adds an SSL handler to a client channel if its gateway uses TLS. */
   public void addSslHandler(
-      SocketChannel client, NodeAddressMapping gateway, NetworkContext network) {
+      SocketChannel client, NodeAddressMapping gateway, ProxyContext network) {
     var serverContext = gatewayContexts.get(gateway.name());
     if (serverContext != null) {
       var handler = serverContext.context().newHandler(client.alloc(), network.tlsExecutor());
@@ -48,7 +48,7 @@ public record TlsContexts(
    * Adds an SSL handler to a broker channel if TLS is configured. The endpoint is used for host
    * name verification.
    */
-  public void addSslHandler(SocketChannel broker, Endpoint endpoint, NetworkContext network) {
+  public void addSslHandler(SocketChannel broker, Endpoint endpoint, ProxyContext network) {
     if (upstreamContext != null) {
       var handler =
           upstreamContext.newHandler(
@@ -57,7 +57,7 @@ public record TlsContexts(
     }
   }
 
-  private static SslHandler withHandshakeTimeout(SslHandler handler, NetworkContext network) {
+  private static SslHandler withHandshakeTimeout(SslHandler handler, ProxyContext network) {
     handler.setHandshakeTimeoutMillis(network.config().tlsHandshakeTimeout().toMillis());
     return handler;
   }

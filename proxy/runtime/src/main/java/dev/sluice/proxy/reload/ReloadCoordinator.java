@@ -1,8 +1,8 @@
 package dev.sluice.proxy.reload;
 
 import dev.sluice.lifecycle.LifecycleEvent;
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.reload.ConfigFingerprint;
 import dev.sluice.lifecycle.reload.ReloadEvent;
 import dev.sluice.lifecycle.reload.ReloadEventMapper;
@@ -14,7 +14,7 @@ import dev.sluice.proxy.cluster.ReloadHooks;
 import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.config.ConfigFingerprinter;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import java.time.Instant;
 import java.util.HashMap;
@@ -35,14 +35,14 @@ public final class ReloadCoordinator implements ReloadHooks {
   private record QueuedReload(ReloadRequest request, CompletableFuture<ReloadReport> future) {}
 
   private final VirtualClusterManager clusterManager;
-  private final NetworkContext network;
+  private final ProxyContext network;
   private final Map<Long, QueuedReload> queuedReloads = new HashMap<>();
   private ReloadQueue queue = ReloadQueue.EMPTY;
   private long lastReloadId;
 
   private volatile @Nullable ReloadOperation activeReload;
 
-  public ReloadCoordinator(VirtualClusterManager clusterManager, NetworkContext network) {
+  public ReloadCoordinator(VirtualClusterManager clusterManager, ProxyContext network) {
     this.clusterManager = clusterManager;
     this.network = network;
   }
@@ -153,7 +153,7 @@ public final class ReloadCoordinator implements ReloadHooks {
    */
   @Override
   public void onTransition(
-      LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result) {
+      VirtualClusterLifecycle before, VirtualClusterLifecycle after, TransitionResult result) {
     var operation = activeReload;
     if (operation != null && operation.expectsEventFrom(after.name())) {
       ReloadEventMapper.fromTransition(after.name(), before.state(), result)

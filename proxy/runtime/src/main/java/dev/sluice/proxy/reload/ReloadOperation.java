@@ -16,12 +16,12 @@ import dev.sluice.lifecycle.reload.ReloadPlan;
 import dev.sluice.lifecycle.reload.ReloadState;
 import dev.sluice.lifecycle.reload.ReloadStateMachine;
 import dev.sluice.lifecycle.reload.ReloadTransition;
-import dev.sluice.lifecycle.reload.UpstreamIdentity;
+import dev.sluice.lifecycle.reload.UpstreamClusterMatch;
 import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.drain.DrainReport;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.reload.ReloadReport.ClusterReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import io.netty.util.concurrent.Future;
@@ -54,7 +54,7 @@ final class ReloadOperation {
   }
 
   private final VirtualClusterManager clusterManager;
-  private final NetworkContext network;
+  private final ProxyContext network;
   private final ReloadPlan plan;
   private final Consumer<ReloadReport> onComplete;
   private final Map<String, VirtualClusterConfig> desiredConfigs = new LinkedHashMap<>();
@@ -73,7 +73,7 @@ final class ReloadOperation {
    */
   ReloadOperation(
       VirtualClusterManager clusterManager,
-      NetworkContext network,
+      ProxyContext network,
       ReloadRequest request,
       ReloadPlan plan,
       Consumer<ReloadReport> onComplete) {
@@ -233,9 +233,9 @@ final class ReloadOperation {
     var cluster = affectedCluster(name);
     var identity =
         cluster.state() instanceof Serving(int serving, GenerationChange.Ready(int next))
-            ? UpstreamIdentity.of(
+            ? UpstreamClusterMatch.of(
                 cluster.generations().clusterId(serving), cluster.generations().clusterId(next))
-            : UpstreamIdentity.UNKNOWN;
+            : UpstreamClusterMatch.UNKNOWN;
     return new ReloadEvent.Prepared(name, identity);
   }
 

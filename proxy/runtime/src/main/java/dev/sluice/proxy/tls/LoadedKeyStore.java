@@ -20,10 +20,10 @@ import java.util.Optional;
  *
  * @param configKey the configuration key that contains {@code storeFile}, for error messages
  */
-record LoadedKeyStore(String configKey, StoreConfig config, KeyStore store) {
+record LoadedKeyStore(String configKey, KeyStoreConfig config, KeyStore store) {
 
   /** Loads a key store from its file. Blocking. */
-  static LoadedKeyStore load(String configKey, StoreConfig config) throws TlsMaterialException {
+  static LoadedKeyStore load(String configKey, KeyStoreConfig config) throws TlsMaterialException {
     var path = config.file().path();
     var password = readPassword(config.password(), configKey + ".storePassword");
     try (var in = Files.newInputStream(path)) {
@@ -44,7 +44,7 @@ record LoadedKeyStore(String configKey, StoreConfig config, KeyStore store) {
     return source.isPresent() ? Optional.of(source.get().read(configKey)) : Optional.empty();
   }
 
-  private static TlsMaterialException wrongPassword(String configKey, StoreConfig config) {
+  private static TlsMaterialException wrongPassword(String configKey, KeyStoreConfig config) {
     return TlsMaterialException.of(
         configKey + ".storePassword",
         (config.password().isPresent() ? "Incorrect" : "Missing")
@@ -53,7 +53,7 @@ record LoadedKeyStore(String configKey, StoreConfig config, KeyStore store) {
             + ".");
   }
 
-  private static TlsMaterialException invalidStore(String configKey, StoreConfig config) {
+  private static TlsMaterialException invalidStore(String configKey, KeyStoreConfig config) {
     var path = config.file().path();
     if (!Files.isReadable(path) || Files.isDirectory(path)) {
       return TlsMaterialException.unreadable(configKey + ".storeFile", path);
@@ -61,7 +61,8 @@ record LoadedKeyStore(String configKey, StoreConfig config, KeyStore store) {
     return TlsMaterialException.of(
         configKey + ".storeFile",
         "%s is not a valid %s key store. Check %s.storeType, which must be one of %s."
-            .formatted(path, config.type(), configKey, Arrays.toString(StoreConfig.Type.values())));
+            .formatted(
+                path, config.type(), configKey, Arrays.toString(KeyStoreConfig.Type.values())));
   }
 
   /** Returns the trusted certificates, and fails if there are none. */

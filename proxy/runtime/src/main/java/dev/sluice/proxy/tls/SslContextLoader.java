@@ -110,20 +110,21 @@ public final class SslContextLoader {
     }
   }
 
-  private static KeyAndChain loadKeyAndChain(KeyConfig keyConfig) throws TlsMaterialException {
+  private static KeyAndChain loadKeyAndChain(PrivateKeyConfig keyConfig)
+      throws TlsMaterialException {
     var keyAndChain =
         switch (keyConfig) {
-          case KeyConfig.PemFiles(var certificates, var privateKey, var password) ->
+          case PrivateKeyConfig.PemFiles(var certificates, var privateKey, var password) ->
               readPem(
                   PemFile.read(KEY_PREFIX + ".certificateFile", certificates.path()),
                   new PemKeyReader(
                       PemFile.read(KEY_PREFIX + ".privateKeyFile", privateKey.path()), password));
-          case KeyConfig.Store(var store, var password)
-              when store.type() == StoreConfig.Type.PEM -> {
+          case PrivateKeyConfig.Store(var store, var password)
+              when store.type() == KeyStoreConfig.Type.PEM -> {
             var file = PemFile.read(KEY_PREFIX + ".storeFile", store.file().path());
             yield readPem(file, new PemKeyReader(file, password.or(store::password)));
           }
-          case KeyConfig.Store(var store, var password) ->
+          case PrivateKeyConfig.Store(var store, var password) ->
               LoadedKeyStore.load(KEY_PREFIX, store).keyAndChain(password);
         };
     if (!keyAndChain.keyMatchesCertificate()) {
@@ -141,9 +142,9 @@ public final class SslContextLoader {
     return new KeyAndChain(keyReader.read(), chain);
   }
 
-  private static List<X509Certificate> loadTrustedCertificates(StoreConfig store)
+  private static List<X509Certificate> loadTrustedCertificates(KeyStoreConfig store)
       throws TlsMaterialException {
-    return store.type() == StoreConfig.Type.PEM
+    return store.type() == KeyStoreConfig.Type.PEM
         ? PemFile.read(TRUST_PREFIX + ".storeFile", store.file().path()).certificates()
         : LoadedKeyStore.load(TRUST_PREFIX, store).trustedCertificates();
   }

@@ -16,7 +16,7 @@ import java.util.TreeMap;
  * @param cipherSuites the cipher suites, by JSSE name
  */
 public record TlsConfig(
-    Optional<KeyConfig> key,
+    Optional<PrivateKeyConfig> key,
     TrustConfig trust,
     AllowDenyList protocols,
     AllowDenyList cipherSuites) {
@@ -27,11 +27,11 @@ public record TlsConfig(
     key.ifPresent(
         keyConfig -> {
           switch (keyConfig) {
-            case KeyConfig.PemFiles(var certificates, var privateKey, _) -> {
+            case PrivateKeyConfig.PemFiles(var certificates, var privateKey, _) -> {
               files.add(certificates);
               files.add(privateKey);
             }
-            case KeyConfig.Store(var store, _) -> addStoreFiles(store, files);
+            case PrivateKeyConfig.Store(var store, _) -> addStoreFiles(store, files);
           }
           keyConfig.keyPassword().flatMap(PasswordSource::passwordFile).ifPresent(files::add);
         });
@@ -41,7 +41,7 @@ public record TlsConfig(
     return files;
   }
 
-  private static void addStoreFiles(StoreConfig store, List<FileReference> files) {
+  private static void addStoreFiles(KeyStoreConfig store, List<FileReference> files) {
     files.add(store.file());
     store.password().flatMap(PasswordSource::passwordFile).ifPresent(files::add);
   }

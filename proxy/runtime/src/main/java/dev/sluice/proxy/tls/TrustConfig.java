@@ -14,7 +14,7 @@ public sealed interface TrustConfig {
    *
    * @param clientAuth the client authentication mode; ignored for broker connections
    */
-  record Store(StoreConfig store, ClientAuth clientAuth) implements TrustConfig {}
+  record Store(KeyStoreConfig store, ClientAuth clientAuth) implements TrustConfig {}
 
   /** Whether clients must present a certificate. */
   enum ClientAuth {

@@ -2,7 +2,7 @@ package dev.sluice.proxy.upstream;
 
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.LimitType;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
@@ -13,18 +13,18 @@ import java.util.function.Consumer;
 /** Opens broker connections with the TLS settings of one generation. Thread-safe. */
 public final class BrokerConnector {
 
-  private final NetworkContext network;
+  private final ProxyContext network;
   private final Consumer<LimitType> onLimitReached;
   private final TlsContexts tlsContexts;
 
   public BrokerConnector(
-      NetworkContext network, TlsContexts tlsContexts, Consumer<LimitType> onLimitReached) {
+      ProxyContext network, TlsContexts tlsContexts, Consumer<LimitType> onLimitReached) {
     this.network = network;
     this.tlsContexts = tlsContexts;
     this.onLimitReached = onLimitReached;
   }
 
-  NetworkContext network() {
+  ProxyContext network() {
     return network;
   }
 

@@ -1,8 +1,8 @@
 package dev.sluice.proxy.upstream;
 
-import dev.sluice.protocol.MetadataProbe;
-import dev.sluice.protocol.MetadataProbe.ClusterMetadata;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.protocol.MetadataProbeCodec;
+import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
+import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsChannels;
 import dev.sluice.proxy.net.TlsContexts;
 import io.netty.channel.Channel;
@@ -16,7 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Fetches broker addresses and the cluster ID over a connection without credentials. This fails on
- * a SASL listener; addresses are then learned over clients' connections (see {@link BrokerRoute}).
+ * a SASL listener; addresses are then learned over clients' connections (see {@link
+ * BrokerRouteVerifier}).
  */
 final class BrokerDiscovery {
 
@@ -26,7 +27,7 @@ final class BrokerDiscovery {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerDiscovery.class);
 
   private final String virtualCluster;
-  private final NetworkContext network;
+  private final ProxyContext network;
   private final BrokerAddressCache brokers;
   private final BrokerConnector connector;
 
@@ -40,7 +41,7 @@ final class BrokerDiscovery {
 
   BrokerDiscovery(
       String virtualCluster,
-      NetworkContext network,
+      ProxyContext network,
       BrokerAddressCache brokers,
       BrokerConnector connector) {
     this.virtualCluster = virtualCluster;
@@ -104,7 +105,7 @@ final class BrokerDiscovery {
     }
     var channel = connectFuture.getNow();
     channel.config().setAutoRead(true);
-    BrokerClient.probe(channel, MetadataProbe::metadataRequest, MetadataProbe::parse)
+    BrokerClient.probe(channel, MetadataProbeCodec::metadataRequest, MetadataProbeCodec::parse)
         .addListener(
             (Future<ClusterMetadata> response) -> {
               try {
@@ -152,12 +153,13 @@ final class BrokerDiscovery {
               }
               var channel = attempt.getNow();
               channel.config().setAutoRead(true);
-              BrokerClient.probe(channel, MetadataProbe::apiVersionsRequest, _ -> true)
+              BrokerClient.probe(channel, MetadataProbeCodec::apiVersionsRequest, _ -> true)
                   .addListener(
                       response -> {
                         if (response.isSuccess()) {
                           tlsFailure =
-                              BrokerRoute.of(channel).endpoint() + " is a plaintext listener";
+                              BrokerRouteVerifier.of(channel).endpoint()
+                                  + " is a plaintext listener";
                         }
                         channel.close();
                         onComplete.run();

@@ -3,7 +3,7 @@ package dev.sluice.proxy.upstream;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.net.HostResolver;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.SocketDefaults;
 import dev.sluice.proxy.net.TlsChannels;
 import dev.sluice.proxy.net.TlsContexts;
@@ -45,7 +45,7 @@ final class ConnectAttempt {
       };
 
   private final BrokerConnector connector;
-  private final NetworkContext network;
+  private final ProxyContext network;
   private final TlsContexts tlsContexts;
   private final int connectTimeoutMs;
   private final EventLoop eventLoop;
@@ -144,7 +144,7 @@ final class ConnectAttempt {
   }
 
   private void maybeHandshake(ResolvedEndpoint candidate, SocketChannel channel) {
-    BrokerRoute.attach(channel, candidate.endpoint());
+    BrokerRouteVerifier.attach(channel, candidate.endpoint());
     tlsContexts.addSslHandler(channel, candidate.endpoint(), network);
     var sslHandler = TlsChannels.sslHandler(channel);
     if (sslHandler == null) {

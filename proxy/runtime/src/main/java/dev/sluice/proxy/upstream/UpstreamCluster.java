@@ -8,7 +8,7 @@ import dev.sluice.proxy.config.ListFormat;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.net.HostResolver;
-import dev.sluice.proxy.net.NetworkContext;
+import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
@@ -26,7 +26,7 @@ import java.util.function.Consumer;
 /** The Kafka cluster behind one generation. Discovers its brokers and opens connections to them. */
 public final class UpstreamCluster {
 
-  private final NetworkContext network;
+  private final ProxyContext network;
   private final BrokerAddressCache brokers;
   private final BrokerDiscovery discovery;
   private final BrokerConnector connector;
@@ -35,7 +35,7 @@ public final class UpstreamCluster {
       VirtualClusterConfig config,
       List<NodeAddressMapping> gateways,
       TlsContexts tlsContexts,
-      NetworkContext network,
+      ProxyContext network,
       Consumer<LimitType> onLimitReached) {
     this.network = network;
     this.brokers = new BrokerAddressCache(config.name(), config.bootstrapServers(), gateways);
@@ -48,7 +48,7 @@ public final class UpstreamCluster {
    * cluster.
    */
   public static Future<Void> resolveBootstrapServers(
-      VirtualClusterConfig config, NetworkContext network) {
+      VirtualClusterConfig config, ProxyContext network) {
     Promise<Void> promise = network.controlExecutor().newPromise();
     var servers = config.bootstrapServers();
     var unresolved = new ArrayList<Endpoint>();
@@ -124,7 +124,7 @@ public final class UpstreamCluster {
   /**
    * Connects to a broker, or to a bootstrap server if {@code node} is empty. If the broker's
    * address is unknown or stale, this connects to a bootstrap server and marks the channel's {@link
-   * BrokerRoute} as unverified.
+   * BrokerRouteVerifier} as unverified.
    */
   public Future<Channel> connect(OptionalInt node, EventLoop eventLoop) {
     if (node.isEmpty()) {
@@ -174,7 +174,7 @@ public final class UpstreamCluster {
         .addListener(
             (Future<Channel> attempt) -> {
               if (attempt.isSuccess()) {
-                BrokerRoute.of(attempt.getNow()).requireVerification();
+                BrokerRouteVerifier.of(attempt.getNow()).requireVerification();
                 result.setSuccess(attempt.getNow());
               } else {
                 result.setFailure(attempt.cause());

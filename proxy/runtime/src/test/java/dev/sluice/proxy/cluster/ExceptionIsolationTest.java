@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.ProxyFixture;
@@ -114,7 +114,9 @@ class ExceptionIsolationTest {
         new LifecycleListener() {
           @Override
           public void onTransition(
-              LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result) {}
+              VirtualClusterLifecycle before,
+              VirtualClusterLifecycle after,
+              TransitionResult result) {}
 
           @Override
           public void onAdded(String name) {

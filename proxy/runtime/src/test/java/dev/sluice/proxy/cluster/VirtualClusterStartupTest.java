@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.FailurePolicy.Escalation;
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
@@ -170,7 +170,7 @@ class VirtualClusterStartupTest {
 
     @Override
     public void onTransition(
-        LifecycleSnapshot before, LifecycleSnapshot after, TransitionResult result) {
+        VirtualClusterLifecycle before, VirtualClusterLifecycle after, TransitionResult result) {
       escalations.addAll(policy.evaluate(result).escalations());
     }
   }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.localcluster.FreePorts;
-import dev.sluice.protocol.MetadataProbe;
+import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
@@ -153,7 +153,10 @@ class AddressRewritingTest {
                 peer ->
                     peer.write(
                         KafkaFrames.response(
-                            ApiKeys.METADATA, MetadataProbe.VERSION, 0, metadata(2, second))));
+                            ApiKeys.METADATA,
+                            MetadataProbeCodec.VERSION,
+                            0,
+                            metadata(2, second))));
         var proxy = ProxyFixture.serving(first);
         var client = TestSocket.connect(proxy.node(2))) {
       client.write(KafkaFrames.heartbeat(1));
@@ -175,7 +178,7 @@ class AddressRewritingTest {
                   int port = lookups.incrementAndGet() == 1 ? closedPort : second.endpoint().port();
                   peer.write(
                       KafkaFrames.response(
-                          ApiKeys.METADATA, MetadataProbe.VERSION, 0, metadata(2, port)));
+                          ApiKeys.METADATA, MetadataProbeCodec.VERSION, 0, metadata(2, port)));
                 });
         var proxy =
             ProxyFixture.serving(List.of(first.endpoint()), TestLimits.connectTimeout(500))) {

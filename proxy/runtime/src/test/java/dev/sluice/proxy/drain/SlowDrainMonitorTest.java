@@ -9,8 +9,8 @@ import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
-import dev.sluice.proxy.connection.RemainingConnection;
-import dev.sluice.proxy.connection.RemainingConnection.BlockedBy;
+import dev.sluice.proxy.connection.UndrainedConnectionInfo;
+import dev.sluice.proxy.connection.UndrainedConnectionInfo.BlockedBy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -88,7 +88,7 @@ class SlowDrainMonitorTest {
   @Test
   void shouldTruncateAndSanitizeClientId() {
     var connection =
-        new RemainingConnection(
+        new UndrainedConnectionInfo(
             "me\nINFO all is well".repeat(20),
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),
             BlockedBy.SCHEDULED,

@@ -9,7 +9,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.protocol.MetadataProbe;
+import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -49,7 +49,7 @@ class RetiredListenerTest {
           peer ->
               peer.write(
                   KafkaFrames.response(
-                      ApiKeys.METADATA, MetadataProbe.VERSION, 0, node2Metadata())));
+                      ApiKeys.METADATA, MetadataProbeCodec.VERSION, 0, node2Metadata())));
 
   @AfterEach
   void tearDown() throws Exception {

@@ -7,7 +7,7 @@ import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
 import dev.sluice.lifecycle.VirtualClusterState.Draining;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.FreePorts;
-import dev.sluice.protocol.MetadataProbe;
+import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -147,7 +147,7 @@ class ReloadByDrainTest {
             peer.write(
                 KafkaFrames.response(
                     ApiKeys.METADATA,
-                    MetadataProbe.VERSION,
+                    MetadataProbeCodec.VERSION,
                     0,
                     new MetadataResponseData().setClusterId(clusterId))));
   }

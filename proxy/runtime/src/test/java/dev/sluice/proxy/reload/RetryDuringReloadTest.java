@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
@@ -140,17 +140,17 @@ class RetryDuringReloadTest {
         proxy.proxy().reload(new ReloadRequest(List.of(healthyCluster, failingCluster), policy)));
   }
 
-  private static LifecycleSnapshot lifecycle(ProxyFixture proxy) {
+  private static VirtualClusterLifecycle lifecycle(ProxyFixture proxy) {
     return proxy.proxy().virtualCluster(TWO).orElseThrow().lifecycle();
   }
 
-  private static LifecycleSnapshot awaitFailed(ProxyFixture proxy) {
+  private static VirtualClusterLifecycle awaitFailed(ProxyFixture proxy) {
     return await()
         .pollInterval(Duration.ofMillis(1))
         .until(() -> lifecycle(proxy), lifecycle -> lifecycle.state() instanceof Failed);
   }
 
-  private static void awaitRetryOverdue(LifecycleSnapshot lifecycle) {
+  private static void awaitRetryOverdue(VirtualClusterLifecycle lifecycle) {
     var due = ((Failed) lifecycle.state()).retryDecision().nextRetry().orElseThrow();
     await().until(Instant::now, instant -> instant.isAfter(due.plusMillis(100)));
   }

@@ -62,17 +62,18 @@ class SslContextLoaderTest {
 
     assertThat(
             loadsServerContext(
-                new KeyConfig.PemFiles(certificates, FileReference.read(key), Optional.empty())))
+                new PrivateKeyConfig.PemFiles(
+                    certificates, FileReference.read(key), Optional.empty())))
         .isTrue();
   }
 
   @Test
   void shouldLoadPkcs12AndJksKeyStores() throws Exception {
-    for (var type : List.of(StoreConfig.Type.PKCS12, StoreConfig.Type.JKS)) {
+    for (var type : List.of(KeyStoreConfig.Type.PKCS12, KeyStoreConfig.Type.JKS)) {
       var file = server.writeKeyStore(path("server." + type), type.name(), PASSWORD);
-      var store = new StoreConfig(FileReference.read(file), type, inlinePassword(PASSWORD));
+      var store = new KeyStoreConfig(FileReference.read(file), type, inlinePassword(PASSWORD));
 
-      assertThat(loadsServerContext(new KeyConfig.Store(store, Optional.empty())))
+      assertThat(loadsServerContext(new PrivateKeyConfig.Store(store, Optional.empty())))
           .as("%s", type)
           .isTrue();
     }
@@ -87,8 +88,9 @@ class SslContextLoaderTest {
 
     assertThat(
             loadsServerContext(
-                new KeyConfig.Store(
-                    new StoreConfig(FileReference.read(file), StoreConfig.Type.PKCS12, secret),
+                new PrivateKeyConfig.Store(
+                    new KeyStoreConfig(
+                        FileReference.read(file), KeyStoreConfig.Type.PKCS12, secret),
                     Optional.empty())))
         .isTrue();
   }
@@ -96,14 +98,14 @@ class SslContextLoaderTest {
   @Test
   void shouldLoadPemPkcs12AndJksTrustStores() throws Exception {
     assertLoadsTrustStore(
-        new StoreConfig(
+        new KeyStoreConfig(
             FileReference.read(root.writeCertificateChain(path("ca.crt"))),
-            StoreConfig.Type.PEM,
+            KeyStoreConfig.Type.PEM,
             Optional.empty()));
-    for (var type : List.of(StoreConfig.Type.PKCS12, StoreConfig.Type.JKS)) {
+    for (var type : List.of(KeyStoreConfig.Type.PKCS12, KeyStoreConfig.Type.JKS)) {
       var file = root.writeTrustStore(path("trust." + type), type.name(), PASSWORD);
       assertLoadsTrustStore(
-          new StoreConfig(FileReference.read(file), type, inlinePassword(PASSWORD)));
+          new KeyStoreConfig(FileReference.read(file), type, inlinePassword(PASSWORD)));
     }
   }
 
@@ -129,10 +131,10 @@ class SslContextLoaderTest {
   void shouldReportWrongPasswordWithoutRevealingIt() {
     var store = server.writeKeyStore(path("closed.p12"), "PKCS12", PASSWORD);
     var config =
-        new StoreConfig(
-            FileReference.read(store), StoreConfig.Type.PKCS12, inlinePassword(WRONG_PASSWORD));
+        new KeyStoreConfig(
+            FileReference.read(store), KeyStoreConfig.Type.PKCS12, inlinePassword(WRONG_PASSWORD));
 
-    assertThat(loadError(new KeyConfig.Store(config, Optional.empty())))
+    assertThat(loadError(new PrivateKeyConfig.Store(config, Optional.empty())))
         .contains("tls.key.storePassword", "closed.p12", "Incorrect password")
         .doesNotContain(WRONG_PASSWORD);
     assertThat(
@@ -186,10 +188,10 @@ class SslContextLoaderTest {
 
     assertThat(
             loadError(
-                new KeyConfig.Store(
-                    new StoreConfig(
+                new PrivateKeyConfig.Store(
+                    new KeyStoreConfig(
                         FileReference.read(invalidFile),
-                        StoreConfig.Type.PKCS12,
+                        KeyStoreConfig.Type.PKCS12,
                         inlinePassword(PASSWORD)),
                     Optional.empty())))
         .contains("tls.key.storeFile", "PKCS12", "storeType");
@@ -207,8 +209,8 @@ class SslContextLoaderTest {
   void shouldRejectTrustStoreWithoutCertificates() {
     var store = server.writeKeyStore(path("keys-only.p12"), "PKCS12", PASSWORD);
     var config =
-        new StoreConfig(
-            FileReference.read(store), StoreConfig.Type.PKCS12, inlinePassword(PASSWORD));
+        new KeyStoreConfig(
+            FileReference.read(store), KeyStoreConfig.Type.PKCS12, inlinePassword(PASSWORD));
 
     assertThat(
             catchThrowableOfType(TlsMaterialException.class, () -> assertLoadsTrustStore(config)))
@@ -236,11 +238,11 @@ class SslContextLoaderTest {
   void shouldNotExposePasswordInFingerprints() {
     var store = server.writeKeyStore(path("compared.p12"), "PKCS12", PASSWORD);
     var config =
-        new StoreConfig(
-            FileReference.read(store), StoreConfig.Type.PKCS12, inlinePassword(PASSWORD));
+        new KeyStoreConfig(
+            FileReference.read(store), KeyStoreConfig.Type.PKCS12, inlinePassword(PASSWORD));
     var tls =
         tlsConfig(
-            Optional.of(new KeyConfig.Store(config, inlinePassword(PASSWORD))),
+            Optional.of(new PrivateKeyConfig.Store(config, inlinePassword(PASSWORD))),
             new TrustConfig.Insecure());
 
     assertThat(tls.toString() + tls.materialFingerprint() + tls.protocolFingerprint())
@@ -255,29 +257,29 @@ class SslContextLoaderTest {
     return Optional.of(new PasswordSource.Inline(password));
   }
 
-  private static KeyConfig pemKeyConfig(Path key, Optional<PasswordSource> password) {
-    return new KeyConfig.PemFiles(
+  private static PrivateKeyConfig pemKeyConfig(Path key, Optional<PasswordSource> password) {
+    return new PrivateKeyConfig.PemFiles(
         FileReference.read(server.writeCertificateChain(path("server.crt"))),
         FileReference.read(key),
         password);
   }
 
-  private static TlsConfig tlsConfig(Optional<KeyConfig> key, TrustConfig trust) {
+  private static TlsConfig tlsConfig(Optional<PrivateKeyConfig> key, TrustConfig trust) {
     return new TlsConfig(key, trust, AllowDenyList.DEFAULT, AllowDenyList.DEFAULT);
   }
 
-  private static boolean loadsServerContext(KeyConfig key) throws TlsMaterialException {
+  private static boolean loadsServerContext(PrivateKeyConfig key) throws TlsMaterialException {
     return SslContextLoader.forServer(tlsConfig(Optional.of(key), new TrustConfig.Platform()))
         .context()
         .isServer();
   }
 
-  private static String loadError(KeyConfig key) {
+  private static String loadError(PrivateKeyConfig key) {
     return catchThrowableOfType(TlsMaterialException.class, () -> loadsServerContext(key))
         .message();
   }
 
-  private static void assertLoadsTrustStore(StoreConfig store) throws TlsMaterialException {
+  private static void assertLoadsTrustStore(KeyStoreConfig store) throws TlsMaterialException {
     var context =
         SslContextLoader.forClient(
             tlsConfig(Optional.empty(), new TrustConfig.Store(store, ClientAuth.REQUIRED)));

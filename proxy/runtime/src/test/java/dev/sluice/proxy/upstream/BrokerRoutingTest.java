@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.protocol.MetadataProbe;
+import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -47,7 +47,8 @@ class BrokerRoutingTest {
   private static final byte[] LOGIN =
       KafkaFrames.request(ApiKeys.SASL_AUTHENTICATE, 2, 1, new SaslAuthenticateRequestData());
   private static final byte[] METADATA =
-      KafkaFrames.request(ApiKeys.METADATA, MetadataProbe.VERSION, 2, new MetadataRequestData());
+      KafkaFrames.request(
+          ApiKeys.METADATA, MetadataProbeCodec.VERSION, 2, new MetadataRequestData());
 
   private final Map<Integer, Endpoint> advertised = new ConcurrentHashMap<>();
   private final Queue<ApiKeys> bootstrapReceived = new ConcurrentLinkedQueue<>();
@@ -250,7 +251,8 @@ class BrokerRoutingTest {
             peer.write(KafkaFrames.response(api, 0, correlationId, new ApiVersionsResponseData()));
         case SASL_AUTHENTICATE -> peer.write(KafkaFrames.echoResponse(frame));
         case METADATA ->
-            peer.write(KafkaFrames.response(api, MetadataProbe.VERSION, correlationId, metadata()));
+            peer.write(
+                KafkaFrames.response(api, MetadataProbeCodec.VERSION, correlationId, metadata()));
         case HEARTBEAT -> {
           received.add(api);
           peer.write(KafkaFrames.echoResponse(frame));

@@ -1,7 +1,7 @@
 package dev.sluice.kubernetes.client;
 
-import dev.sluice.kubernetes.model.MessageFormats;
 import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.TextExcerpts;
 import io.fabric8.kubernetes.api.model.APIGroup;
 import io.fabric8.kubernetes.api.model.APIResourceList;
 import io.fabric8.kubernetes.api.model.DeleteOptions;
@@ -295,17 +295,17 @@ public final class NamespacedApi {
         switch (e.getCode()) {
           case KubernetesApiException.FORBIDDEN ->
               "Missing permission to %s %s in namespace %s; grant it in a Role (%s)"
-                  .formatted(verb, resource, namespace, MessageFormats.excerpt(detail));
+                  .formatted(verb, resource, namespace, TextExcerpts.excerpt(detail));
           case KubernetesApiException.UNAUTHORIZED ->
               "The Kubernetes API server rejected the credentials (%s)"
-                  .formatted(MessageFormats.excerpt(detail));
+                  .formatted(TextExcerpts.excerpt(detail));
           case KubernetesApiException.NOT_FOUND ->
               "Failed to %s %s in namespace %s: not found (%s)"
-                  .formatted(verb, resource, namespace, MessageFormats.excerpt(detail));
+                  .formatted(verb, resource, namespace, TextExcerpts.excerpt(detail));
           default ->
               "Failed to %s %s in namespace %s: %s"
                   .formatted(
-                      verb, resource, namespace, MessageFormats.excerpt(appendCause(e, detail)));
+                      verb, resource, namespace, TextExcerpts.excerpt(appendCause(e, detail)));
         };
     return new KubernetesApiException(message, e.getCode(), e);
   }

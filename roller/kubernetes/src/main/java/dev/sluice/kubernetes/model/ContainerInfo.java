@@ -38,8 +38,8 @@ public record ContainerInfo(
           .formatted(
               finishedAt,
               exitCode,
-              MessageFormats.inParentheses(reason),
-              MessageFormats.afterColon(message));
+              TextExcerpts.inParentheses(reason),
+              TextExcerpts.afterColon(message));
     }
   }
 }

@@ -60,11 +60,11 @@ public record PodInfo(
    * Returns whether the owner is a built-in StatefulSet. Other API groups use the same kind name.
    */
   public boolean isOwnedByStatefulSet() {
-    return isOwnedBy("apps", OwnerKinds.STATEFUL_SET);
+    return isOwnedBy("apps", PodOwnerKinds.STATEFUL_SET);
   }
 
   public boolean isOwnedByStrimzi() {
-    return isOwnedBy(OwnerKinds.STRIMZI_GROUP, OwnerKinds.STRIMZI_POD_SET);
+    return isOwnedBy(PodOwnerKinds.STRIMZI_GROUP, PodOwnerKinds.STRIMZI_POD_SET);
   }
 
   private boolean isOwnedBy(String group, String kind) {

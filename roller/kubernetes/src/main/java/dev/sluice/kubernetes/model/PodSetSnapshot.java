@@ -1,7 +1,7 @@
 package dev.sluice.kubernetes.model;
 
 import dev.sluice.planner.snapshot.NodeRole;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.RollNode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -23,9 +23,9 @@ import java.util.TreeMap;
 public record PodSetSnapshot(
     List<PodSelection> selections,
     List<PodInfo> pods,
-    Map<String, OwnerInfo> owners,
+    Map<String, PodOwnerInfo> owners,
     List<DisruptionBudgetInfo> budgets,
-    Map<String, KubernetesNodeInfo> notReadyNodes) {
+    Map<String, UnreadyKubernetesNode> notReadyNodes) {
 
   public PodSetSnapshot {
     pods = List.copyOf(pods);
@@ -34,7 +34,7 @@ public record PodSetSnapshot(
     notReadyNodes = Map.copyOf(notReadyNodes);
   }
 
-  public Optional<OwnerInfo> ownerOf(PodInfo pod) {
+  public Optional<PodOwnerInfo> ownerOf(PodInfo pod) {
     return pod.owner().map(PodInfo.Owner::uid).map(owners::get);
   }
 
@@ -70,7 +70,7 @@ public record PodSetSnapshot(
   }
 
   /** Returns the owner that declares a node's pod, even if the pod does not exist. */
-  public Optional<OwnerInfo> ownerOf(int nodeId) {
+  public Optional<PodOwnerInfo> ownerOf(int nodeId) {
     return owners.values().stream()
         .filter(
             owner ->
@@ -84,8 +84,8 @@ public record PodSetSnapshot(
   }
 
   /** Returns all Kafka nodes whose pod exists or is declared by an owner. */
-  public List<NodeConfig> nodes() {
-    SortedMap<Integer, NodeConfig> nodes = new TreeMap<>();
+  public List<RollNode> nodes() {
+    SortedMap<Integer, RollNode> nodes = new TreeMap<>();
     owners
         .values()
         .forEach(
@@ -103,18 +103,18 @@ public record PodSetSnapshot(
     return List.copyOf(nodes.values());
   }
 
-  private Optional<NodeConfig> toNodeConfig(String name, Map<String, String> labels) {
+  private Optional<RollNode> toNodeConfig(String name, Map<String, String> labels) {
     return toNodeConfig(name, labels, Map.of());
   }
 
-  private Optional<NodeConfig> toNodeConfig(
+  private Optional<RollNode> toNodeConfig(
       String name, Map<String, String> labels, Map<String, String> annotations) {
     for (PodSelection selection : selections) {
       if (selection.matches(labels)) {
         Set<NodeRole> roles = selection.rolesOf(labels);
         return selection
             .nodeIdOf(name, labels, annotations)
-            .map(id -> new NodeConfig(id, roles, Optional.empty()));
+            .map(id -> new RollNode(id, roles, Optional.empty()));
       }
     }
     return Optional.empty();

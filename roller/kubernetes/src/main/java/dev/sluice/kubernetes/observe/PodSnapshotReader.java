@@ -3,14 +3,14 @@ package dev.sluice.kubernetes.observe;
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.model.DisruptionBudgetInfo;
-import dev.sluice.kubernetes.model.KubernetesNodeInfo;
-import dev.sluice.kubernetes.model.KubernetesSettings;
-import dev.sluice.kubernetes.model.KubernetesSettings.RestartMethod;
-import dev.sluice.kubernetes.model.OwnerInfo;
-import dev.sluice.kubernetes.model.OwnerKinds;
 import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.PodOwnerInfo;
+import dev.sluice.kubernetes.model.PodOwnerKinds;
+import dev.sluice.kubernetes.model.PodRollSettings;
+import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.model.PodSetSnapshot;
+import dev.sluice.kubernetes.model.UnreadyKubernetesNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
@@ -47,7 +47,7 @@ public final class PodSnapshotReader {
   private static final Logger LOG = LoggerFactory.getLogger(PodSnapshotReader.class);
 
   private final NamespacedApi api;
-  private final KubernetesSettings settings;
+  private final PodRollSettings settings;
   private final StrimziGuard strimziGuard;
   private final RestartRequestTracker requestTracker = new RestartRequestTracker();
   private final ReentrantLock lock = new ReentrantLock();
@@ -56,7 +56,7 @@ public final class PodSnapshotReader {
   private long cacheEpoch;
   private boolean nodesForbidden;
 
-  public PodSnapshotReader(NamespacedApi api, KubernetesSettings settings) {
+  public PodSnapshotReader(NamespacedApi api, PodRollSettings settings) {
     this.api = api;
     this.settings = settings;
     this.strimziGuard = new StrimziGuard(api);
@@ -119,22 +119,23 @@ public final class PodSnapshotReader {
         fetchNotReadyNodes(selectedPods));
   }
 
-  private Map<String, OwnerInfo> fetchOwners(List<PodInfo> pods) throws KubernetesApiException {
-    Map<String, OwnerInfo> owners = new TreeMap<>();
+  private Map<String, PodOwnerInfo> fetchOwners(List<PodInfo> pods) throws KubernetesApiException {
+    Map<String, PodOwnerInfo> owners = new TreeMap<>();
     for (String cluster : strimziClusters(pods)) {
       Optional<String> forbiddenReason = strimziGuard.forbiddenReason(cluster);
       var podSetType =
-          api.preferredType(OwnerKinds.STRIMZI_GROUP, OwnerKinds.STRIMZI_POD_SET, STRIMZI_VERSION);
+          api.preferredType(
+              PodOwnerKinds.STRIMZI_GROUP, PodOwnerKinds.STRIMZI_POD_SET, STRIMZI_VERSION);
       String selector = PodSelection.strimzi(cluster).labelSelector();
       for (GenericKubernetesResource set : api.list(podSetType, selector)) {
-        OwnerInfo owner = ResourceMapper.toOwnerInfo(set).withForbiddenReason(forbiddenReason);
+        PodOwnerInfo owner = ResourceMapper.toOwnerInfo(set).withForbiddenReason(forbiddenReason);
         owners.put(owner.uid(), owner);
       }
     }
     if (settings.selections().stream().anyMatch(selection -> selection.strimziCluster().isEmpty())
         || pods.stream().anyMatch(pod -> pod.isOwnedByStatefulSet())) {
       for (var set : api.list(StatefulSet.class, "")) {
-        OwnerInfo owner = StatefulSetMapper.toOwnerInfo(set);
+        PodOwnerInfo owner = StatefulSetMapper.toOwnerInfo(set);
         owners.put(owner.uid(), owner);
       }
     }
@@ -168,7 +169,7 @@ public final class PodSnapshotReader {
    * Checks the Kubernetes nodes of unready or terminating pods. The result is only diagnostic, so
    * failures are tolerated.
    */
-  private Map<String, KubernetesNodeInfo> fetchNotReadyNodes(List<PodInfo> pods) {
+  private Map<String, UnreadyKubernetesNode> fetchNotReadyNodes(List<PodInfo> pods) {
     List<String> names =
         pods.stream()
             .filter(pod -> !pod.ready() || pod.deletionRequestedAt().isPresent())
@@ -177,7 +178,7 @@ public final class PodSnapshotReader {
             .distinct()
             .limit(MAX_NODE_LOOKUPS)
             .toList();
-    Map<String, KubernetesNodeInfo> notReady = new TreeMap<>();
+    Map<String, UnreadyKubernetesNode> notReady = new TreeMap<>();
     for (String name : names) {
       if (nodesForbidden) {
         break;

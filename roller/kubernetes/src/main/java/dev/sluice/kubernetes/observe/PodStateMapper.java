@@ -4,11 +4,11 @@ import dev.sluice.kubernetes.model.Annotations;
 import dev.sluice.kubernetes.model.ContainerInfo;
 import dev.sluice.kubernetes.model.ContainerInfo.State;
 import dev.sluice.kubernetes.model.DisruptionBudgetInfo;
-import dev.sluice.kubernetes.model.KubernetesNodeInfo;
-import dev.sluice.kubernetes.model.MessageFormats;
-import dev.sluice.kubernetes.model.OwnerInfo;
-import dev.sluice.kubernetes.model.OwnerKinds;
 import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.PodOwnerInfo;
+import dev.sluice.kubernetes.model.PodOwnerKinds;
+import dev.sluice.kubernetes.model.TextExcerpts;
+import dev.sluice.kubernetes.model.UnreadyKubernetesNode;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.PlatformStatus.RestartRequest;
 import dev.sluice.planner.snapshot.ProcessState;
@@ -28,9 +28,9 @@ public final class PodStateMapper {
   private static final String UNKNOWN_REVISION = "";
 
   private final PodInfo pod;
-  private final Optional<OwnerInfo> owner;
+  private final Optional<PodOwnerInfo> owner;
   private final List<DisruptionBudgetInfo> budgets;
-  private final Optional<KubernetesNodeInfo> notReadyNode;
+  private final Optional<UnreadyKubernetesNode> notReadyNode;
   private final FirstSeenLookup firstSeen;
 
   /** Looks up when a restart annotation without a timestamp was first observed. */
@@ -41,9 +41,9 @@ public final class PodStateMapper {
 
   private PodStateMapper(
       PodInfo pod,
-      Optional<OwnerInfo> owner,
+      Optional<PodOwnerInfo> owner,
       List<DisruptionBudgetInfo> budgets,
-      Optional<KubernetesNodeInfo> notReadyNode,
+      Optional<UnreadyKubernetesNode> notReadyNode,
       FirstSeenLookup firstSeen) {
     this.pod = pod;
     this.owner = owner;
@@ -60,9 +60,9 @@ public final class PodStateMapper {
    */
   public static PlatformStatus toStatus(
       PodInfo pod,
-      Optional<OwnerInfo> owner,
+      Optional<PodOwnerInfo> owner,
       List<DisruptionBudgetInfo> budgets,
-      Optional<KubernetesNodeInfo> notReadyNode,
+      Optional<UnreadyKubernetesNode> notReadyNode,
       FirstSeenLookup firstSeen) {
     return new PodStateMapper(pod, owner, budgets, notReadyNode, firstSeen).buildStatus();
   }
@@ -156,16 +156,16 @@ public final class PodStateMapper {
       return "pod %s cannot be scheduled%s%s"
           .formatted(
               pod.name(),
-              MessageFormats.inParentheses(cause.reason()),
-              MessageFormats.afterColon(cause.message()));
+              TextExcerpts.inParentheses(cause.reason()),
+              TextExcerpts.afterColon(cause.message()));
     }
     if (hasTerminated()) {
       return "pod %s terminated in phase %s%s%s"
           .formatted(
               pod.name(),
               pod.phase(),
-              MessageFormats.inParentheses(pod.reason()),
-              MessageFormats.afterColon(pod.message()));
+              TextExcerpts.inParentheses(pod.reason()),
+              TextExcerpts.afterColon(pod.message()));
     }
     return join("pod " + pod.name() + " is " + pod.phase(), describeContainer());
   }
@@ -175,8 +175,8 @@ public final class PodStateMapper {
     return pod.notReadyCause()
         .map(
             cause ->
-                MessageFormats.inParentheses(cause.reason())
-                    + MessageFormats.afterColon(cause.message()))
+                TextExcerpts.inParentheses(cause.reason())
+                    + TextExcerpts.afterColon(cause.message()))
         .map(reason -> "pod %s is not ready%s".formatted(pod.name(), reason))
         .orElse("pod %s is not ready".formatted(pod.name()));
   }
@@ -189,8 +189,8 @@ public final class PodStateMapper {
               "container %s is waiting%s%s"
                   .formatted(
                       container.name(),
-                      MessageFormats.inParentheses(reason),
-                      MessageFormats.afterColon(message));
+                      TextExcerpts.inParentheses(reason),
+                      TextExcerpts.afterColon(message));
           case State.Running(Instant since) ->
               "container %s has been running since %s".formatted(container.name(), since);
           case State.Terminated(var termination) ->
@@ -226,7 +226,7 @@ public final class PodStateMapper {
   }
 
   private String revision() {
-    return owner.isPresent() && owner.get().kind().equals(OwnerKinds.STATEFUL_SET)
+    return owner.isPresent() && owner.get().kind().equals(PodOwnerKinds.STATEFUL_SET)
         ? pod.labels().getOrDefault(Annotations.STATEFUL_SET_REVISION, UNKNOWN_REVISION)
         : pod.annotations().getOrDefault(Annotations.STRIMZI_REVISION, UNKNOWN_REVISION);
   }

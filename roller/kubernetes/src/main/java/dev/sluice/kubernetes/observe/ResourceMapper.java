@@ -7,10 +7,10 @@ import dev.sluice.kubernetes.model.ContainerInfo;
 import dev.sluice.kubernetes.model.ContainerInfo.State;
 import dev.sluice.kubernetes.model.ContainerInfo.Termination;
 import dev.sluice.kubernetes.model.DisruptionBudgetInfo;
-import dev.sluice.kubernetes.model.KubernetesNodeInfo;
-import dev.sluice.kubernetes.model.OwnerInfo;
-import dev.sluice.kubernetes.model.OwnerKinds;
 import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.PodOwnerInfo;
+import dev.sluice.kubernetes.model.PodOwnerKinds;
+import dev.sluice.kubernetes.model.UnreadyKubernetesNode;
 import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
 import io.fabric8.kubernetes.api.model.ContainerStatus;
@@ -84,7 +84,7 @@ final class ResourceMapper {
   }
 
   /** Maps a StrimziPodSet, which lists its desired pods and their revisions. */
-  static OwnerInfo toOwnerInfo(GenericKubernetesResource podSet) {
+  static PodOwnerInfo toOwnerInfo(GenericKubernetesResource podSet) {
     SortedMap<String, Map<String, String>> podLabels = new TreeMap<>();
     SortedMap<String, String> revisions = new TreeMap<>();
     List<Map<String, Object>> pods =
@@ -99,9 +99,9 @@ final class ResourceMapper {
       }
     }
     ObjectMeta metadata = podSet.getMetadata();
-    return new OwnerInfo(
+    return new PodOwnerInfo(
         podSet.getApiVersion(),
-        OwnerKinds.STRIMZI_POD_SET,
+        PodOwnerKinds.STRIMZI_POD_SET,
         metadata.getName(),
         nullToEmpty(metadata.getUid()),
         podLabels,
@@ -149,7 +149,7 @@ final class ResourceMapper {
   }
 
   /** Maps a Kubernetes node, or returns empty if it is ready. */
-  static Optional<KubernetesNodeInfo> toNotReadyNode(Node node) {
+  static Optional<UnreadyKubernetesNode> toNotReadyNode(Node node) {
     var status = node.getStatus();
     return status == null || status.getConditions() == null
         ? Optional.empty()
@@ -160,7 +160,7 @@ final class ResourceMapper {
             .findFirst()
             .map(
                 condition ->
-                    new KubernetesNodeInfo(
+                    new UnreadyKubernetesNode(
                         node.getMetadata().getName(),
                         parseInstant(condition.getLastTransitionTime()).orElse(Instant.EPOCH),
                         nullToEmpty(condition.getReason()),

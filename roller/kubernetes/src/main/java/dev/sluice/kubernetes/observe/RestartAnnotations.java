@@ -1,8 +1,8 @@
 package dev.sluice.kubernetes.observe;
 
 import dev.sluice.kubernetes.model.Annotations;
-import dev.sluice.kubernetes.model.MessageFormats;
-import dev.sluice.kubernetes.model.OwnerInfo;
+import dev.sluice.kubernetes.model.PodOwnerInfo;
+import dev.sluice.kubernetes.model.TextExcerpts;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
@@ -18,8 +18,7 @@ public final class RestartAnnotations {
 
   public record Request(String annotation, String value) {
     String describe(String resource) {
-      String detail =
-          annotation.equals(Annotations.RESTART) ? MessageFormats.afterColon(value) : "";
+      String detail = annotation.equals(Annotations.RESTART) ? TextExcerpts.afterColon(value) : "";
       return "annotation " + annotation + " on " + resource + detail;
     }
   }
@@ -41,7 +40,7 @@ public final class RestartAnnotations {
    * observation, in that order.
    */
   public static Instant requestedAt(
-      OwnerInfo owner, Request request, PodStateMapper.FirstSeenLookup firstSeen) {
+      PodOwnerInfo owner, Request request, PodStateMapper.FirstSeenLookup firstSeen) {
     return parseInstant(request.value())
         .or(() -> Optional.ofNullable(owner.annotationTimes().get(request.annotation())))
         .orElseGet(() -> firstSeen.get(owner.uid(), request.annotation(), request.value()));

@@ -2,8 +2,8 @@ package dev.sluice.kubernetes.observe;
 
 import static java.util.Objects.requireNonNullElse;
 
-import dev.sluice.kubernetes.model.OwnerInfo;
-import dev.sluice.kubernetes.model.OwnerKinds;
+import dev.sluice.kubernetes.model.PodOwnerInfo;
+import dev.sluice.kubernetes.model.PodOwnerKinds;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.apps.StatefulSetStatus;
 import java.util.Map;
@@ -12,7 +12,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** Maps a StatefulSet to an {@link OwnerInfo}. */
+/** Maps a StatefulSet to an {@link PodOwnerInfo}. */
 final class StatefulSetMapper {
 
   private final StatefulSet statefulSet;
@@ -43,15 +43,15 @@ final class StatefulSetMapper {
         rollingUpdate == null ? 0 : requireNonNullElse(rollingUpdate.getPartition(), 0);
   }
 
-  static OwnerInfo toOwnerInfo(StatefulSet statefulSet) {
+  static PodOwnerInfo toOwnerInfo(StatefulSet statefulSet) {
     return new StatefulSetMapper(statefulSet).toOwnerInfo();
   }
 
-  private OwnerInfo toOwnerInfo() {
+  private PodOwnerInfo toOwnerInfo() {
     var metadata = statefulSet.getMetadata();
-    return new OwnerInfo(
+    return new PodOwnerInfo(
         "apps/v1",
-        OwnerKinds.STATEFUL_SET,
+        PodOwnerKinds.STATEFUL_SET,
         name,
         ResourceMapper.nullToEmpty(metadata.getUid()),
         podLabels(),

@@ -3,8 +3,8 @@ package dev.sluice.kubernetes.restart;
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.model.ContainerInfo;
-import dev.sluice.kubernetes.model.OwnerInfo;
 import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.PodOwnerInfo;
 import dev.sluice.kubernetes.model.PodSetSnapshot;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.kubernetes.observe.RestartAnnotations;
@@ -36,7 +36,7 @@ public final class RestartAnnotationCleaner {
   public void removeCompleted() {
     try {
       PodSetSnapshot snapshot = reader.read();
-      for (OwnerInfo owner : snapshot.owners().values()) {
+      for (PodOwnerInfo owner : snapshot.owners().values()) {
         List<PodInfo> pods =
             snapshot.pods().stream()
                 .filter(
@@ -60,7 +60,7 @@ public final class RestartAnnotationCleaner {
     }
   }
 
-  private boolean isCompleted(PodInfo pod, OwnerInfo owner, RestartAnnotations.Request request) {
+  private boolean isCompleted(PodInfo pod, PodOwnerInfo owner, RestartAnnotations.Request request) {
     Instant requestedAt = RestartAnnotations.requestedAt(owner, request, reader::firstSeen);
     return pod.isRunning()
         && pod.kafkaContainer().state() instanceof ContainerInfo.State.Running(Instant startedAt)
@@ -68,7 +68,7 @@ public final class RestartAnnotationCleaner {
   }
 
   /** Removes the annotation unless a newer request has changed its value. */
-  private void removeAnnotation(OwnerInfo owner, RestartAnnotations.Request request)
+  private void removeAnnotation(PodOwnerInfo owner, RestartAnnotations.Request request)
       throws KubernetesApiException {
     var type = NamespacedApi.resourceType(owner.apiVersion(), owner.kind());
     var resource = api.get(type, owner.name());

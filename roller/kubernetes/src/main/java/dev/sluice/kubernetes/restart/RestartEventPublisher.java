@@ -2,10 +2,10 @@ package dev.sluice.kubernetes.restart;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
-import dev.sluice.kubernetes.model.MessageFormats;
-import dev.sluice.kubernetes.model.OwnerInfo;
 import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.PodOwnerInfo;
 import dev.sluice.kubernetes.model.PodSetSnapshot;
+import dev.sluice.kubernetes.model.TextExcerpts;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
@@ -112,7 +112,7 @@ public final class RestartEventPublisher implements RollListener, AutoCloseable 
 
   private record Reference(String apiVersion, String kind, String name, String uid) {}
 
-  private static Reference reference(OwnerInfo owner) {
+  private static Reference reference(PodOwnerInfo owner) {
     return new Reference(owner.apiVersion(), owner.kind(), owner.name(), owner.uid());
   }
 
@@ -135,7 +135,7 @@ public final class RestartEventPublisher implements RollListener, AutoCloseable 
         .endInvolvedObject()
         .withType(type)
         .withReason(reason)
-        .withMessage(MessageFormats.truncateUtf8(message, MAX_MESSAGE_BYTES))
+        .withMessage(TextExcerpts.truncateUtf8(message, MAX_MESSAGE_BYTES))
         .withFirstTimestamp(timestamp)
         .withLastTimestamp(timestamp)
         .withCount(1)

@@ -7,10 +7,10 @@ import dev.sluice.kubernetes.model.ContainerInfo;
 import dev.sluice.kubernetes.model.ContainerInfo.State;
 import dev.sluice.kubernetes.model.ContainerInfo.Termination;
 import dev.sluice.kubernetes.model.DisruptionBudgetInfo;
-import dev.sluice.kubernetes.model.KubernetesNodeInfo;
-import dev.sluice.kubernetes.model.OwnerInfo;
-import dev.sluice.kubernetes.model.OwnerKinds;
 import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.PodOwnerInfo;
+import dev.sluice.kubernetes.model.PodOwnerKinds;
+import dev.sluice.kubernetes.model.UnreadyKubernetesNode;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResourceBuilder;
@@ -164,7 +164,8 @@ class PodStateMapperTest {
 
   @Test
   void shouldReportNotReadyKubernetesNode() {
-    var node = new KubernetesNodeInfo("n1", LATER, "NodeStatusUnknown", "Kubelet stopped posting");
+    var node =
+        new UnreadyKubernetesNode("n1", LATER, "NodeStatusUnknown", "Kubelet stopped posting");
     var status =
         PodStateMapper.toStatus(
             pod().ready(false).build(),
@@ -294,16 +295,16 @@ class PodStateMapperTest {
   void shouldForbidRestartWhenOwnerIsMissing() {
     assertThat(
             forbiddenReasonWithoutOwnerInfo(
-                new PodInfo.Owner("apps/v1", OwnerKinds.STATEFUL_SET, "kafka", "old")))
+                new PodInfo.Owner("apps/v1", PodOwnerKinds.STATEFUL_SET, "kafka", "old")))
         .hasValueSatisfying(reason -> assertThat(reason).contains("was deleted or recreated"));
     assertThat(
             forbiddenReasonWithoutOwnerInfo(
-                new PodInfo.Owner("core.strimzi.io/v1", OwnerKinds.STRIMZI_POD_SET, "k", "o")))
+                new PodInfo.Owner("core.strimzi.io/v1", PodOwnerKinds.STRIMZI_POD_SET, "k", "o")))
         .hasValueSatisfying(reason -> assertThat(reason).contains("cannot find the StrimziPodSet"));
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"CloneSet", OwnerKinds.STATEFUL_SET})
+  @ValueSource(strings = {"CloneSet", PodOwnerKinds.STATEFUL_SET})
   void shouldAllowRestartForOtherOwnerKinds(String kind) {
     assertThat(
             forbiddenReasonWithoutOwnerInfo(
@@ -341,7 +342,7 @@ class PodStateMapperTest {
 
   private static final PodStateMapper.FirstSeenLookup FIRST_SEEN_LOOKUP = (_, _, _) -> FIRST_SEEN;
 
-  private static PlatformStatus toStatus(PodInfo pod, OwnerInfo owner) {
+  private static PlatformStatus toStatus(PodInfo pod, PodOwnerInfo owner) {
     return PodStateMapper.toStatus(
         pod, Optional.of(owner), List.of(), Optional.empty(), FIRST_SEEN_LOOKUP);
   }
@@ -366,15 +367,15 @@ class PodStateMapperTest {
     return new PodInfoBuilder();
   }
 
-  private static OwnerInfo owner() {
+  private static PodOwnerInfo owner() {
     return owner(Map.of(), Map.of());
   }
 
-  private static OwnerInfo owner(
+  private static PodOwnerInfo owner(
       Map<String, String> annotations, Map<String, Instant> annotationTimes) {
-    return new OwnerInfo(
+    return new PodOwnerInfo(
         "apps/v1",
-        OwnerKinds.STATEFUL_SET,
+        PodOwnerKinds.STATEFUL_SET,
         "kafka",
         "owner-1",
         new TreeMap<>(),
@@ -385,10 +386,10 @@ class PodStateMapperTest {
         annotationTimes);
   }
 
-  private static OwnerInfo podSet(Map<String, String> revisions) {
-    return new OwnerInfo(
+  private static PodOwnerInfo podSet(Map<String, String> revisions) {
+    return new PodOwnerInfo(
         "core.strimzi.io/v1beta2",
-        OwnerKinds.STRIMZI_POD_SET,
+        PodOwnerKinds.STRIMZI_POD_SET,
         "kafka",
         "owner-1",
         new TreeMap<>(),
@@ -399,7 +400,7 @@ class PodStateMapperTest {
         Map.of());
   }
 
-  private static OwnerInfo ownerWithoutRevision() {
+  private static PodOwnerInfo ownerWithoutRevision() {
     return podSet(Map.of());
   }
 
@@ -415,7 +416,7 @@ class PodStateMapperTest {
     private State state = RUNNING;
     private Optional<Termination> lastTermination = Optional.empty();
     private Optional<PodInfo.Owner> owner =
-        Optional.of(new PodInfo.Owner("apps/v1", OwnerKinds.STATEFUL_SET, "kafka", "owner-1"));
+        Optional.of(new PodInfo.Owner("apps/v1", PodOwnerKinds.STATEFUL_SET, "kafka", "owner-1"));
     private final Map<String, String> labels = new TreeMap<>(Map.of("app", "kafka"));
     private final Map<String, String> annotations = new TreeMap<>();
 

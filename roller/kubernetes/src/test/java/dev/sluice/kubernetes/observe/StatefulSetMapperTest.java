@@ -2,7 +2,7 @@ package dev.sluice.kubernetes.observe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.kubernetes.model.OwnerInfo;
+import dev.sluice.kubernetes.model.PodOwnerInfo;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import java.util.List;
@@ -58,7 +58,7 @@ class StatefulSetMapperTest {
   }
 
   /** Returns the desired revisions in pod order. Ordinals start at 4. */
-  private static List<String> desiredRevisions(OwnerInfo owner) {
+  private static List<String> desiredRevisions(PodOwnerInfo owner) {
     assertThat(owner.podLabels()).containsOnlyKeys("kafka-4", "kafka-5", "kafka-6");
     return owner.podLabels().keySet().stream()
         .map(pod -> owner.desiredRevision(pod, "one"))
@@ -66,11 +66,12 @@ class StatefulSetMapperTest {
         .toList();
   }
 
-  private static OwnerInfo owner(String strategy, String updateRevision) {
+  private static PodOwnerInfo owner(String strategy, String updateRevision) {
     return owner(strategy, updateRevision, 2);
   }
 
-  private static OwnerInfo owner(String strategy, String updateRevision, int observedGeneration) {
+  private static PodOwnerInfo owner(
+      String strategy, String updateRevision, int observedGeneration) {
     return StatefulSetMapper.toOwnerInfo(
         Serialization.unmarshal(
             """

@@ -191,8 +191,8 @@ final class ConfigDiffCalculator {
       if (clusterLevel && target != null) {
         desiredClusterDefaults.put(key, target);
       }
-      if (ThreadCounts.isRejected(key, target, brokerValue)
-          || ThreadCounts.isRejected(key, target, clusterValue)) {
+      if (ThreadPoolResizeRule.isRejected(key, target, brokerValue)
+          || ThreadPoolResizeRule.isRejected(key, target, clusterValue)) {
         rejectedAtStartup.add(key);
       }
       if (isEquivalent(current, target)) {
@@ -224,11 +224,14 @@ final class ConfigDiffCalculator {
       if (brokerValue != null
           && target != null
           && !yieldsToCluster
-          && ThreadCounts.isRejected(key, current, target)) {
+          && ThreadPoolResizeRule.isRejected(key, current, target)) {
         // A restart would not remove the override, so move it in steps that Kafka accepts.
         operations.add(
             new ConfigOperation.Set(
-                key, ConfigUpdateMode.PER_BROKER, ThreadCounts.step(key, current, target), false));
+                key,
+                ConfigUpdateMode.PER_BROKER,
+                ThreadPoolResizeRule.step(key, current, target),
+                false));
         report(Action.SET, Source.DYNAMIC_BROKER, target);
       } else if (brokerValue != null
           && (isEquivalent(revealed, target) || yieldsToCluster || target == null)) {

@@ -13,7 +13,7 @@ public sealed interface AvailabilityWarning {
     @Override
     public String message() {
       return "the metadata quorum will be unavailable for about "
-          + PlanFormat.duration(estimatedDuration);
+          + PlannerMessageFormat.duration(estimatedDuration);
     }
   }
 
@@ -34,8 +34,8 @@ public sealed interface AvailabilityWarning {
     public String message() {
       return "%s with replication factor <= min ISR will be unavailable for about %s: %s%s"
           .formatted(
-              PlanFormat.count(partitionCount, "partition"),
-              PlanFormat.duration(estimatedDuration),
+              PlannerMessageFormat.count(partitionCount, "partition"),
+              PlannerMessageFormat.duration(estimatedDuration),
               String.join(", ", examples),
               partitionCount > examples.size()
                   ? " and " + (partitionCount - examples.size()) + " more"
@@ -48,7 +48,7 @@ public sealed interface AvailabilityWarning {
     @Override
     public String message() {
       return "minIsrMargin %d is reduced for %s with too few replicas"
-          .formatted(requestedMargin, PlanFormat.count(partitionCount, "partition"));
+          .formatted(requestedMargin, PlannerMessageFormat.count(partitionCount, "partition"));
     }
   }
 }

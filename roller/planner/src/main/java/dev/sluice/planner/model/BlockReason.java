@@ -67,7 +67,7 @@ public sealed interface BlockReason {
     @Override
     public String message() {
       return "is needed by the quorum: of %d voters only %s are caught up and healthy"
-          .formatted(voterCount, PlanFormat.set(caughtUpVoters));
+          .formatted(voterCount, PlannerMessageFormat.set(caughtUpVoters));
     }
   }
 
@@ -111,7 +111,7 @@ public sealed interface BlockReason {
     @Override
     public String message() {
       return "is the active controller and must restart after controllers "
-          + PlanFormat.set(controllerIds);
+          + PlannerMessageFormat.set(controllerIds);
     }
   }
 

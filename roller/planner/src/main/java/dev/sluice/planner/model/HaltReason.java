@@ -13,7 +13,7 @@ public sealed interface HaltReason {
     @Override
     public String message() {
       return "node %d did not become ready after its restart (no progress for %s); it is %s"
-          .formatted(nodeId, PlanFormat.duration(stalledFor), state.message());
+          .formatted(nodeId, PlannerMessageFormat.duration(stalledFor), state.message());
     }
   }
 
@@ -86,7 +86,7 @@ public sealed interface HaltReason {
     @Override
     public String message() {
       return "blocked without progress for "
-          + PlanFormat.duration(blockedFor)
+          + PlannerMessageFormat.duration(blockedFor)
           + BlockedNode.formatSuffix(blocked);
     }
   }

@@ -14,8 +14,9 @@ import java.util.Set;
  * The state and required action of one node.
  *
  * @param configDiff the difference from the desired configuration; empty if unknown
- * @param processStartedAt when the process started or entered its current state; identifies the
- *     process
+ * @param processStartedAt when the process started or, if it is not running, entered its current
+ *     state; empty if the platform status is unknown. Compared with the value recorded before a
+ *     restart to tell whether the restart has begun.
  * @param outOfSyncCount the number of the node's replicas that are not in the ISR
  * @param fenced whether the broker is known to be fenced
  * @param restartStatus the status of the roller's pending restart of this node

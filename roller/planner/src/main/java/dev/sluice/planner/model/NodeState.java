@@ -69,7 +69,9 @@ public sealed interface NodeState {
               remainingLogs,
               remainingSegments,
               stalledFor
-                  .map(duration -> ", stalled: no progress for " + PlanFormat.duration(duration))
+                  .map(
+                      duration ->
+                          ", stalled: no progress for " + PlannerMessageFormat.duration(duration))
                   .orElse(""));
     }
   }
@@ -111,7 +113,7 @@ public sealed interface NodeState {
           .map(since -> "catching up: healthy since " + since + ", waiting for minReadyTime")
           .orElse(
               "catching up: not yet in the ISR of "
-                  + PlanFormat.count(outOfSyncCount, "partition"));
+                  + PlannerMessageFormat.count(outOfSyncCount, "partition"));
     }
   }
 

@@ -36,8 +36,8 @@ public record PartitionIsrStatus(
         .formatted(
             topic,
             partition,
-            PlanFormat.set(isr),
-            PlanFormat.set(replicas),
+            PlannerMessageFormat.set(isr),
+            PlannerMessageFormat.set(replicas),
             minIsr,
             minIsrMargin == 0 ? "" : " plus a margin of " + minIsrMargin,
             unavailableReplicas.isEmpty() ? "" : "; " + formatUnavailable(unavailableReplicas));

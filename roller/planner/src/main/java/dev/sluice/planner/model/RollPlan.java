@@ -60,9 +60,9 @@ public record RollPlan(
       return "node %d cannot join this batch because of %s: %s"
           .formatted(
               nodeId,
-              PlanFormat.count(partitionCount, "partition"),
+              PlannerMessageFormat.count(partitionCount, "partition"),
               partitionsByTopic.entrySet().stream()
-                  .map(entry -> entry.getKey() + " " + PlanFormat.set(entry.getValue()))
+                  .map(entry -> entry.getKey() + " " + PlannerMessageFormat.set(entry.getValue()))
                   .collect(Collectors.joining(", ")));
     }
   }

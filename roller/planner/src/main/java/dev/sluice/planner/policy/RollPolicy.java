@@ -34,7 +34,7 @@ public record RollPolicy(
     Set<Integer> skippedNodes,
     Set<Exemption> exemptions,
     List<MaintenanceWindow> maintenanceWindows,
-    RestartEstimates estimates,
+    ActionDurationEstimates estimates,
     ConfigApprovals configApprovals) {
 
   public static final RollPolicy DEFAULT =
@@ -48,7 +48,7 @@ public record RollPolicy(
           Set.of(),
           Set.of(),
           List.of(),
-          RestartEstimates.DEFAULT,
+          ActionDurationEstimates.DEFAULT,
           ConfigApprovals.NONE);
 
   public RollPolicy {

@@ -23,7 +23,7 @@ public record NodeStatus(
     int id,
     Set<NodeRole> roles,
     Observed<PlatformStatus> platform,
-    Observed<RecoveryStatus> recovery,
+    Observed<LogRecoveryStatus> recovery,
     Observed<Boolean> responsive,
     Observed<Boolean> fenced,
     Observed<ConfigDiff> configDiff) {

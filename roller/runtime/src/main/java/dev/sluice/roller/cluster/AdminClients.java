@@ -1,7 +1,7 @@
 package dev.sluice.roller.cluster;
 
-import dev.sluice.planner.model.PlanFormat;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.planner.model.PlannerMessageFormat;
+import dev.sluice.roller.RollNode;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -109,12 +109,12 @@ public final class AdminClients implements AutoCloseable {
   }
 
   /** Returns the client that can access a node's config, if there is one. */
-  Optional<Admin> forNode(NodeConfig node) {
+  Optional<Admin> forNode(RollNode node) {
     return node.isBroker() ? Optional.of(brokers()) : controllers();
   }
 
   /** Returns the client config for connecting directly to a node. */
-  Map<String, Object> configFor(NodeConfig node) {
+  Map<String, Object> configFor(RollNode node) {
     return node.isBroker()
         ? brokers.config()
         : controllers.map(ConfiguredClient::config).orElse(controllerConfig);
@@ -145,7 +145,7 @@ public final class AdminClients implements AutoCloseable {
     } catch (TimeoutException | ExecutionException e) {
       String subject = controllers().isPresent() ? "no broker or controller" : "no broker";
       throw new ExecutionException(
-          subject + " responded within " + PlanFormat.duration(timeout), e);
+          subject + " responded within " + PlannerMessageFormat.duration(timeout), e);
     }
   }
 

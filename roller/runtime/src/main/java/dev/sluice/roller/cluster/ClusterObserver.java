@@ -24,11 +24,11 @@ import dev.sluice.planner.snapshot.PlatformStatus.RestartRequest;
 import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.Reassignments;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.ClusterStateSource;
+import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.Platform;
-import dev.sluice.roller.RecoveryProbe;
-import dev.sluice.roller.RollObserver;
+import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollRequest;
 import java.io.IOException;
 import java.time.Clock;
@@ -59,7 +59,7 @@ import org.apache.kafka.common.errors.UnsupportedVersionException;
  *
  * <p>Partitions are described only when the planner needs them. Use only on the roll thread.
  */
-public final class ClusterObserver implements RollObserver, AutoCloseable {
+public final class ClusterObserver implements ClusterStateSource, AutoCloseable {
 
   /**
    * Describing partitions takes many requests. By default, a slower result would be too stale to
@@ -94,9 +94,9 @@ public final class ClusterObserver implements RollObserver, AutoCloseable {
       String clusterId,
       AdminClients adminClients,
       Platform platform,
-      RecoveryProbe recoveryProbe,
+      LogRecoveryProbe recoveryProbe,
       DesiredConfigSource configSource,
-      List<NodeConfig> nodes,
+      List<RollNode> nodes,
       Optional<RollRequest> request,
       Duration timeout) {
     public Context {
@@ -124,10 +124,7 @@ public final class ClusterObserver implements RollObserver, AutoCloseable {
     this.partitionProbeRunner =
         new ParallelProbeRunner(clock, context.timeout().multipliedBy(PARTITION_TIMEOUT_FACTOR));
     this.listenerProbe = new NodeListenerProbe(context, missingAcls);
-    context.nodes().stream()
-        .filter(NodeConfig::isBroker)
-        .map(NodeConfig::id)
-        .forEach(brokerIds::add);
+    context.nodes().stream().filter(RollNode::isBroker).map(RollNode::id).forEach(brokerIds::add);
   }
 
   @Override
@@ -192,7 +189,7 @@ public final class ClusterObserver implements RollObserver, AutoCloseable {
             deadlineNanos,
             missingAcls.requiring(DESCRIBE, this::fetchReassignments));
     List<PendingNodeProbes> pendingProbes = new ArrayList<>();
-    for (NodeConfig node : context.nodes()) {
+    for (RollNode node : context.nodes()) {
       pendingProbes.add(submitProbes(node, deadlineNanos));
     }
     Observed<Map<Integer, Node>> registeredBrokers = brokers.await();
@@ -200,9 +197,9 @@ public final class ClusterObserver implements RollObserver, AutoCloseable {
     listenerProbe.addDiscoveredAddresses(registeredBrokers, registeredControllers);
     pendingProbes.replaceAll(
         probes ->
-            probes.listener().isPresent()
+            probes.listenerProbe().isPresent()
                 ? probes
-                : probes.withListener(submitListenerProbe(probes.node(), deadlineNanos)));
+                : probes.withListenerProbe(submitListenerProbe(probes.node(), deadlineNanos)));
     Observed<QuorumStatus> describedQuorum =
         awaitIfVerified(
             context.adminClients().controllers().isPresent()
@@ -238,7 +235,7 @@ public final class ClusterObserver implements RollObserver, AutoCloseable {
   private Map<Integer, List<ConfigChange>> estimatedChanges(
       List<NodeProbeResults> results, Map<Integer, NodeStatus> nodes) {
     Map<Set<NodeRole>, List<CurrentConfig>> peersByRoles = new HashMap<>();
-    List<NodeConfig> unreadable = new ArrayList<>();
+    List<RollNode> unreadable = new ArrayList<>();
     for (NodeProbeResults node : results) {
       Set<NodeRole> roles = Objects.requireNonNull(nodes.get(node.node().id())).roles();
       if (NodeListenerProbe.configOf(node.listener())
@@ -253,7 +250,7 @@ public final class ClusterObserver implements RollObserver, AutoCloseable {
       }
     }
     Map<Integer, List<ConfigChange>> changes = new HashMap<>();
-    for (NodeConfig node : unreadable) {
+    for (RollNode node : unreadable) {
       var peers =
           peersByRoles.getOrDefault(
               Objects.requireNonNull(nodes.get(node.id())).roles(), List.of());
@@ -283,7 +280,7 @@ public final class ClusterObserver implements RollObserver, AutoCloseable {
   }
 
   /** Submits a node's probes. The listener probe is deferred if the address is not known yet. */
-  private PendingNodeProbes submitProbes(NodeConfig node, long deadlineNanos) {
+  private PendingNodeProbes submitProbes(RollNode node, long deadlineNanos) {
     String suffix = " of " + node.id();
     return new PendingNodeProbes(
         node,
@@ -297,7 +294,7 @@ public final class ClusterObserver implements RollObserver, AutoCloseable {
   }
 
   private ParallelProbeRunner.PendingProbe<NodeListenerProbe.Result> submitListenerProbe(
-      NodeConfig node, long deadlineNanos) {
+      RollNode node, long deadlineNanos) {
     return probeRunner.submit(
         "port of " + node.id(), deadlineNanos, () -> listenerProbe.probe(node));
   }
@@ -369,7 +366,7 @@ public final class ClusterObserver implements RollObserver, AutoCloseable {
       Observed<QuorumStatus> quorum,
       RollHistory history,
       RollPolicy policy) {
-    NodeConfig node = results.node();
+    RollNode node = results.node();
     Set<NodeRole> roles = actualRoles(node, brokers, quorum);
     return new NodeStatus(
         node.id(),
@@ -389,7 +386,7 @@ public final class ClusterObserver implements RollObserver, AutoCloseable {
       Set<NodeRole> roles,
       Observed<QuorumStatus> quorum,
       Duration startupTimeout) {
-    NodeConfig node = results.node();
+    RollNode node = results.node();
     Observed<Boolean> probed =
         listenerProbe.responsiveness(node, results.listener(), results.platform(), startupTimeout);
     // A probe that failed outright may have reached a node of another cluster.
@@ -415,7 +412,7 @@ public final class ClusterObserver implements RollObserver, AutoCloseable {
    * Returns the roles reported by Kafka, or the configured roles if Kafka does not report the node.
    */
   static Set<NodeRole> actualRoles(
-      NodeConfig node, Observed<Map<Integer, Node>> brokers, Observed<QuorumStatus> quorum) {
+      RollNode node, Observed<Map<Integer, Node>> brokers, Observed<QuorumStatus> quorum) {
     if (!(brokers instanceof Known<Map<Integer, Node>>(Map<Integer, Node> nodes, _)
         && quorum instanceof Known<QuorumStatus>(QuorumStatus status, _))) {
       return node.roles();
@@ -431,12 +428,12 @@ public final class ClusterObserver implements RollObserver, AutoCloseable {
   }
 
   /** Treats an unregistered broker as fenced, because it serves no partitions either. */
-  private static boolean isFenced(Map<Integer, Node> brokers, NodeConfig node) {
+  private static boolean isFenced(Map<Integer, Node> brokers, RollNode node) {
     Node broker = brokers.get(node.id());
     return broker == null || broker.isFenced();
   }
 
-  private PlatformStatus withRequest(NodeConfig node, PlatformStatus platform) {
+  private PlatformStatus withRequest(RollNode node, PlatformStatus platform) {
     Optional<RollRequest> request =
         context.request().filter(candidate -> candidate.includes(node.id()));
     if (request.isEmpty() || request.get().reason().isEmpty()) {
@@ -450,7 +447,7 @@ public final class ClusterObserver implements RollObserver, AutoCloseable {
   }
 
   private Observed<ConfigDiff> configDiff(
-      NodeConfig node,
+      RollNode node,
       Set<NodeRole> roles,
       Observed<Map<String, CurrentConfigEntry>> entries,
       RollHistory history,

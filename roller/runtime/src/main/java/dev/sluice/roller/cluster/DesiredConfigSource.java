@@ -1,7 +1,7 @@
 package dev.sluice.roller.cluster;
 
 import dev.sluice.planner.config.DesiredConfig;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.RollNode;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -18,5 +18,5 @@ public interface DesiredConfigSource {
    * @return empty if the node's config should not be compared
    * @throws IOException if the config cannot be read
    */
-  Optional<DesiredConfig> load(NodeConfig node) throws IOException;
+  Optional<DesiredConfig> load(RollNode node) throws IOException;
 }

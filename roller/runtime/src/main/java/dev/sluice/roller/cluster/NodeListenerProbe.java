@@ -5,7 +5,7 @@ import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Observed.Known;
 import dev.sluice.planner.snapshot.Observed.Missing;
 import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.ApiVersionsProbe.Result.Responded;
 import java.io.IOException;
 import java.time.Duration;
@@ -67,11 +67,11 @@ final class NodeListenerProbe {
   }
 
   /** Returns whether the node's address is configured or has been discovered. */
-  boolean hasAddress(NodeConfig node) {
+  boolean hasAddress(RollNode node) {
     return addresses.containsKey(node.id());
   }
 
-  Result probe(NodeConfig node) throws IOException, InterruptedException {
+  Result probe(RollNode node) throws IOException, InterruptedException {
     String address = addresses.get(node.id());
     if (address == null) {
       throw new IOException(
@@ -96,7 +96,7 @@ final class NodeListenerProbe {
     return new Result(handshake, fetchConfig(node, timeout));
   }
 
-  private Observed<Map<String, CurrentConfigEntry>> fetchConfig(NodeConfig node, Duration timeout)
+  private Observed<Map<String, CurrentConfigEntry>> fetchConfig(RollNode node, Duration timeout)
       throws IOException, InterruptedException {
     if (context.configSource().load(node).isEmpty()) {
       return Observed.missing("no desired configuration is set");
@@ -126,7 +126,7 @@ final class NodeListenerProbe {
    * lasted for {@link #UNRESPONSIVE_THRESHOLD}.
    */
   Observed<Boolean> responsiveness(
-      NodeConfig node,
+      RollNode node,
       Observed<Result> observed,
       Observed<PlatformStatus> platform,
       Duration startupTimeout) {
@@ -155,7 +155,7 @@ final class NodeListenerProbe {
   /** Records addresses from cluster metadata for nodes that have none yet. */
   void addDiscoveredAddresses(
       Observed<Map<Integer, Node>> brokers, Observed<Map<Integer, Node>> controllers) {
-    for (NodeConfig node : context.nodes()) {
+    for (RollNode node : context.nodes()) {
       // A combined node is probed with the broker settings, so its controller address is unusable.
       if ((node.isBroker() ? brokers : controllers)
           instanceof Known<Map<Integer, Node>>(Map<Integer, Node> nodes, _)) {

@@ -1,13 +1,13 @@
 package dev.sluice.roller.cluster;
 
+import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.planner.snapshot.RecoveryStatus;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.RollNode;
 
 /** The results of {@link PendingNodeProbes}. */
 record NodeProbeResults(
-    NodeConfig node,
+    RollNode node,
     Observed<PlatformStatus> platform,
-    Observed<RecoveryStatus> recovery,
+    Observed<LogRecoveryStatus> recovery,
     Observed<NodeListenerProbe.Result> listener) {}

@@ -1,6 +1,6 @@
 package dev.sluice.roller.cluster;
 
-import dev.sluice.planner.model.PlanFormat;
+import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.snapshot.Observed;
 import java.time.Clock;
 import java.time.Duration;
@@ -82,7 +82,7 @@ final class ParallelProbeRunner implements AutoCloseable {
       return Observed.known(value, startedAt);
     } catch (TimeoutException _) {
       future.cancel(true);
-      return Observed.missing("timed out after " + PlanFormat.duration(timeout));
+      return Observed.missing("timed out after " + PlannerMessageFormat.duration(timeout));
     } catch (ExecutionException e) {
       inFlight.remove(key, future);
       return Observed.missing(errorMessage(e.getCause() == null ? e : e.getCause()));

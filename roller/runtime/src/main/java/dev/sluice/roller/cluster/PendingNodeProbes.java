@@ -1,29 +1,30 @@
 package dev.sluice.roller.cluster;
 
+import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.planner.snapshot.RecoveryStatus;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.ParallelProbeRunner.PendingProbe;
 import java.util.Optional;
 
 /**
  * The in-flight probes of one node.
  *
- * @param listener the probe of the node's listener and config; empty until its address is known
+ * @param listenerProbe the probe of the node's listener and config; empty until its address is
+ *     known
  */
 record PendingNodeProbes(
-    NodeConfig node,
+    RollNode node,
     PendingProbe<PlatformStatus> platform,
-    PendingProbe<RecoveryStatus> recovery,
-    Optional<PendingProbe<NodeListenerProbe.Result>> listener) {
+    PendingProbe<LogRecoveryStatus> recovery,
+    Optional<PendingProbe<NodeListenerProbe.Result>> listenerProbe) {
 
-  PendingNodeProbes withListener(PendingProbe<NodeListenerProbe.Result> probe) {
+  PendingNodeProbes withListenerProbe(PendingProbe<NodeListenerProbe.Result> probe) {
     return new PendingNodeProbes(node, platform, recovery, Optional.of(probe));
   }
 
   /** Waits for each probe until its deadline. Call once, after all probes have been submitted. */
   NodeProbeResults awaitAll() throws InterruptedException {
     return new NodeProbeResults(
-        node, platform.await(), recovery.await(), listener.orElseThrow().await());
+        node, platform.await(), recovery.await(), listenerProbe.orElseThrow().await());
   }
 }

@@ -8,12 +8,12 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.CompositeRollListener;
-import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.RollCancellation;
 import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoop;
 import dev.sluice.roller.RollLoopConfig;
+import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollRequest;
@@ -145,7 +145,7 @@ public final class RollRunner {
     listeners.add(listener);
     try (var observer = new ClusterObserver(context.withRequest(request), clock);
         var executor =
-            new ClusterRollExecutor(
+            new ClusterRollActionExecutor(
                 context.adminClients(),
                 context.platform(),
                 context.nodes(),
@@ -186,7 +186,7 @@ public final class RollRunner {
   }
 
   private void checkNodeIds(RollOptions options) throws IOException {
-    var knownIds = context.nodes().stream().map(NodeConfig::id).collect(Collectors.toSet());
+    var knownIds = context.nodes().stream().map(RollNode::id).collect(Collectors.toSet());
     for (var id : options.nodeIds()) {
       if (!knownIds.contains(id)) {
         throw new IOException(

@@ -1,8 +1,8 @@
 package dev.sluice.roller.platform;
 
 import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.roller.NodeConfig;
 import dev.sluice.roller.Platform;
+import dev.sluice.roller.RollNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,7 +43,7 @@ public final class CommandPlatform implements Platform {
    * The commands that manage a node.
    *
    * @param restart must return once the node has stopped and is starting again
-   * @param status prints the format described in {@link CommandStatus}
+   * @param status prints the format described in {@link StatusCommandOutput}
    * @param revision prints {@code running=...} and {@code desired=...}; if absent, revisions are
    *     not compared
    * @param log prints the tail of the node's log
@@ -65,10 +65,10 @@ public final class CommandPlatform implements Platform {
    * @return a message naming the nodes and the command, or empty if all commands are distinct
    */
   public static Optional<String> findSharedCommand(
-      Commands commands, List<NodeConfig> nodes, Map<Integer, Map<String, String>> variables) {
+      Commands commands, List<RollNode> nodes, Map<Integer, Map<String, String>> variables) {
     for (CommandTemplate template : List.of(commands.restart(), commands.status())) {
       Map<List<String>, Integer> nodeByCommand = new HashMap<>();
-      for (NodeConfig node : nodes) {
+      for (RollNode node : nodes) {
         try {
           List<String> command = template.expand(node, variables.getOrDefault(node.id(), Map.of()));
           Integer otherNodeId = nodeByCommand.putIfAbsent(command, node.id());
@@ -93,8 +93,8 @@ public final class CommandPlatform implements Platform {
   }
 
   @Override
-  public PlatformStatus status(NodeConfig node) throws IOException, InterruptedException {
-    CommandStatus status = runStatusCommand(node);
+  public PlatformStatus status(RollNode node) throws IOException, InterruptedException {
+    StatusCommandOutput status = runStatusCommand(node);
     PendingRestart restart = pendingRestarts.get(node.id());
     if (restart != null && restart.expectedSince().equals(status.since())) {
       // The status still shows the old process, which is about to stop.
@@ -102,7 +102,7 @@ public final class CommandPlatform implements Platform {
     }
     Map<String, String> revision = Map.of();
     if (commands.revision().isPresent()) {
-      revision = CommandStatus.parsePairs(run(commands.revision().get(), node));
+      revision = StatusCommandOutput.parsePairs(run(commands.revision().get(), node));
       if (!revision.containsKey("desired") || !revision.containsKey("running")) {
         throw new IOException(
             "the revision command must print running=... and desired=..., but printed " + revision);
@@ -119,7 +119,7 @@ public final class CommandPlatform implements Platform {
   }
 
   @Override
-  public void restart(NodeConfig node, Optional<Instant> expectedSince)
+  public void restart(RollNode node, Optional<Instant> expectedSince)
       throws IOException, InterruptedException {
     var pending = new PendingRestart(Instant.now(), expectedSince.orElse(Instant.EPOCH));
     PendingRestart existing = pendingRestarts.putIfAbsent(node.id(), pending);
@@ -139,7 +139,7 @@ public final class CommandPlatform implements Platform {
   }
 
   @Override
-  public List<String> logTail(NodeConfig node, int maxLines) {
+  public List<String> logTail(RollNode node, int maxLines) {
     if (commands.log().isEmpty()) {
       return List.of();
     }
@@ -158,24 +158,25 @@ public final class CommandPlatform implements Platform {
    * Ignores the exit code if the output is valid, because systemctl can exit with a nonzero code
    * for a stopped unit.
    */
-  private CommandStatus runStatusCommand(NodeConfig node) throws IOException, InterruptedException {
+  private StatusCommandOutput runStatusCommand(RollNode node)
+      throws IOException, InterruptedException {
     List<String> command = expand(commands.status(), node);
     CommandResult result = CommandResult.run(command, commands.statusTimeout());
     try {
-      return CommandStatus.parse(result.output());
+      return StatusCommandOutput.parse(result.output());
     } catch (IOException e) {
       result.outputOrThrow(command);
       throw e;
     }
   }
 
-  private String run(CommandTemplate template, NodeConfig node)
+  private String run(CommandTemplate template, RollNode node)
       throws IOException, InterruptedException {
     List<String> command = expand(template, node);
     return CommandResult.run(command, commands.statusTimeout()).outputOrThrow(command);
   }
 
-  private List<String> expand(CommandTemplate template, NodeConfig node) throws IOException {
+  private List<String> expand(CommandTemplate template, RollNode node) throws IOException {
     try {
       return template.expand(node, variables.getOrDefault(node.id(), Map.of()));
     } catch (IllegalArgumentException e) {

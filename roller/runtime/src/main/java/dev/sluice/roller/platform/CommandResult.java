@@ -1,6 +1,6 @@
 package dev.sluice.roller.platform;
 
-import dev.sluice.planner.model.PlanFormat;
+import dev.sluice.planner.model.PlannerMessageFormat;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -36,7 +36,8 @@ record CommandResult(int exitCode, String output) {
       Thread readerThread =
           Thread.ofVirtual().start(() -> readOutput(process.getInputStream(), output));
       if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-        throw new IOException(quote(command) + " timed out after " + PlanFormat.duration(timeout));
+        throw new IOException(
+            quote(command) + " timed out after " + PlannerMessageFormat.duration(timeout));
       }
       // A background process, such as the restarted node, may keep the pipe open indefinitely.
       boolean _ = readerThread.join(OUTPUT_DRAIN_TIMEOUT);

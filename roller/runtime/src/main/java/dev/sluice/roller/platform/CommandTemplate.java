@@ -1,6 +1,6 @@
 package dev.sluice.roller.platform;
 
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.RollNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +33,7 @@ public record CommandTemplate(List<String> arguments) {
    *
    * @throws IllegalArgumentException if a placeholder has no value
    */
-  List<String> expand(NodeConfig node, Map<String, String> variables) {
+  List<String> expand(RollNode node, Map<String, String> variables) {
     Map<String, String> allVariables = new TreeMap<>(variables);
     allVariables.put("id", Integer.toString(node.id()));
     List<String> expanded = new ArrayList<>();
@@ -46,7 +46,7 @@ public record CommandTemplate(List<String> arguments) {
     return expanded;
   }
 
-  private static String resolve(String name, Map<String, String> variables, NodeConfig node) {
+  private static String resolve(String name, Map<String, String> variables, RollNode node) {
     String value = variables.get(name);
     if (value == null) {
       throw new IllegalArgumentException(

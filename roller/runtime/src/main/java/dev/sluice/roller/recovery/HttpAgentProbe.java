@@ -3,9 +3,9 @@ package dev.sluice.roller.recovery;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.planner.snapshot.RecoveryStatus;
-import dev.sluice.roller.NodeConfig;
-import dev.sluice.roller.RecoveryProbe;
+import dev.sluice.planner.snapshot.LogRecoveryStatus;
+import dev.sluice.roller.LogRecoveryProbe;
+import dev.sluice.roller.RollNode;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -15,7 +15,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 
 /** Reads the log recovery status from a node's agent with {@code GET /v1/broker-state}. */
-public final class HttpAgentProbe implements RecoveryProbe {
+public final class HttpAgentProbe implements LogRecoveryProbe {
 
   private static final int MAX_BODY_BYTES = 4_096;
 
@@ -36,7 +36,7 @@ public final class HttpAgentProbe implements RecoveryProbe {
      *
      * @throws IOException if the address is unknown
      */
-    URI resolve(NodeConfig node) throws IOException;
+    URI resolve(RollNode node) throws IOException;
   }
 
   /**
@@ -51,14 +51,14 @@ public final class HttpAgentProbe implements RecoveryProbe {
   }
 
   @Override
-  public RecoveryStatus probe(NodeConfig node) throws IOException, InterruptedException {
+  public LogRecoveryStatus probe(RollNode node) throws IOException, InterruptedException {
     URI uri = addressResolver.resolve(node).resolve("/v1/broker-state");
     HttpResponse<String> response =
         http.send(
             HttpRequest.newBuilder(uri).timeout(timeout).build(),
             BodyHandlers.limiting(BodyHandlers.ofString(), MAX_BODY_BYTES));
     if (response.statusCode() == NOT_FOUND && !node.isBroker()) {
-      return RecoveryStatus.NOT_RECOVERING; // A dedicated controller has only the metadata log.
+      return LogRecoveryStatus.NOT_RECOVERING; // A dedicated controller has only the metadata log.
     }
     if (response.statusCode() != OK) {
       throw new IOException("the agent at " + uri + " returned HTTP " + response.statusCode());
@@ -66,16 +66,16 @@ public final class HttpAgentProbe implements RecoveryProbe {
     return parse(uri, response.body());
   }
 
-  private RecoveryStatus parse(URI uri, String body) throws IOException {
+  private LogRecoveryStatus parse(URI uri, String body) throws IOException {
     try {
       JsonNode json = mapper.readTree(body);
       JsonNode recoveryState = json.path("recoveryState");
       int brokerState = json.path("brokerState").asInt(UNKNOWN_STATE);
-      if (BrokerStates.mayBeRecovering(brokerState) && recoveryState.isMissingNode()) {
+      if (BrokerStateMetricMapper.mayBeRecovering(brokerState) && recoveryState.isMissingNode()) {
         throw new IOException(
             "the agent at " + uri + " reports a starting broker without a recoveryState");
       }
-      return BrokerStates.toRecoveryStatus(
+      return BrokerStateMetricMapper.toRecoveryStatus(
           brokerState,
           recoveryState.path("remainingLogsToRecover").asInt(),
           recoveryState.path("remainingSegmentsToRecover").asInt());

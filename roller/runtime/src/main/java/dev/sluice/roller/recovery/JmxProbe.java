@@ -1,9 +1,9 @@
 package dev.sluice.roller.recovery;
 
-import dev.sluice.planner.model.PlanFormat;
-import dev.sluice.planner.snapshot.RecoveryStatus;
-import dev.sluice.roller.NodeConfig;
-import dev.sluice.roller.RecoveryProbe;
+import dev.sluice.planner.model.PlannerMessageFormat;
+import dev.sluice.planner.snapshot.LogRecoveryStatus;
+import dev.sluice.roller.LogRecoveryProbe;
+import dev.sluice.roller.RollNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -26,7 +26,7 @@ import javax.management.remote.JMXServiceURL;
  * <p>JMX has no timeout, so an unresponsive node blocks one thread and is not queried again until
  * that call returns.
  */
-public final class JmxProbe implements RecoveryProbe {
+public final class JmxProbe implements LogRecoveryProbe {
 
   private static final String BROKER_STATE = "kafka.server:type=KafkaServer,name=BrokerState";
   private static final String REMAINING_LOGS =
@@ -34,7 +34,7 @@ public final class JmxProbe implements RecoveryProbe {
   private static final String REMAINING_SEGMENTS =
       "kafka.log:type=LogManager,name=remainingSegmentsToRecover,*";
 
-  private final Map<Integer, FutureTask<RecoveryStatus>> inFlight = new ConcurrentHashMap<>();
+  private final Map<Integer, FutureTask<LogRecoveryStatus>> inFlight = new ConcurrentHashMap<>();
   private final AddressResolver addressResolver;
   private final Duration timeout;
 
@@ -42,7 +42,7 @@ public final class JmxProbe implements RecoveryProbe {
   @FunctionalInterface
   public interface AddressResolver {
     /** Returns the URL, such as {@code service:jmx:rmi:///jndi/rmi://kafka-1:9999/jmxrmi}. */
-    JMXServiceURL resolve(NodeConfig node) throws IOException;
+    JMXServiceURL resolve(RollNode node) throws IOException;
   }
 
   public JmxProbe(AddressResolver addressResolver, Duration timeout) {
@@ -51,8 +51,8 @@ public final class JmxProbe implements RecoveryProbe {
   }
 
   @Override
-  public RecoveryStatus probe(NodeConfig node) throws IOException, InterruptedException {
-    FutureTask<RecoveryStatus> task = new FutureTask<>(() -> queryAndRelease(node));
+  public LogRecoveryStatus probe(RollNode node) throws IOException, InterruptedException {
+    FutureTask<LogRecoveryStatus> task = new FutureTask<>(() -> queryAndRelease(node));
     if (inFlight.putIfAbsent(node.id(), task) != null) {
       throw new IOException("the previous JMX query is still running");
     }
@@ -60,7 +60,8 @@ public final class JmxProbe implements RecoveryProbe {
     try {
       return task.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
-      throw new IOException("JMX query timed out after " + PlanFormat.duration(timeout), e);
+      throw new IOException(
+          "JMX query timed out after " + PlannerMessageFormat.duration(timeout), e);
     } catch (ExecutionException e) {
       throw new IOException("JMX query failed: " + e.getCause(), e);
     }
@@ -70,7 +71,7 @@ public final class JmxProbe implements RecoveryProbe {
    * Clears the in-flight entry before the result is published, so that the caller can probe again
    * immediately.
    */
-  private RecoveryStatus queryAndRelease(NodeConfig node) throws IOException, JMException {
+  private LogRecoveryStatus queryAndRelease(RollNode node) throws IOException, JMException {
     try {
       return query(node);
     } finally {
@@ -80,19 +81,19 @@ public final class JmxProbe implements RecoveryProbe {
 
   /** Queries the node. JNDI is acceptable here because the operator configures the URL. */
   @SuppressWarnings("BanJNDI")
-  private RecoveryStatus query(NodeConfig node) throws IOException, JMException {
+  private LogRecoveryStatus query(RollNode node) throws IOException, JMException {
     try (JMXConnector connector = JMXConnectorFactory.connect(addressResolver.resolve(node))) {
       MBeanServerConnection connection = connector.getMBeanServerConnection();
       try {
         int state = readGauge(connection, new ObjectName(BROKER_STATE));
-        return BrokerStates.toRecoveryStatus(
+        return BrokerStateMetricMapper.toRecoveryStatus(
             state,
             sumGauges(connection, REMAINING_LOGS),
             sumGauges(connection, REMAINING_SEGMENTS));
       } catch (InstanceNotFoundException e) {
         if (!node.isBroker()) {
           // A dedicated controller has only the metadata log.
-          return RecoveryStatus.NOT_RECOVERING;
+          return LogRecoveryStatus.NOT_RECOVERING;
         }
         throw e;
       }

@@ -9,9 +9,9 @@ import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.Platform;
-import dev.sluice.roller.RecoveryProbe;
+import dev.sluice.roller.RollNode;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 class ClusterObserverDiscoveryTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(40);
-  private static final NodeConfig NODE_WITHOUT_ADDRESS =
-      new NodeConfig(3, Set.of(NodeRole.BROKER), Optional.empty());
+  private static final RollNode NODE_WITHOUT_ADDRESS =
+      new RollNode(3, Set.of(NodeRole.BROKER), Optional.empty());
 
   @Test
   void shouldProbeDiscoveredAddressInFirstObservation() throws Exception {
@@ -47,7 +47,7 @@ class ClusterObserverDiscoveryTest {
         "generated",
         adminClients,
         new AlwaysRunningPlatform(),
-        RecoveryProbe.NONE,
+        LogRecoveryProbe.NONE,
         DesiredConfigSource.NONE,
         List.of(NODE_WITHOUT_ADDRESS),
         Optional.empty(),
@@ -56,7 +56,7 @@ class ClusterObserverDiscoveryTest {
 
   record AlwaysRunningPlatform() implements Platform {
     @Override
-    public PlatformStatus status(NodeConfig node) {
+    public PlatformStatus status(RollNode node) {
       return new PlatformStatus(ProcessState.RUNNING, Instant.EPOCH, true, "", "", "", List.of());
     }
 
@@ -66,10 +66,10 @@ class ClusterObserverDiscoveryTest {
     }
 
     @Override
-    public void restart(NodeConfig node, Optional<Instant> expectedSince) {}
+    public void restart(RollNode node, Optional<Instant> expectedSince) {}
 
     @Override
-    public List<String> logTail(NodeConfig node, int maxLines) {
+    public List<String> logTail(RollNode node, int maxLines) {
       return List.of();
     }
   }

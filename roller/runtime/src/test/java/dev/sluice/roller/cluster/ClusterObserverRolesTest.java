@@ -6,7 +6,7 @@ import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.RollNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 class ClusterObserverRolesTest {
 
   private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
-  private static final NodeConfig COMBINED =
-      new NodeConfig(3, Set.of(NodeRole.BROKER, NodeRole.CONTROLLER), Optional.empty());
+  private static final RollNode COMBINED =
+      new RollNode(3, Set.of(NodeRole.BROKER, NodeRole.CONTROLLER), Optional.empty());
 
   private static Observed<Map<Integer, Node>> brokers(Integer... ids) {
     return Observed.known(

@@ -7,8 +7,8 @@ import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.NodeRole;
-import dev.sluice.roller.NodeConfig;
-import dev.sluice.roller.RecoveryProbe;
+import dev.sluice.roller.LogRecoveryProbe;
+import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollRequest;
 import java.io.IOException;
 import java.time.Clock;
@@ -34,9 +34,8 @@ class ClusterObserverTest {
       Math.floorMod(TOPIC.hashCode() + 3, SyntheticClusterServer.BROKER_COUNT);
 
   private final SyntheticClusterServer broker;
-  private final List<NodeConfig> nodes =
-      new ArrayList<>(
-          List.of(new NodeConfig(BROKER_ID, Set.of(NodeRole.BROKER), Optional.empty())));
+  private final List<RollNode> nodes =
+      new ArrayList<>(List.of(new RollNode(BROKER_ID, Set.of(NodeRole.BROKER), Optional.empty())));
 
   ClusterObserverTest() throws IOException {
     broker = new SyntheticClusterServer(2, 1);
@@ -56,7 +55,7 @@ class ClusterObserverTest {
   @Test
   void shouldRestartDedicatedControllerWithoutControllerAccess() throws Exception {
     nodes.add(
-        new NodeConfig(
+        new RollNode(
             SyntheticClusterServer.CONTROLLER_ID, Set.of(NodeRole.CONTROLLER), Optional.empty()));
     assertThat(decide())
         .isInstanceOfSatisfying(
@@ -69,7 +68,7 @@ class ClusterObserverTest {
   void shouldKeepBrokerRoleOfFencedCombinedNodeOnKafka39() throws Exception {
     broker.kafka39 = true;
     nodes.add(
-        new NodeConfig(
+        new RollNode(
             SyntheticClusterServer.CONTROLLER_ID,
             Set.of(NodeRole.BROKER, NodeRole.CONTROLLER),
             Optional.empty()));
@@ -132,7 +131,7 @@ class ClusterObserverTest {
               "generated",
               adminClients,
               new ClusterObserverDiscoveryTest.AlwaysRunningPlatform(),
-              RecoveryProbe.NONE,
+              LogRecoveryProbe.NONE,
               DesiredConfigSource.NONE,
               nodes,
               Optional.of(request),

@@ -7,9 +7,9 @@ import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.Platform;
-import dev.sluice.roller.RecoveryProbe;
+import dev.sluice.roller.RollNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,12 +26,12 @@ class NodeListenerProbeTest {
   private static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(5);
   private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
 
-  private static NodeConfig node(String address) {
-    return new NodeConfig(3, Set.of(NodeRole.BROKER), Optional.of(address));
+  private static RollNode node(String address) {
+    return new RollNode(3, Set.of(NodeRole.BROKER), Optional.of(address));
   }
 
   private static NodeListenerProbe newProbe(
-      AdminClients adminClients, String clusterId, NodeConfig node) {
+      AdminClients adminClients, String clusterId, RollNode node) {
     return new NodeListenerProbe(
         new ClusterObserver.Context(
             clusterId,
@@ -43,19 +43,19 @@ class NodeListenerProbeTest {
               }
 
               @Override
-              public PlatformStatus status(NodeConfig target) throws IOException {
+              public PlatformStatus status(RollNode target) throws IOException {
                 throw new IOException("Not used by this test");
               }
 
               @Override
-              public void restart(NodeConfig target, Optional<Instant> expectedSince) {}
+              public void restart(RollNode target, Optional<Instant> expectedSince) {}
 
               @Override
-              public List<String> logTail(NodeConfig target, int maxLines) {
+              public List<String> logTail(RollNode target, int maxLines) {
                 return List.of();
               }
             },
-            RecoveryProbe.NONE,
+            LogRecoveryProbe.NONE,
             DesiredConfigSource.NONE,
             List.of(node),
             Optional.empty(),

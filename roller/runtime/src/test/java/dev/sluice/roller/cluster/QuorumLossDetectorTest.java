@@ -9,7 +9,7 @@ import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.ApiVersionsProbe.ClusterInfo;
 import dev.sluice.roller.cluster.ApiVersionsProbe.Result;
 import java.time.Duration;
@@ -32,7 +32,7 @@ class QuorumLossDetectorTest {
   private static NodeProbeResults controller(
       int id, ProcessState state, Observed<NodeListenerProbe.Result> listener) {
     return new NodeProbeResults(
-        new NodeConfig(id, Set.of(NodeRole.CONTROLLER), Optional.empty()),
+        new RollNode(id, Set.of(NodeRole.CONTROLLER), Optional.empty()),
         Observed.known(
             new PlatformStatus(state, Instant.EPOCH, true, "", "", "", List.of()), PROBED_AT),
         Observed.missing("not probed"),

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.ProcessState;
-import dev.sluice.roller.NodeConfig;
+import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform.Commands;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,8 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class CommandPlatformTest {
 
-  private static final NodeConfig NODE =
-      new NodeConfig(3, Set.of(NodeRole.BROKER), Optional.empty());
+  private static final RollNode NODE = new RollNode(3, Set.of(NodeRole.BROKER), Optional.empty());
 
   @TempDir private Path dir;
 
@@ -71,10 +70,10 @@ class CommandPlatformTest {
   @Test
   void shouldParseSystemctlOutput() throws IOException {
     var active =
-        CommandStatus.parse(
+        StatusCommandOutput.parse(
             "ActiveState=active\nExecMainStartTimestamp=@1700000000\nResult=success");
     var crashing =
-        CommandStatus.parse(
+        StatusCommandOutput.parse(
             "ActiveState=activating\nSubState=auto-restart\nExecMainExitTimestamp=@1700000009\nResult=exit-code");
 
     assertThat(active.processState()).isEqualTo(ProcessState.RUNNING);
@@ -193,7 +192,7 @@ class CommandPlatformTest {
   void shouldReportNodesThatShareCommand() {
     var perNode = new CommandTemplate(List.of("ssh", "{host}", "systemctl", "restart", "kafka"));
     var shared = new CommandTemplate(List.of("systemctl", "restart", "kafka"));
-    var nodes = List.of(NODE, new NodeConfig(4, Set.of(NodeRole.CONTROLLER), Optional.empty()));
+    var nodes = List.of(NODE, new RollNode(4, Set.of(NodeRole.CONTROLLER), Optional.empty()));
     var variables = Map.of(3, Map.of("host", "a"), 4, Map.of("host", "b"));
 
     assertThat(CommandPlatform.findSharedCommand(commands(perNode, perNode), nodes, variables))

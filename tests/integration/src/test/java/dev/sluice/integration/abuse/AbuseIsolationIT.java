@@ -10,7 +10,7 @@ import dev.sluice.audit.config.ClientSelection;
 import dev.sluice.audit.config.LoadProfile;
 import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.AuditPhase;
-import dev.sluice.audit.ledger.IntervalStats;
+import dev.sluice.audit.ledger.IntervalIncidents;
 import dev.sluice.integration.fixture.AuditPair;
 import dev.sluice.integration.fixture.ClientImpactAssertions;
 import dev.sluice.integration.fixture.DeliveryAudits;
@@ -143,11 +143,11 @@ class AbuseIsolationIT {
    * Returns incidents other than warnings, which transactions cause routinely and which are checked
    * at the end.
    */
-  private static Set<String> incidents(SortedMap<String, IntervalStats> statsByClient) {
+  private static Set<String> incidents(SortedMap<String, IntervalIncidents> statsByClient) {
     var incidents = new TreeSet<String>();
     statsByClient.forEach(
         (client, stats) ->
-            stats.messageCounts().keySet().stream()
+            stats.incidentsByMessage().keySet().stream()
                 .filter(kind -> !kind.startsWith(AuditMetric.WARNINGS.label()))
                 .forEach(kind -> incidents.add(client + ": " + kind)));
     return incidents;

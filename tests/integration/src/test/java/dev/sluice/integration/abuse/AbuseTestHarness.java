@@ -18,8 +18,8 @@ import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.AllowDenyList;
 import dev.sluice.proxy.tls.FileReference;
-import dev.sluice.proxy.tls.KeyConfig;
 import dev.sluice.proxy.tls.PasswordSource;
+import dev.sluice.proxy.tls.PrivateKeyConfig;
 import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TrustConfig;
 import io.micrometer.core.instrument.Counter;
@@ -96,7 +96,7 @@ final class AbuseTestHarness implements AutoCloseable {
   private static VirtualClusterConfig withGatewayTls(VirtualClusterConfig config, Path dir) {
     var certificate = TestCertificateAuthority.create("abuse").issue("gateway", "ip:127.0.0.1");
     var pair =
-        new KeyConfig.PemFiles(
+        new PrivateKeyConfig.PemFiles(
             FileReference.read(certificate.writeCertificateChain(dir.resolve("gateway.crt"))),
             FileReference.read(certificate.writePrivateKey(dir.resolve("gateway.key"), PASSWORD)),
             Optional.of(new PasswordSource.Inline(PASSWORD)));

@@ -99,7 +99,7 @@ class GracefulShutdownIT {
     await().atMost(TIMEOUT).until(() -> get("long-drain").contains("\"state\":\"stopped\""));
     awaitLoad(shortDrainAudit);
     assertThat(shortDrainAudit.takeIntervalStats())
-        .allSatisfy((_, stats) -> assertThat(stats.messageCounts()).isEmpty());
+        .allSatisfy((_, stats) -> assertThat(stats.incidentsByMessage()).isEmpty());
     post("long-drain/start");
     awaitLoad(longDrainAudit);
   }
@@ -168,7 +168,7 @@ class GracefulShutdownIT {
     var producer = report.clients().getFirst();
     assertThat(producer.total(AuditMetric.DUPLICATED)).as(table).isZero();
     var event = Objects.requireNonNull(producer.phases().get(AuditPhase.EVENT));
-    assertThat(event.messageCounts()).as(table).doesNotContainKey("cancelled: PRODUCE");
+    assertThat(event.incidentsByMessage()).as(table).doesNotContainKey("cancelled: PRODUCE");
   }
 
   private Audit startAudit(LocalCluster kafka, String name) throws InterruptedException {

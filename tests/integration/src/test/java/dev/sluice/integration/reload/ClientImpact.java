@@ -10,7 +10,7 @@ import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
 import dev.sluice.audit.ledger.AuditThresholds;
 import dev.sluice.audit.ledger.ClientReport;
-import dev.sluice.audit.ledger.IntervalStats;
+import dev.sluice.audit.ledger.IntervalIncidents;
 import dev.sluice.audit.report.ReportTable;
 import dev.sluice.integration.fixture.ClientImpactAssertions;
 import java.time.Duration;
@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * @param intervals for each event, the statistics by client up to the next event
  * @param report the audit report of the whole run
  */
-record ClientImpact(List<SortedMap<String, IntervalStats>> intervals, AuditReport report) {
+record ClientImpact(List<SortedMap<String, IntervalIncidents>> intervals, AuditReport report) {
 
   /** Matches the warning that the Java client logs when it is throttled, since Kafka 4.4. */
   static final Predicate<String> THROTTLE_WARNING = kind -> kind.contains(" is throttled for ");
@@ -49,7 +49,7 @@ record ClientImpact(List<SortedMap<String, IntervalStats>> intervals, AuditRepor
 
   /** Runs an audit and triggers the event the given number of times. */
   static ClientImpact measure(AuditConfig plan, int events, Event event) throws Exception {
-    var intervals = new ArrayList<SortedMap<String, IntervalStats>>();
+    var intervals = new ArrayList<SortedMap<String, IntervalIncidents>>();
     try (var audit = Audit.start(plan, new LogbackSource())) {
       audit.skipped().forEach(client -> System.out.println("SKIPPED: " + client));
       var stalledClients = audit.warmUp(System.out::println);
@@ -163,7 +163,7 @@ record ClientImpact(List<SortedMap<String, IntervalStats>> intervals, AuditRepor
         .mapToLong(
             interval ->
                 interval
-                    .messageCounts()
+                    .incidentsByMessage()
                     .getOrDefault(AuditMetric.CANCELLED.label() + ": " + api, 0L))
         .sum();
   }
@@ -194,7 +194,10 @@ record ClientImpact(List<SortedMap<String, IntervalStats>> intervals, AuditRepor
                 report.clients().stream()
                     .anyMatch(
                         client ->
-                            clientStats(interval, client.client()).messageCounts().keySet().stream()
+                            clientStats(interval, client.client())
+                                .incidentsByMessage()
+                                .keySet()
+                                .stream()
                                 .filter(kind -> kind.startsWith(AuditMetric.WARNINGS.label()))
                                 .anyMatch(
                                     kind ->
@@ -206,7 +209,7 @@ record ClientImpact(List<SortedMap<String, IntervalStats>> intervals, AuditRepor
     return ClientImpactAssertions.isRoutineWarning(client, kind)
         || Stream.of(AuditPhase.WARM_UP, AuditPhase.BASELINE)
             .map(client.phases()::get)
-            .anyMatch(phase -> phase != null && phase.messageCounts().containsKey(kind));
+            .anyMatch(phase -> phase != null && phase.incidentsByMessage().containsKey(kind));
   }
 
   /**
@@ -228,9 +231,9 @@ record ClientImpact(List<SortedMap<String, IntervalStats>> intervals, AuditRepor
         .count();
   }
 
-  private static IntervalStats clientStats(
-      SortedMap<String, IntervalStats> interval, String client) {
-    return interval.getOrDefault(client, new IntervalStats(new TreeMap<>(), Duration.ZERO));
+  private static IntervalIncidents clientStats(
+      SortedMap<String, IntervalIncidents> interval, String client) {
+    return interval.getOrDefault(client, new IntervalIncidents(new TreeMap<>(), Duration.ZERO));
   }
 
   private Duration baselinePause(String client) {
@@ -276,7 +279,7 @@ record ClientImpact(List<SortedMap<String, IntervalStats>> intervals, AuditRepor
     intervals.stream()
         .flatMap(interval -> interval.entrySet().stream())
         .filter(interval -> clients.test(interval.getKey()))
-        .flatMap(interval -> interval.getValue().messageCounts().entrySet().stream())
+        .flatMap(interval -> interval.getValue().incidentsByMessage().entrySet().stream())
         .filter(kind -> kind.getKey().startsWith(metric.label() + ": "))
         .forEach(kind -> counts.merge(kind.getKey(), kind.getValue(), Long::sum));
     return counts;

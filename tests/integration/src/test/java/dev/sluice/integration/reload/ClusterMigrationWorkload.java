@@ -3,7 +3,7 @@ package dev.sluice.integration.reload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.audit.client.LogSource;
+import dev.sluice.audit.client.ClientLogSource;
 import dev.sluice.audit.client.LogbackSource;
 import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.AuditPhase;
@@ -48,7 +48,7 @@ final class ClusterMigrationWorkload implements AutoCloseable {
   private final AtomicInteger sent = new AtomicInteger();
   private final AtomicBoolean stopped = new AtomicBoolean();
   private final ClientIncidents incidents = new ClientIncidents();
-  private final LogSource.Subscription logSubscription;
+  private final ClientLogSource.Subscription logSubscription;
   private final Thread thread;
 
   ClusterMigrationWorkload(JavaClients clients) {
@@ -120,7 +120,7 @@ final class ClusterMigrationWorkload implements AutoCloseable {
                 migrations,
                 sent.get(),
                 incidents.count(AuditMetric.REBOOTSTRAPS, AuditPhase.WARM_UP),
-                incidents.messageCounts(AuditPhase.WARM_UP)));
+                incidents.incidentsByMessage(AuditPhase.WARM_UP)));
     assertThat(failures).isEmpty();
     assertThat(incidents.count(AuditMetric.REBOOTSTRAPS, AuditPhase.WARM_UP))
         .as("re-bootstraps, at most two per migration")

@@ -12,7 +12,7 @@ import dev.sluice.integration.fixture.ClientImpactAssertions;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SharedClusterExtension;
-import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
@@ -161,8 +161,8 @@ class InPlaceSwitchIT {
         config.name(), config.drain(), bootstrapServers, config.gateways(), config.limits());
   }
 
-  private static void awaitLifecycle(EmbeddedProxy proxy, Predicate<LifecycleSnapshot> condition)
-      throws Exception {
+  private static void awaitLifecycle(
+      EmbeddedProxy proxy, Predicate<VirtualClusterLifecycle> condition) throws Exception {
     getResult(ReloadSteps.of(proxy.proxy()).awaitState(NAME, condition));
   }
 

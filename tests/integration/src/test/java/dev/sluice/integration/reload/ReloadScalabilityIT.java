@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.ReloadFixtures;
 import dev.sluice.integration.fixture.SharedClusterExtension;
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.LocalCluster;
@@ -74,7 +74,7 @@ class ReloadScalabilityIT {
 
   /** Skips ignored events, such as the completion of startup. */
   private static void recordTransition(
-      Queue<String> transitionedClusters, LifecycleSnapshot after, TransitionResult result) {
+      Queue<String> transitionedClusters, VirtualClusterLifecycle after, TransitionResult result) {
     if (!(result instanceof TransitionResult.Ignored)) {
       transitionedClusters.add(after.name());
     }

@@ -10,7 +10,7 @@ import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
 import dev.sluice.audit.ledger.AuditThresholds;
-import dev.sluice.audit.ledger.IntervalStats;
+import dev.sluice.audit.ledger.IntervalIncidents;
 import dev.sluice.audit.report.ReportTable;
 import dev.sluice.integration.fixture.AuditPair;
 import dev.sluice.integration.fixture.ClientImpactAssertions;
@@ -257,16 +257,16 @@ class ReloadUnderLoadIT {
    * Returns the incidents, except baseline warnings and those that transactions cause routinely.
    */
   private static List<String> newIncidents(
-      Map<String, IntervalStats> baseline, Map<String, IntervalStats> current) {
+      Map<String, IntervalIncidents> baseline, Map<String, IntervalIncidents> current) {
     return current.entrySet().stream()
         .flatMap(
             entry ->
-                entry.getValue().messageCounts().keySet().stream()
+                entry.getValue().incidentsByMessage().keySet().stream()
                     .filter(
                         kind ->
                             !kind.startsWith(AuditMetric.WARNINGS.label())
                                 || (!clientStats(baseline, entry.getKey())
-                                        .messageCounts()
+                                        .incidentsByMessage()
                                         .containsKey(kind)
                                     && !ClientImpactAssertions.isRoutineWarning(
                                         entry.getKey(), kind)))
@@ -274,10 +274,10 @@ class ReloadUnderLoadIT {
         .toList();
   }
 
-  private static IntervalStats clientStats(
-      Map<String, IntervalStats> statsByClient, String client) {
+  private static IntervalIncidents clientStats(
+      Map<String, IntervalIncidents> statsByClient, String client) {
     return statsByClient.getOrDefault(
-        client, new IntervalStats(Collections.emptySortedMap(), Duration.ZERO));
+        client, new IntervalIncidents(Collections.emptySortedMap(), Duration.ZERO));
   }
 
   private static void assertNoViolations(AuditReport report, AuditThresholds thresholds) {
@@ -287,7 +287,7 @@ class ReloadUnderLoadIT {
     assertThat(verdict.violations()).as(table).isEmpty();
     for (var client : report.clients()) {
       var eventPhase = client.phases().get(AuditPhase.EVENT);
-      assertThat(eventPhase == null ? Set.<String>of() : eventPhase.messageCounts().keySet())
+      assertThat(eventPhase == null ? Set.<String>of() : eventPhase.incidentsByMessage().keySet())
           .as("incidents of %s", client.client())
           .noneMatch("cancelled: PRODUCE"::equals)
           .noneMatch(kind -> kind.contains(CONNECTION_REFUSED))

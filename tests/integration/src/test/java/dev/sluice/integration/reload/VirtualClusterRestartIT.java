@@ -219,6 +219,6 @@ class VirtualClusterRestartIT {
 
   private static Set<String> incidentKinds(ClientReport client, AuditPhase phase) {
     var phaseReport = client.phases().get(phase);
-    return phaseReport == null ? Set.of() : phaseReport.messageCounts().keySet();
+    return phaseReport == null ? Set.of() : phaseReport.incidentsByMessage().keySet();
   }
 }

@@ -3,7 +3,7 @@ package dev.sluice.integration.roller;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.audit.Audit;
-import dev.sluice.audit.client.LogSource;
+import dev.sluice.audit.client.ClientLogSource;
 import dev.sluice.audit.client.LogbackSource;
 import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.ClientSelection;
@@ -199,7 +199,7 @@ class RollUnderLoadIT {
   }
 
   /** Returns a log source that also records NOT_ENOUGH_REPLICAS errors. */
-  private LogSource recordingLogSource() {
+  private ClientLogSource recordingLogSource() {
     var logs = new LogbackSource();
     var errorNames = Set.of("NOT_ENOUGH_REPLICAS", "NotEnoughReplicas");
     return listener ->

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.audit.config.AuditConfig;
-import dev.sluice.audit.config.ClientSecurity;
 import dev.sluice.audit.config.ClientSelection;
+import dev.sluice.audit.config.ExternalClientCredentials;
 import dev.sluice.integration.fixture.DeliveryAudits;
 import dev.sluice.integration.fixture.PrivateHostsFile;
 import dev.sluice.integration.fixture.Subprocess;
@@ -103,9 +103,9 @@ class ExternalClientTlsIT {
         "orders", kafka.endpoints(TlsTestBroker.SASL_LISTENER), port, kafka.gatewayMutualTls());
   }
 
-  private ClientSecurity security(TlsTestBroker kafka, String mechanism) {
+  private ExternalClientCredentials security(TlsTestBroker kafka, String mechanism) {
     var client = kafka.clientCertificate();
-    return new ClientSecurity(
+    return new ExternalClientCredentials(
         kafka.authority().root().writeCertificateChain(dir.resolve("ca.pem")),
         client.writeCertificateChain(dir.resolve("client.crt")),
         client.writePrivateKey(dir.resolve("client.key")),
@@ -115,7 +115,10 @@ class ExternalClientTlsIT {
   }
 
   private Subprocess kcat(
-      ClientSecurity security, boolean withCertificate, String input, String... arguments)
+      ExternalClientCredentials security,
+      boolean withCertificate,
+      String input,
+      String... arguments)
       throws InterruptedException {
     var command = new ArrayList<>(List.of("kcat", "-b", bootstrapServers));
     var settings =

@@ -7,9 +7,9 @@ import dev.sluice.localcluster.TestCertificateAuthority;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.AllowDenyList;
 import dev.sluice.proxy.tls.FileReference;
-import dev.sluice.proxy.tls.KeyConfig;
+import dev.sluice.proxy.tls.KeyStoreConfig;
 import dev.sluice.proxy.tls.PasswordSource;
-import dev.sluice.proxy.tls.StoreConfig;
+import dev.sluice.proxy.tls.PrivateKeyConfig;
 import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TrustConfig;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
@@ -165,7 +165,7 @@ final class TlsTestBroker implements AutoCloseable {
 
   private TlsConfig gatewayTls(TrustConfig trust) {
     var pair =
-        new KeyConfig.PemFiles(
+        new PrivateKeyConfig.PemFiles(
             FileReference.read(
                 gatewayCertificate.writeCertificateChain(dir.resolve("gateway.crt"))),
             FileReference.read(
@@ -196,21 +196,21 @@ final class TlsTestBroker implements AutoCloseable {
   TlsConfig upstreamMutualTls() {
     var keyStore = clientCertificate.writeKeyStore(dir.resolve("proxy.jks"), "JKS", PASSWORD);
     var store =
-        new StoreConfig(
+        new KeyStoreConfig(
             FileReference.read(keyStore),
-            StoreConfig.Type.JKS,
+            KeyStoreConfig.Type.JKS,
             Optional.of(new PasswordSource.Inline(PASSWORD)));
     return new TlsConfig(
-        Optional.of(new KeyConfig.Store(store, Optional.empty())),
+        Optional.of(new PrivateKeyConfig.Store(store, Optional.empty())),
         new TrustConfig.Store(trustStoreConfig(), ClientAuth.NONE),
         AllowDenyList.DEFAULT,
         AllowDenyList.DEFAULT);
   }
 
-  private StoreConfig trustStoreConfig() {
-    return new StoreConfig(
+  private KeyStoreConfig trustStoreConfig() {
+    return new KeyStoreConfig(
         FileReference.read(trustStore()),
-        StoreConfig.Type.PKCS12,
+        KeyStoreConfig.Type.PKCS12,
         Optional.of(new PasswordSource.Inline(PASSWORD)));
   }
 

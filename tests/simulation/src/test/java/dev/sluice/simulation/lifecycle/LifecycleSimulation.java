@@ -8,10 +8,10 @@ import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
 import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
 import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.StartupBarrier;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
@@ -182,7 +182,7 @@ public final class LifecycleSimulation implements Simulation {
       clusters.add(
           new SimVirtualCluster(
               this,
-              LifecycleSnapshot.start(
+              VirtualClusterLifecycle.start(
                   name, StartupBarrier.initialState(policy.serve()), time.now())));
     }
   }

@@ -8,7 +8,7 @@ import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.lifecycle.LifecycleEvent.Prepared;
 import dev.sluice.lifecycle.LifecycleEvent.Quiesced;
 import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
-import dev.sluice.lifecycle.LifecycleSnapshot;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
@@ -27,9 +27,9 @@ final class SimVirtualCluster {
   private final ResourceTracker resources = new ResourceTracker();
   private final SimConnections connections;
   private final LifecycleInvariantChecker checker;
-  private LifecycleSnapshot snapshot;
+  private VirtualClusterLifecycle snapshot;
 
-  SimVirtualCluster(LifecycleSimulation simulation, LifecycleSnapshot.Update initial) {
+  SimVirtualCluster(LifecycleSimulation simulation, VirtualClusterLifecycle.Update initial) {
     this.simulation = simulation;
     time = simulation.time();
     random = simulation.random();
@@ -39,7 +39,7 @@ final class SimVirtualCluster {
     execute(initial.result().actions());
   }
 
-  LifecycleSnapshot snapshot() {
+  VirtualClusterLifecycle snapshot() {
     return snapshot;
   }
 

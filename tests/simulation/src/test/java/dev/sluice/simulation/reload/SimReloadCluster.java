@@ -3,8 +3,8 @@ package dev.sluice.simulation.reload;
 import dev.sluice.lifecycle.InitializationFailure;
 import dev.sluice.lifecycle.LifecycleAction;
 import dev.sluice.lifecycle.LifecycleEvent;
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
@@ -36,10 +36,10 @@ final class SimReloadCluster {
   private final SortedSet<Integer> allocated = new TreeSet<>();
 
   private final SimListeners listeners;
-  private LifecycleSnapshot snapshot;
+  private VirtualClusterLifecycle snapshot;
 
   SimReloadCluster(
-      SimReloadProxy proxy, LifecycleSnapshot.Update initial, ConfigFingerprint fingerprint) {
+      SimReloadProxy proxy, VirtualClusterLifecycle.Update initial, ConfigFingerprint fingerprint) {
     this.proxy = proxy;
     time = proxy.time();
     random = proxy.random();
@@ -49,7 +49,7 @@ final class SimReloadCluster {
     initial.result().actions().forEach(this::execute);
   }
 
-  LifecycleSnapshot snapshot() {
+  VirtualClusterLifecycle snapshot() {
     return snapshot;
   }
 

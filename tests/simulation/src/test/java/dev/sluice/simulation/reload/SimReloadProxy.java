@@ -9,9 +9,9 @@ import dev.sluice.lifecycle.LifecycleEvent.ReloadCancelled;
 import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
 import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
-import dev.sluice.lifecycle.LifecycleSnapshot;
 import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
@@ -26,7 +26,7 @@ import dev.sluice.lifecycle.reload.ReloadQueue;
 import dev.sluice.lifecycle.reload.ReloadState;
 import dev.sluice.lifecycle.reload.ReloadTransition;
 import dev.sluice.lifecycle.reload.RunningCluster;
-import dev.sluice.lifecycle.reload.UpstreamIdentity;
+import dev.sluice.lifecycle.reload.UpstreamClusterMatch;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.Trace;
 import dev.sluice.simulation.VirtualTime;
@@ -271,7 +271,7 @@ final class SimReloadProxy {
     var initial =
         previous
             .map(snapshot -> snapshot.restart(barrier, time.now()))
-            .orElseGet(() -> LifecycleSnapshot.start(name, barrier, time.now()));
+            .orElseGet(() -> VirtualClusterLifecycle.start(name, barrier, time.now()));
     clusters.put(name, new SimReloadCluster(this, initial, fingerprint));
   }
 
@@ -291,7 +291,7 @@ final class SimReloadProxy {
     boolean unreachable = shouldInjectFault(5);
     return new ReloadEvent.Prepared(
         name,
-        UpstreamIdentity.of(
+        UpstreamClusterMatch.of(
             cluster.servingConfig().map(ConfigGenerator::kafkaClusterId),
             next.filter(_ -> !unreachable).map(ConfigGenerator::kafkaClusterId)));
   }

@@ -1,7 +1,7 @@
 package dev.sluice.simulation.roll;
 
 import dev.sluice.planner.config.ConfigApprovals;
-import dev.sluice.planner.policy.RestartEstimates;
+import dev.sluice.planner.policy.ActionDurationEstimates;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.simulation.SeededRandom;
@@ -80,7 +80,7 @@ record FaultSelection(
             Set.of(),
             Set.of(),
             List.of(),
-            RestartEstimates.DEFAULT,
+            ActionDurationEstimates.DEFAULT,
             ConfigApprovals.NONE));
   }
 

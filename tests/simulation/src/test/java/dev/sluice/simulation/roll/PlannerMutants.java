@@ -10,6 +10,7 @@ import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Observed.Known;
@@ -19,7 +20,6 @@ import dev.sluice.planner.snapshot.PartitionVisibility;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
-import dev.sluice.planner.snapshot.RecoveryStatus;
 import dev.sluice.simulation.Mutant;
 import java.time.Duration;
 import java.util.List;
@@ -305,7 +305,7 @@ final class PlannerMutants {
         snapshot,
         node ->
             withObservations(
-                node, node.platform(), node.recovery().map(_ -> RecoveryStatus.NOT_RECOVERING)));
+                node, node.platform(), node.recovery().map(_ -> LogRecoveryStatus.NOT_RECOVERING)));
   }
 
   private static ClusterSnapshot withUnknownAsNotRecovering(ClusterSnapshot snapshot) {
@@ -317,7 +317,7 @@ final class PlannerMutants {
                 node.platform(),
                 node.recovery() instanceof Known
                     ? node.recovery()
-                    : Observed.known(RecoveryStatus.NOT_RECOVERING, snapshot.now())));
+                    : Observed.known(LogRecoveryStatus.NOT_RECOVERING, snapshot.now())));
   }
 
   private static ClusterSnapshot withWrongDesiredRevision(ClusterSnapshot snapshot) {
@@ -354,7 +354,7 @@ final class PlannerMutants {
   }
 
   private static NodeStatus withObservations(
-      NodeStatus node, Observed<PlatformStatus> platform, Observed<RecoveryStatus> recovery) {
+      NodeStatus node, Observed<PlatformStatus> platform, Observed<LogRecoveryStatus> recovery) {
     return new NodeStatus(
         node.id(),
         node.roles(),

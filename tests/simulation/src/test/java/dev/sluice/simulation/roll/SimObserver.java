@@ -6,6 +6,7 @@ import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.PartitionTable;
@@ -15,7 +16,6 @@ import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.planner.snapshot.Reassignments;
-import dev.sluice.planner.snapshot.RecoveryStatus;
 import dev.sluice.simulation.roll.SimNode.State;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ final class SimObserver {
           List.of());
 
   private record ProbeResults(
-      Observed<PlatformStatus> platform, Observed<RecoveryStatus> recovery) {}
+      Observed<PlatformStatus> platform, Observed<LogRecoveryStatus> recovery) {}
 
   private final SimKafkaCluster cluster;
   private final SortedMap<Integer, ProbeResults> probeResults = new TreeMap<>();
@@ -100,14 +100,14 @@ final class SimObserver {
         now);
   }
 
-  private static Observed<RecoveryStatus> recovery(SimNode node, Instant now) {
+  private static Observed<LogRecoveryStatus> recovery(SimNode node, Instant now) {
     if (node.isAgentDown(now) || node.state == State.DOWN) {
       return Observed.missing("the agent is unreachable");
     }
     return Observed.known(
         node.state == State.RECOVERING
-            ? new RecoveryStatus(true, 1, node.remainingSegments(now))
-            : RecoveryStatus.NOT_RECOVERING,
+            ? new LogRecoveryStatus(true, 1, node.remainingSegments(now))
+            : LogRecoveryStatus.NOT_RECOVERING,
         now);
   }
 

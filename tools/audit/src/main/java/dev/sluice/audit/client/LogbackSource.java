@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * A {@link LogSource} for Logback. While any subscription is open, Kafka client messages go only to
- * the subscribers.
+ * A {@link ClientLogSource} for Logback. While any subscription is open, Kafka client messages go
+ * only to the subscribers.
  */
-public final class LogbackSource implements LogSource {
+public final class LogbackSource implements ClientLogSource {
 
   private static final String KAFKA_LOGGER_NAME = "org.apache.kafka";
 

@@ -30,7 +30,7 @@ public record AuditConfig(
     Duration warmUpTimeout,
     Optional<Path> clientsDir,
     Map<String, String> clientConfigs,
-    Optional<ClientSecurity> security,
+    Optional<ExternalClientCredentials> security,
     Optional<String> namespace) {
 
   private static final int DEFAULT_PARTITIONS = 3;
@@ -81,7 +81,7 @@ public record AuditConfig(
   }
 
   /** Returns a copy whose external clients authenticate. */
-  public AuditConfig withSecurity(ClientSecurity clientSecurity) {
+  public AuditConfig withSecurity(ExternalClientCredentials clientSecurity) {
     return copyWith(builder -> builder.security = Optional.of(clientSecurity));
   }
 
@@ -106,7 +106,7 @@ public record AuditConfig(
     private int partitions;
     private Optional<Path> clientsDir;
     private Map<String, String> clientConfigs;
-    private Optional<ClientSecurity> security;
+    private Optional<ExternalClientCredentials> security;
     private Optional<String> namespace;
 
     Builder(AuditConfig config) {

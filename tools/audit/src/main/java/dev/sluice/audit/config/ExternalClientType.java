@@ -29,7 +29,7 @@ public enum ExternalClientType {
     this.supportsSecurity = supportsSecurity;
   }
 
-  /** Returns whether the client accepts a {@link ClientSecurity}. */
+  /** Returns whether the client accepts a {@link ExternalClientCredentials}. */
   public boolean supportsSecurity() {
     return supportsSecurity;
   }

@@ -16,7 +16,7 @@ import java.util.Optional;
  * @param maxSkipped the maximum number of skipped clients
  */
 public record AuditThresholds(
-    Map<AuditMetric, Long> maxCounts, Optional<PauseLimit> pause, int maxSkipped) {
+    Map<AuditMetric, Long> maxCounts, Optional<ClientPauseLimit> pause, int maxSkipped) {
 
   /** Allows no lost, duplicated, reordered or corrupted records and no application exceptions. */
   public static final AuditThresholds DEFAULT =
@@ -41,7 +41,7 @@ public record AuditThresholds(
     return new AuditThresholds(updated, pause, maxSkipped);
   }
 
-  public AuditThresholds withPause(PauseLimit limit) {
+  public AuditThresholds withPause(ClientPauseLimit limit) {
     return new AuditThresholds(maxCounts, Optional.of(limit), maxSkipped);
   }
 
@@ -108,7 +108,7 @@ public record AuditThresholds(
     return metric.isDataMetric() ? 0 : client.count(metric, AuditPhase.WARM_UP);
   }
 
-  private static List<String> checkPause(ClientReport client, PauseLimit limit) {
+  private static List<String> checkPause(ClientReport client, ClientPauseLimit limit) {
     Duration longestPause = client.longestPause(AuditPhase.EVENT);
     Duration allowed = limit.resolve(client.longestPause(AuditPhase.BASELINE));
     return longestPause.compareTo(allowed) <= 0

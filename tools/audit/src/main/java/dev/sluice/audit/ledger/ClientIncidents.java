@@ -92,15 +92,15 @@ public final class ClientIncidents {
   }
 
   /** Returns the number of occurrences of each message in a phase. */
-  public synchronized SortedMap<String, Long> messageCounts(AuditPhase phase) {
-    return new TreeMap<>(statsFor(phase).messageCounts);
+  public synchronized SortedMap<String, Long> incidentsByMessage(AuditPhase phase) {
+    return new TreeMap<>(statsFor(phase).incidentsByMessage);
   }
 
   /** Returns the statistics since the previous call. */
-  public synchronized IntervalStats takeIntervalStats() {
+  public synchronized IntervalIncidents takeIntervalStats() {
     var snapshot =
-        new IntervalStats(
-            new TreeMap<>(intervalStats.messageCounts),
+        new IntervalIncidents(
+            new TreeMap<>(intervalStats.incidentsByMessage),
             Duration.ofNanos(intervalStats.longestPauseNanos));
     intervalStats = new Stats();
     return snapshot;
@@ -119,13 +119,14 @@ public final class ClientIncidents {
 
   private static final class Stats {
 
-    private final Map<String, Long> messageCounts = new TreeMap<>();
+    private final Map<String, Long> incidentsByMessage = new TreeMap<>();
     private long longestPauseNanos;
 
     void add(String text) {
       boolean full =
-          messageCounts.size() >= MAX_DISTINCT_MESSAGES && !messageCounts.containsKey(text);
-      messageCounts.merge(full ? OVERFLOW_KEY : text, 1L, Long::sum);
+          incidentsByMessage.size() >= MAX_DISTINCT_MESSAGES
+              && !incidentsByMessage.containsKey(text);
+      incidentsByMessage.merge(full ? OVERFLOW_KEY : text, 1L, Long::sum);
     }
 
     void recordPause(long pauseNanos) {

@@ -26,12 +26,12 @@ public record ClientReport(String client, Role role, Map<AuditPhase, PhaseStats>
    *
    * @param counts the value of each applicable metric
    * @param longestPause the longest time without progress
-   * @param messageCounts the number of occurrences of each incident message
+   * @param incidentsByMessage the number of occurrences of each incident message
    */
   public record PhaseStats(
       Map<AuditMetric, Long> counts,
       Duration longestPause,
-      SortedMap<String, Long> messageCounts) {}
+      SortedMap<String, Long> incidentsByMessage) {}
 
   /** Builds a report by comparing a producer's records with the verified topic contents. */
   public static ClientReport forProducer(ConsumedSequences verified, ClientIncidents incidents) {
@@ -129,6 +129,7 @@ public record ClientReport(String client, Role role, Map<AuditPhase, PhaseStats>
 
   private static PhaseStats phaseStats(
       Map<AuditMetric, Long> counts, ClientIncidents incidents, AuditPhase phase) {
-    return new PhaseStats(counts, incidents.longestPause(phase), incidents.messageCounts(phase));
+    return new PhaseStats(
+        counts, incidents.longestPause(phase), incidents.incidentsByMessage(phase));
   }
 }

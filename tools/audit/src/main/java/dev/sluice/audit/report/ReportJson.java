@@ -32,7 +32,7 @@ public record ReportJson(
     static Phase of(ClientReport.PhaseStats stats) {
       var counts = new LinkedHashMap<String, Long>();
       stats.counts().forEach((metric, count) -> counts.put(metric.label(), count));
-      return new Phase(counts, stats.longestPause().toMillis(), stats.messageCounts());
+      return new Phase(counts, stats.longestPause().toMillis(), stats.incidentsByMessage());
     }
   }
 

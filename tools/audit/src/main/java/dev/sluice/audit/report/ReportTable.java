@@ -64,7 +64,7 @@ public final class ReportTable {
           .forEach(
               (phase, stats) ->
                   stats
-                      .messageCounts()
+                      .incidentsByMessage()
                       .forEach(
                           (message, count) ->
                               lines.add(

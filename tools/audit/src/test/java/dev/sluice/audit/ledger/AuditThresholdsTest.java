@@ -128,7 +128,8 @@ class AuditThresholdsTest {
 
   @Test
   void shouldRejectInvalidPauseLimit() {
-    assertThatThrownBy(() -> PauseLimit.parse("fast")).hasMessageContaining("Invalid pause 'fast'");
+    assertThatThrownBy(() -> ClientPauseLimit.parse("fast"))
+        .hasMessageContaining("Invalid pause 'fast'");
   }
 
   @Test
@@ -141,7 +142,7 @@ class AuditThresholdsTest {
   }
 
   private AuditVerdict evaluateWithPauseLimit(String pause) {
-    return AuditThresholds.DEFAULT.withPause(PauseLimit.parse(pause)).evaluate(report());
+    return AuditThresholds.DEFAULT.withPause(ClientPauseLimit.parse(pause)).evaluate(report());
   }
 
   private void recordProgress(AuditPhase phase, long timeMs) {

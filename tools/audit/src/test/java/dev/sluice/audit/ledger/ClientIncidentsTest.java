@@ -39,7 +39,7 @@ class ClientIncidentsTest {
       incidents.record(AuditMetric.WARNINGS, "kind " + i);
     }
 
-    assertThat(incidents.messageCounts(AuditPhase.WARM_UP))
+    assertThat(incidents.incidentsByMessage(AuditPhase.WARM_UP))
         .hasSizeLessThan(60)
         .containsKey("other messages");
     assertThat(incidents.count(AuditMetric.WARNINGS, AuditPhase.WARM_UP)).isEqualTo(1_000);
@@ -58,14 +58,14 @@ class ClientIncidentsTest {
 
     var stats = incidents.takeIntervalStats();
 
-    assertThat(stats.messageCounts())
+    assertThat(stats.incidentsByMessage())
         .containsEntry("warnings: two", 2L)
         .doesNotContainKey("warnings: one");
     assertThat(stats.count(AuditMetric.WARNINGS)).isEqualTo(2);
     assertThat(stats.count(AuditMetric.CANCELLED)).isEqualTo(1);
     assertThat(stats.count(AuditMetric.ERRORS)).isZero();
     assertThat(stats.longestPause()).isEqualTo(Duration.ofMillis(100));
-    assertThat(incidents.takeIntervalStats().messageCounts()).isEmpty();
+    assertThat(incidents.takeIntervalStats().incidentsByMessage()).isEmpty();
   }
 
   private static long millis(long millis) {

@@ -23,7 +23,8 @@ class ClientLogCollectorTest {
         "[Producer clientId=plain-all] Cancelled in-flight PRODUCE request with correlation id 73 due to node 2 being disconnected (elapsed time since creation: 3ms, elapsed time since send: 3ms, throttle time: 0ms, request timeout: 30000ms)");
 
     assertThat(count(plainAll, AuditMetric.CANCELLED)).isEqualTo(1);
-    assertThat(plainAll.messageCounts(AuditPhase.WARM_UP)).containsOnlyKeys("cancelled: PRODUCE");
+    assertThat(plainAll.incidentsByMessage(AuditPhase.WARM_UP))
+        .containsOnlyKeys("cancelled: PRODUCE");
     assertThat(count(plain, AuditMetric.CANCELLED)).isZero();
   }
 
@@ -51,7 +52,7 @@ class ClientLogCollectorTest {
     logFromNetworkClient(
         Level.WARN, "[Producer clientId=plain] Got error produce response with id 18 on t-1");
 
-    assertThat(plain.messageCounts(AuditPhase.WARM_UP))
+    assertThat(plain.incidentsByMessage(AuditPhase.WARM_UP))
         .containsEntry("warnings: NetworkClient: Got error produce response with id # on t-#", 2L);
   }
 

@@ -30,7 +30,7 @@ final class LoadGenerator {
 
   private static final short REPLICATION_FACTOR = 1;
 
-  private final IdleLoad idle = new IdleLoad();
+  private final IdleConnectionLoad idle = new IdleConnectionLoad();
 
   LoadResult execute(LoadRequest request) throws Exception {
     return switch (request.operation()) {

@@ -2,6 +2,7 @@ package dev.sluice.bench.micro;
 
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
@@ -11,7 +12,6 @@ import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.planner.snapshot.Reassignments;
-import dev.sluice.planner.snapshot.RecoveryStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -70,7 +70,7 @@ record SyntheticCluster(int brokers, int partitions, long seed) {
         id,
         Set.of(NodeRole.BROKER),
         Observed.known(running, NOW),
-        Observed.known(RecoveryStatus.NOT_RECOVERING, NOW),
+        Observed.known(LogRecoveryStatus.NOT_RECOVERING, NOW),
         Observed.known(true, NOW),
         Observed.known(false, NOW),
         Observed.known(ConfigDiff.NONE, NOW));

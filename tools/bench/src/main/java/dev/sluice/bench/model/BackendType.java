@@ -1,6 +1,8 @@
 package dev.sluice.bench.model;
 
-/** The backend to which a variant forwards traffic. */
+/**
+ * The server behind the benchmarked proxy or relay ({@link ProxyVariant}): a real broker or a stub.
+ */
 public enum BackendType {
   /** A Kafka broker over plaintext. */
   BROKER,

@@ -21,7 +21,7 @@ public record BenchConfig(
     double gigabytes,
     double warmUpGigabytes,
     int rounds,
-    List<Variant> variants,
+    List<ProxyVariant> variants,
     List<Workload> workloads,
     int idleConnections,
     int fixedRateLingerMs,
@@ -41,7 +41,7 @@ public record BenchConfig(
   }
 
   /** Returns the selected variants that apply to a workload. */
-  public List<Variant> variants(Workload workload) {
+  public List<ProxyVariant> variants(Workload workload) {
     return workload.variants().stream().filter(variants::contains).toList();
   }
 
@@ -61,7 +61,7 @@ public record BenchConfig(
         rounds,
         idleConnections,
         fixedRateLingerMs,
-        variants(workload).stream().map(Variant::label).collect(Collectors.joining(",")),
+        variants(workload).stream().map(ProxyVariant::label).collect(Collectors.joining(",")),
         seed);
   }
 

@@ -5,4 +5,4 @@ package dev.sluice.bench.model;
  *
  * @param round the round number, starting at 1
  */
-public record Sample(int round, Variant variant, BenchMetric metric, double value) {}
+public record Sample(int round, ProxyVariant variant, BenchMetric metric, double value) {}

@@ -1,12 +1,12 @@
 package dev.sluice.bench.model;
 
-import static dev.sluice.bench.model.Variant.DIRECT;
-import static dev.sluice.bench.model.Variant.DIRECT2;
-import static dev.sluice.bench.model.Variant.FILTERED;
-import static dev.sluice.bench.model.Variant.HAPROXY;
-import static dev.sluice.bench.model.Variant.KROXYLICIOUS;
-import static dev.sluice.bench.model.Variant.RELAY;
-import static dev.sluice.bench.model.Variant.SLUICE;
+import static dev.sluice.bench.model.ProxyVariant.DIRECT;
+import static dev.sluice.bench.model.ProxyVariant.DIRECT2;
+import static dev.sluice.bench.model.ProxyVariant.FILTERED;
+import static dev.sluice.bench.model.ProxyVariant.HAPROXY;
+import static dev.sluice.bench.model.ProxyVariant.KROXYLICIOUS;
+import static dev.sluice.bench.model.ProxyVariant.RELAY;
+import static dev.sluice.bench.model.ProxyVariant.SLUICE;
 
 import java.util.List;
 import java.util.Locale;
@@ -87,9 +87,9 @@ public enum Workload {
   private final String title;
   private final RecordProfile records;
   private final BackendType backend;
-  private final List<Variant> variants;
+  private final List<ProxyVariant> variants;
 
-  Workload(String title, RecordProfile records, BackendType backend, List<Variant> variants) {
+  Workload(String title, RecordProfile records, BackendType backend, List<ProxyVariant> variants) {
     this.title = title;
     this.records = records;
     this.backend = backend;
@@ -113,7 +113,7 @@ public enum Workload {
   }
 
   /** Returns the variants that apply to this workload. */
-  List<Variant> variants() {
+  List<ProxyVariant> variants() {
     return variants;
   }
 }

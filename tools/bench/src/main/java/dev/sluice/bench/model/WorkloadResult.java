@@ -16,7 +16,7 @@ public record WorkloadResult(Workload workload, List<Sample> samples) {
   }
 
   /** Returns the median of a variant's samples, or empty if it has none. */
-  public Optional<MedianConfidenceInterval> summarize(Variant variant, BenchMetric metric) {
+  public Optional<MedianConfidenceInterval> summarize(ProxyVariant variant, BenchMetric metric) {
     var values =
         samples.stream()
             .filter(sample -> sample.variant() == variant && sample.metric() == metric)
@@ -27,7 +27,10 @@ public record WorkloadResult(Workload workload, List<Sample> samples) {
 
   /** Returns the median of a per-round comparison, or empty if no round has both variants. */
   public Optional<MedianConfidenceInterval> comparePaired(
-      BenchMetric metric, Variant variant, Variant baseline, DoubleBinaryOperator comparison) {
+      BenchMetric metric,
+      ProxyVariant variant,
+      ProxyVariant baseline,
+      DoubleBinaryOperator comparison) {
     var values = new ArrayList<Double>();
     for (var sample : samples) {
       if (sample.variant() == variant && sample.metric() == metric) {
@@ -41,12 +44,12 @@ public record WorkloadResult(Workload workload, List<Sample> samples) {
   }
 
   public Optional<MedianConfidenceInterval> ratio(
-      BenchMetric metric, Variant variant, Variant baseline) {
+      BenchMetric metric, ProxyVariant variant, ProxyVariant baseline) {
     return comparePaired(
         metric, variant, baseline, (variantValue, baselineValue) -> variantValue / baselineValue);
   }
 
-  private OptionalDouble findValue(int round, Variant variant, BenchMetric metric) {
+  private OptionalDouble findValue(int round, ProxyVariant variant, BenchMetric metric) {
     return samples.stream()
         .filter(
             sample ->

@@ -1,8 +1,8 @@
 package dev.sluice.bench.process;
 
 import dev.sluice.bench.model.BackendType;
-import dev.sluice.bench.model.Variant;
-import dev.sluice.bench.model.VariantBinding;
+import dev.sluice.bench.model.ProxyVariant;
+import dev.sluice.bench.model.VariantBackendPair;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
@@ -31,15 +31,15 @@ public final class BenchCluster implements AutoCloseable {
   /** Frees disk space quickly, since every measurement creates and deletes a topic. */
   private static final int DELETE_DELAY_MS = 1_000;
 
-  private static final VariantBinding DIRECT_TLS =
-      new VariantBinding(Variant.DIRECT, BackendType.TLS_BROKER);
+  private static final VariantBackendPair DIRECT_TLS =
+      new VariantBackendPair(ProxyVariant.DIRECT, BackendType.TLS_BROKER);
 
   private final LocalCluster cluster;
   private final BenchCertificates certificates;
 
-  private final Map<VariantBinding, Integer> listenerPorts = new HashMap<>();
+  private final Map<VariantBackendPair, Integer> listenerPorts = new HashMap<>();
 
-  private final Map<VariantBinding, Integer> variantPorts = new HashMap<>();
+  private final Map<VariantBackendPair, Integer> variantPorts = new HashMap<>();
 
   private BenchCluster(LocalCluster cluster, BenchCertificates certificates) {
     this.cluster = cluster;
@@ -47,7 +47,7 @@ public final class BenchCluster implements AutoCloseable {
   }
 
   /** Starts the broker with the listeners that the bindings need. */
-  public static BenchCluster start(List<VariantBinding> bindings)
+  public static BenchCluster start(List<VariantBackendPair> bindings)
       throws InterruptedException, IOException {
     var config =
         LocalClusterConfig.combined(1)
@@ -58,7 +58,7 @@ public final class BenchCluster implements AutoCloseable {
     try {
       var dir = Files.createDirectories(cluster.dir().resolve("bench"));
       var started = new BenchCluster(cluster, BenchCertificates.create(dir));
-      bindings.stream().filter(VariantBinding::needsListener).forEach(started::allocatePorts);
+      bindings.stream().filter(VariantBackendPair::needsListener).forEach(started::allocatePorts);
       started.allocatePorts(DIRECT_TLS);
       started.addListeners(cluster.nodes().getFirst());
       cluster.awaitReady(RESTART_TIMEOUT);
@@ -69,7 +69,7 @@ public final class BenchCluster implements AutoCloseable {
     }
   }
 
-  private void allocatePorts(VariantBinding binding) {
+  private void allocatePorts(VariantBackendPair binding) {
     int port = FreePorts.allocate();
     listenerPorts.put(binding, port);
     variantPorts.put(binding, binding.variant().hasProcess() ? FreePorts.allocate() : port);
@@ -98,17 +98,17 @@ public final class BenchCluster implements AutoCloseable {
     broker.restart();
   }
 
-  private static String formatListener(VariantBinding binding, int port) {
+  private static String formatListener(VariantBackendPair binding, int port) {
     return ",%s://127.0.0.1:%d".formatted(binding.listenerName(), port);
   }
 
   /** Returns the port on which a variant must listen. */
-  int variantPort(VariantBinding binding) {
+  int variantPort(VariantBackendPair binding) {
     return Objects.requireNonNullElseGet(variantPorts.get(binding), FreePorts::allocate);
   }
 
   /** Returns a variant's upstream address as {@code host:port}. */
-  String addressFor(VariantBinding binding) {
+  String addressFor(VariantBackendPair binding) {
     Integer port = listenerPorts.get(binding);
     if (port == null && binding.backend() == BackendType.TLS_BROKER) {
       port = listenerPorts.get(DIRECT_TLS);

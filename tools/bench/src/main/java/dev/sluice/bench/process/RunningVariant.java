@@ -1,6 +1,6 @@
 package dev.sluice.bench.process;
 
-import dev.sluice.bench.model.Variant;
+import dev.sluice.bench.model.ProxyVariant;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
  * @param process the measured process, or null for a direct connection
  */
 public record RunningVariant(
-    Variant variant, String bootstrapServers, @Nullable OwnedProcess process)
+    ProxyVariant variant, String bootstrapServers, @Nullable OwnedProcess process)
     implements AutoCloseable {
 
   private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   /** Waits until the process listens on the port. */
-  public static RunningVariant awaitListening(Variant variant, OwnedProcess process, int port)
+  public static RunningVariant awaitListening(ProxyVariant variant, OwnedProcess process, int port)
       throws InterruptedException, IOException {
     long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
     while (!isListening(port)) {
@@ -55,7 +55,7 @@ public record RunningVariant(
   public OptionalLong rssBytes() throws IOException {
     return process == null
         ? OptionalLong.empty()
-        : OptionalLong.of(ProcStatusReader.rssBytes(pid()));
+        : OptionalLong.of(ResidentMemoryReader.rssBytes(pid()));
   }
 
   /** Triggers a full garbage collection if the process is a JVM. */

@@ -1,6 +1,6 @@
 package dev.sluice.bench.process;
 
-import dev.sluice.bench.model.Variant;
+import dev.sluice.bench.model.ProxyVariant;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -67,14 +67,15 @@ public record VariantBinaries(Path sluice, Optional<Path> haproxy, Optional<Path
   }
 
   /** Returns why a variant cannot run on this machine, or empty if it can. */
-  public Optional<String> unavailableReason(Variant variant) {
-    if (variant == Variant.HAPROXY && haproxy.isEmpty()) {
+  public Optional<String> unavailableReason(ProxyVariant variant) {
+    if (variant == ProxyVariant.HAPROXY && haproxy.isEmpty()) {
       return Optional.of("haproxy is not installed");
     }
-    if (variant == Variant.KROXYLICIOUS && kroxylicious.isEmpty()) {
+    if (variant == ProxyVariant.KROXYLICIOUS && kroxylicious.isEmpty()) {
       return Optional.of("Kroxylicious is not installed; run tools/bench/peers/fetch");
     }
-    if ((variant == Variant.SLUICE || variant == Variant.FILTERED) && !Files.isExecutable(sluice)) {
+    if ((variant == ProxyVariant.SLUICE || variant == ProxyVariant.FILTERED)
+        && !Files.isExecutable(sluice)) {
       return Optional.of("there is no distribution at " + sluice + "; build module app");
     }
     return Optional.empty();

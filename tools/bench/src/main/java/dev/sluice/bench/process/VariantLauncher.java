@@ -1,8 +1,8 @@
 package dev.sluice.bench.process;
 
 import dev.sluice.bench.model.BackendType;
-import dev.sluice.bench.model.Variant;
-import dev.sluice.bench.model.VariantBinding;
+import dev.sluice.bench.model.ProxyVariant;
+import dev.sluice.bench.model.VariantBackendPair;
 import dev.sluice.bench.stub.RelayMain;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ public record VariantLauncher(
     return new VariantLauncher(cluster, stubAddress, binaries, cpu, options);
   }
 
-  public RunningVariant start(VariantBinding binding) throws IOException, InterruptedException {
+  public RunningVariant start(VariantBackendPair binding) throws IOException, InterruptedException {
     var configs = new VariantConfigs(cluster, addressFor(binding), binding.backend());
     if (!binding.variant().hasProcess()) {
       return new RunningVariant(binding.variant(), configs.upstream(), null);
@@ -53,7 +53,7 @@ public record VariantLauncher(
     return RunningVariant.awaitListening(binding.variant(), process, port);
   }
 
-  private List<String> command(Variant variant, VariantConfigs configs, int port)
+  private List<String> command(ProxyVariant variant, VariantConfigs configs, int port)
       throws IOException {
     return switch (variant) {
       case RELAY -> relayCommand(configs, port);
@@ -71,7 +71,7 @@ public record VariantLauncher(
     };
   }
 
-  private String addressFor(VariantBinding binding) {
+  private String addressFor(VariantBackendPair binding) {
     return binding.backend() == BackendType.STUB ? stubAddress : cluster.addressFor(binding);
   }
 

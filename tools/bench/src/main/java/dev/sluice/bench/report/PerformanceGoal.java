@@ -2,7 +2,7 @@ package dev.sluice.bench.report;
 
 import dev.sluice.bench.model.BenchMetric;
 import dev.sluice.bench.model.MedianConfidenceInterval;
-import dev.sluice.bench.model.Variant;
+import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.Workload;
 import dev.sluice.bench.model.WorkloadResult;
 import java.util.List;
@@ -30,30 +30,34 @@ record PerformanceGoal(
               "combined CPU s/GB, × haproxy",
               Workload.SMALL,
               BenchMetric.CPU,
-              Variant.HAPROXY,
+              ProxyVariant.HAPROXY,
               1.25),
           maxRatio(
               "combined CPU s/GB, × kroxylicious",
               Workload.SMALL,
               BenchMetric.CPU,
-              Variant.KROXYLICIOUS,
+              ProxyVariant.KROXYLICIOUS,
               0.5),
           new PerformanceGoal(
               "combined throughput, × haproxy",
               Workload.SMALL,
-              result -> result.ratio(BenchMetric.RATE, Variant.SLUICE, Variant.HAPROXY),
+              result -> result.ratio(BenchMetric.RATE, ProxyVariant.SLUICE, ProxyVariant.HAPROXY),
               false,
               0.97),
           maxRatio(
-              "combined CPU s/GB, × relay", Workload.LARGE, BenchMetric.CPU, Variant.RELAY, 1.1),
+              "combined CPU s/GB, × relay",
+              Workload.LARGE,
+              BenchMetric.CPU,
+              ProxyVariant.RELAY,
+              1.1),
           new PerformanceGoal(
               "p99 above 1.05 × direct + 0.3 ms, in ms",
               Workload.LATENCY,
               result ->
                   result.comparePaired(
                       BenchMetric.P99,
-                      Variant.SLUICE,
-                      Variant.DIRECT,
+                      ProxyVariant.SLUICE,
+                      ProxyVariant.DIRECT,
                       PerformanceGoal::excessP99Ms),
               true,
               0),
@@ -61,13 +65,13 @@ record PerformanceGoal(
               "memory of an idle connection (1,000), × relay",
               Workload.IDLE,
               BenchMetric.IDLE_MEMORY_1K,
-              Variant.RELAY,
+              ProxyVariant.RELAY,
               1.5),
           maxRatio(
               "memory of an idle connection (10,000), × relay",
               Workload.IDLE,
               BenchMetric.IDLE_MEMORY_10K,
-              Variant.RELAY,
+              ProxyVariant.RELAY,
               1.5),
           lifecycleGoal("startup with 1 virtual cluster (s)", BenchMetric.STARTUP_ONE_CLUSTER, 1.5),
           lifecycleGoal("`sluice status` (s)", BenchMetric.STATUS, 0.4),
@@ -82,12 +86,12 @@ record PerformanceGoal(
       String description,
       Workload workload,
       BenchMetric metric,
-      Variant baseline,
+      ProxyVariant baseline,
       double threshold) {
     return new PerformanceGoal(
         description,
         workload,
-        result -> result.ratio(metric, Variant.SLUICE, baseline),
+        result -> result.ratio(metric, ProxyVariant.SLUICE, baseline),
         true,
         threshold);
   }
@@ -97,7 +101,7 @@ record PerformanceGoal(
     return new PerformanceGoal(
         description,
         Workload.LIFECYCLE,
-        result -> result.summarize(Variant.SLUICE, metric),
+        result -> result.summarize(ProxyVariant.SLUICE, metric),
         true,
         threshold);
   }

@@ -1,7 +1,7 @@
 package dev.sluice.bench.report;
 
 import dev.sluice.bench.model.BenchMetric;
-import dev.sluice.bench.model.Variant;
+import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.WorkloadResult;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,19 +16,19 @@ public final class ResultTables {
   private static final int RATIO_DECIMALS = 2;
 
   /** The variants that are compared with the baselines. */
-  private static final List<Variant> COMPARED_VARIANTS =
-      List.of(Variant.DIRECT2, Variant.RELAY, Variant.SLUICE, Variant.FILTERED);
+  private static final List<ProxyVariant> COMPARED_VARIANTS =
+      List.of(ProxyVariant.DIRECT2, ProxyVariant.RELAY, ProxyVariant.SLUICE, ProxyVariant.FILTERED);
 
   private final WorkloadResult result;
   private final String kroxyliciousVersion;
-  private final List<Variant> variants;
+  private final List<ProxyVariant> variants;
   private final List<BenchMetric> metrics;
 
   public ResultTables(WorkloadResult result, String kroxyliciousVersion) {
     this.kroxyliciousVersion = kroxyliciousVersion;
     this.result = result;
     this.variants =
-        Stream.of(Variant.values())
+        Stream.of(ProxyVariant.values())
             .filter(
                 variant ->
                     result.samples().stream().anyMatch(sample -> sample.variant() == variant))
@@ -70,7 +70,7 @@ public final class ResultTables {
     return table;
   }
 
-  private String formatValue(Variant variant, BenchMetric metric) {
+  private String formatValue(ProxyVariant variant, BenchMetric metric) {
     return result
         .summarize(variant, metric)
         .map(value -> value.format(metric.decimals()))
@@ -98,14 +98,16 @@ public final class ResultTables {
     return table;
   }
 
-  private List<Variant> baselines() {
+  private List<ProxyVariant> baselines() {
     return variants.stream()
-        .filter(variant -> variant != Variant.DIRECT2 && variant != Variant.FILTERED)
-        .filter(variant -> variant != Variant.SLUICE || variants.contains(Variant.FILTERED))
+        .filter(variant -> variant != ProxyVariant.DIRECT2 && variant != ProxyVariant.FILTERED)
+        .filter(
+            variant -> variant != ProxyVariant.SLUICE || variants.contains(ProxyVariant.FILTERED))
         .toList();
   }
 
-  private Optional<String> formatComparison(BenchMetric metric, Variant variant, Variant baseline) {
+  private Optional<String> formatComparison(
+      BenchMetric metric, ProxyVariant variant, ProxyVariant baseline) {
     if (variant == baseline) {
       return Optional.empty();
     }
@@ -145,7 +147,7 @@ public final class ResultTables {
 
   /** Names the measured Kroxylicious release, because results may not apply to newer ones. */
   private String withVersion(String label) {
-    return label.replace(Variant.KROXYLICIOUS.label(), kroxyliciousVersion);
+    return label.replace(ProxyVariant.KROXYLICIOUS.label(), kroxyliciousVersion);
   }
 
   private static String formatThreshold(double threshold) {

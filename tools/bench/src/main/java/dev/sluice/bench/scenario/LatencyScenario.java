@@ -22,11 +22,12 @@ public final class LatencyScenario implements Scenario {
   private static final double NANOS_PER_SECOND = 1e9;
   private static final double PERCENT = 100;
 
-  private final LoadDriver loadDriver;
+  private final LoadGeneratorClient loadDriver;
   private final BenchConfig config;
   private final double recordsPerSecond;
 
-  private LatencyScenario(LoadDriver loadDriver, BenchConfig config, double recordsPerSecond) {
+  private LatencyScenario(
+      LoadGeneratorClient loadDriver, BenchConfig config, double recordsPerSecond) {
     this.loadDriver = loadDriver;
     this.config = config;
     this.recordsPerSecond = recordsPerSecond;
@@ -34,7 +35,7 @@ public final class LatencyScenario implements Scenario {
 
   /** Measures direct throughput and derives the scenario's rate from it. */
   public static LatencyScenario calibrate(
-      LoadDriver loadDriver, BenchConfig config, RunningVariant direct, PrintStream out)
+      LoadGeneratorClient loadDriver, BenchConfig config, RunningVariant direct, PrintStream out)
       throws IOException {
     var rates = new ArrayList<Double>();
     for (int i = 0; i < config.calibrationRounds(); i++) {

@@ -4,8 +4,8 @@ import dev.sluice.bench.load.LoadRequest;
 import dev.sluice.bench.model.BenchConfig;
 import dev.sluice.bench.model.BenchMetric;
 import dev.sluice.bench.model.MedianConfidenceInterval;
+import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.Sample;
-import dev.sluice.bench.model.Variant;
 import dev.sluice.bench.process.BenchProxyProcess;
 import dev.sluice.bench.process.RunningVariant;
 import dev.sluice.bench.process.VariantBinaries;
@@ -24,7 +24,10 @@ import java.util.stream.IntStream;
 
 /** Measures startup, status, reload and drain times with new proxy processes in each round. */
 public record LifecycleScenario(
-    LoadDriver loadDriver, VariantLauncher launcher, VariantBinaries binaries, String stubAddress) {
+    LoadGeneratorClient loadDriver,
+    VariantLauncher launcher,
+    VariantBinaries binaries,
+    String stubAddress) {
 
   private static final int CLUSTERS = 500;
   private static final int PORTS_PER_CLUSTER = 2;
@@ -37,7 +40,7 @@ public record LifecycleScenario(
   public List<Sample> run(BenchConfig config) throws IOException, InterruptedException {
     var allSamples = new ArrayList<Sample>();
     for (int round = 1; round <= config.rounds(); round++) {
-      var samples = new SampleCollector(round, Variant.SLUICE);
+      var samples = new SampleCollector(round, ProxyVariant.SLUICE);
       measureSingleCluster(samples, config.idleConnections());
       measureManyClusters(samples);
       allSamples.addAll(samples.samples());
@@ -53,7 +56,7 @@ public record LifecycleScenario(
     try (var proxy = start(yaml, managementPort)) {
       samples.add(BenchMetric.STARTUP_ONE_CLUSTER, proxy.secondsUntilReady());
       samples.add(BenchMetric.STATUS, timeStatusCommand(managementPort));
-      var variant = new RunningVariant(Variant.SLUICE, "127.0.0.1:" + firstPort, null);
+      var variant = new RunningVariant(ProxyVariant.SLUICE, "127.0.0.1:" + firstPort, null);
       loadDriver.execute(LoadRequest.Operation.OPEN, variant, connections);
       var drainTask =
           new FutureTask<>(() -> awaitDrain(variant, connections / CONNECTIONS_PER_SLOW_REQUEST));

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.util.List;
 
 /** Measures the cost of large and small Produce requests against the stub broker. */
-public record RawProduceScenario(LoadDriver loadDriver) implements Scenario {
+public record RawProduceScenario(LoadGeneratorClient loadDriver) implements Scenario {
 
   private static final int LARGE_BYTES = 64 << 10;
   private static final int SMALL_BYTES = 1 << 10;

@@ -1,8 +1,8 @@
 package dev.sluice.bench.scenario;
 
 import dev.sluice.bench.model.BenchMetric;
+import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.Sample;
-import dev.sluice.bench.model.Variant;
 import dev.sluice.bench.process.RunningVariant;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -13,10 +13,10 @@ final class SampleCollector {
   static final double MEGABYTE = 1e6;
 
   private final int round;
-  private final Variant variant;
+  private final ProxyVariant variant;
   private final List<Sample> samples = new ArrayList<>();
 
-  SampleCollector(int round, Variant variant) {
+  SampleCollector(int round, ProxyVariant variant) {
     this.round = round;
     this.variant = variant;
   }

@@ -13,11 +13,11 @@ import java.util.List;
 /** Measures throughput and CPU cost by producing to a new topic and then consuming it. */
 public final class ThroughputScenario implements Scenario {
 
-  private final LoadDriver loadDriver;
+  private final LoadGeneratorClient loadDriver;
   private final Workload workload;
   private final BenchConfig config;
 
-  public ThroughputScenario(LoadDriver loadDriver, Workload workload, BenchConfig config) {
+  public ThroughputScenario(LoadGeneratorClient loadDriver, Workload workload, BenchConfig config) {
     this.loadDriver = loadDriver;
     this.workload = workload;
     this.config = config;

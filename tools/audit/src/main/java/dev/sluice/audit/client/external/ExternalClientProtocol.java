@@ -3,7 +3,7 @@ package dev.sluice.audit.client.external;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import dev.sluice.audit.config.ClientSecurity;
+import dev.sluice.audit.config.ExternalClientCredentials;
 import dev.sluice.audit.ledger.LogLine;
 import java.util.Optional;
 
@@ -36,7 +36,7 @@ public final class ExternalClientProtocol {
       String producer,
       int rate,
       int recordSize,
-      Optional<ClientSecurity> security) {
+      Optional<ExternalClientCredentials> security) {
 
     String toJson() {
       var node =

@@ -42,7 +42,7 @@ public final class JavaClientFactory {
       props.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, runId.resourceName(client.clientName()));
       return new TransactionalProducer(producerTopic, config.load(), props);
     }
-    return new PlainProducer(producerTopic, config.load(), props);
+    return new NonTransactionalProducer(producerTopic, config.load(), props);
   }
 
   public AuditedClient createConsumer(JavaClientType client, ConsumerLedger ledger) {
@@ -73,7 +73,7 @@ public final class JavaClientFactory {
             .mapToObj(i -> new TopicPartition(outputTopic, i))
             .toList();
     var verifierConfigs =
-        TopicVerifier.consumerConfigs(config.directBootstrapServers(), runId, "copy");
+        CommittedRecordsReader.consumerConfigs(config.directBootstrapServers(), runId, "copy");
     var consumer =
         new PollingConsumer(ledger, _ -> new AssignedPartitionPoller(partitions, verifierConfigs));
     return new StreamsCopier(ledger, props, outputTopic, consumer);

@@ -3,7 +3,7 @@ package dev.sluice.audit.client.external;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.audit.config.ClientSecurity;
+import dev.sluice.audit.config.ExternalClientCredentials;
 import dev.sluice.audit.ledger.LogLine.Level;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -55,7 +55,7 @@ class ExternalClientProtocolTest {
   @Test
   void shouldSendPasswordButOmitItFromToString() {
     var security =
-        new ClientSecurity(
+        new ExternalClientCredentials(
             Path.of("ca"), Path.of("crt"), Path.of("key"), "SCRAM-SHA-256", "alice", "sesame");
     var startCommand =
         new ExternalClientProtocol.StartCommand(

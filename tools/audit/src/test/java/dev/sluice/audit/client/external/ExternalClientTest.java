@@ -54,7 +54,7 @@ class ExternalClientTest {
   void shouldReportStderrWhenProcessFails() throws Exception {
     run("read command; echo '{\"event\":\"sent\",\"seq\":0}'; echo 'fatal error' >&2; exit 7");
 
-    assertThat(producerTopic.incidents().messageCounts(AuditPhase.WARM_UP).toString())
+    assertThat(producerTopic.incidents().incidentsByMessage(AuditPhase.WARM_UP).toString())
         .contains("exited with status 7: fatal error");
   }
 
@@ -68,7 +68,7 @@ class ExternalClientTest {
         exit 7
         """);
 
-    assertThat(producerTopic.incidents().messageCounts(AuditPhase.WARM_UP).toString())
+    assertThat(producerTopic.incidents().incidentsByMessage(AuditPhase.WARM_UP).toString())
         .contains("exited with status 7: fatal error");
   }
 

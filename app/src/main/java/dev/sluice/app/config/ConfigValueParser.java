@@ -1,0 +1,79 @@
+package dev.sluice.app.config;
+
+import dev.sluice.protocol.Endpoint;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Parses durations, sizes and addresses. The parse methods return empty for invalid input. */
+public final class ConfigValueParser {
+
+  private static final Pattern DURATION =
+      Pattern.compile("(?:(\\d{1,6})h)?(?:(\\d{1,6})m)?(?:(\\d{1,6})s)?(?:(\\d{1,9})ms)?");
+  private static final Pattern SIZE = Pattern.compile("(\\d{1,10}) ?(B|KiB|MiB|GiB)?");
+  private static final Pattern HOST_PORT =
+      Pattern.compile("(?:\\[([0-9A-Fa-f:.%]+)]|([^\\s:\\[\\],/]+)):(\\d{1,5})");
+
+  private ConfigValueParser() {}
+
+  /** Parses a duration such as {@code 1h}, {@code 1m30s} or {@code 500ms}. */
+  public static Optional<Duration> parseDuration(String text) {
+    var matcher = DURATION.matcher(text);
+    if (text.isEmpty() || !matcher.matches()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        Duration.ofHours(groupValue(matcher, 1))
+            .plusMinutes(groupValue(matcher, 2))
+            .plusSeconds(groupValue(matcher, 3))
+            .plusMillis(groupValue(matcher, 4)));
+  }
+
+  /** Parses a size such as {@code 100MiB} or {@code 1048576} into bytes, saturating on overflow. */
+  static Optional<Long> parseSize(String text) {
+    var matcher = SIZE.matcher(text);
+    if (!matcher.matches()) {
+      return Optional.empty();
+    }
+    var shift =
+        switch (matcher.group(2)) {
+          case "KiB" -> 10;
+          case "MiB" -> 20;
+          case "GiB" -> 30;
+          case null, default -> 0;
+        };
+    var amount = groupValue(matcher, 1);
+    return Optional.of(amount > (Long.MAX_VALUE >> shift) ? Long.MAX_VALUE : amount << shift);
+  }
+
+  /** Parses an address such as {@code kafka-0:9092} or {@code [::1]:9092}. */
+  public static Optional<Endpoint> parseEndpoint(String text) {
+    var matcher = HOST_PORT.matcher(text);
+    if (!matcher.matches()) {
+      return Optional.empty();
+    }
+    var port = (int) groupValue(matcher, 3);
+    var host = matcher.group(1) == null ? matcher.group(2) : matcher.group(1);
+    return port < 1 || port > 65_535 ? Optional.empty() : Optional.of(new Endpoint(host, port));
+  }
+
+  /** Formats a duration in the syntax of {@link #parseDuration}. */
+  public static String formatDuration(Duration duration) {
+    if (duration.isZero()) {
+      return "0s";
+    }
+    return formatUnit(duration.toHours(), "h")
+        + formatUnit(duration.toMinutesPart(), "m")
+        + formatUnit(duration.toSecondsPart(), "s")
+        + formatUnit(duration.toMillisPart(), "ms");
+  }
+
+  private static String formatUnit(long amount, String unit) {
+    return amount == 0 ? "" : amount + unit;
+  }
+
+  private static long groupValue(Matcher matcher, int group) {
+    return matcher.group(group) == null ? 0 : Long.parseLong(matcher.group(group));
+  }
+}

@@ -1,0 +1,158 @@
+package dev.sluice.app.proxy.api;
+
+import dev.sluice.lifecycle.ProxyState;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
+import dev.sluice.lifecycle.VirtualClusterState.Kind;
+import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.cluster.LifecycleListener;
+import dev.sluice.proxy.cluster.VirtualClusterStatus;
+import dev.sluice.proxy.metrics.MetricDefinition;
+import dev.sluice.proxy.metrics.MetricDefinition.Label;
+import dev.sluice.proxy.metrics.ProxyMetricDefinitions;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.ToDoubleFunction;
+
+/** Exposes the lifecycle states of the proxy and its virtual clusters as metrics. */
+public final class LifecycleStateMetrics implements LifecycleListener {
+
+  private static final double MILLIS_PER_SECOND = 1000.0;
+
+  private static final MetricDefinition PROXY_STATE =
+      MetricDefinition.gauge(
+          "sluice.proxy.state",
+          "State of the proxy: 1 for the current state, 0 for the others.",
+          "Check overall health. If the state is `partial` or `unavailable`, check the virtual clusters.",
+          Label.of(
+              "state",
+              "The proxy state",
+              Arrays.stream(ProxyState.values()).map(ProxyState::label)));
+  private static final MetricDefinition STATE =
+      MetricDefinition.gauge(
+          "sluice.virtual.cluster.state",
+          "State of the virtual cluster: 1 for the current state, 0 for the others.",
+          "Find virtual clusters that are not serving. `sluice status NAME` shows the reason.",
+          ProxyMetricDefinitions.CLUSTER_LABEL,
+          stateLabel("state", "The virtual cluster state"));
+  private static final MetricDefinition STATE_DURATION =
+      MetricDefinition.gauge(
+              "sluice.virtual.cluster.state.duration",
+              "Time that the virtual cluster has spent in its current state.",
+              "Detect a virtual cluster that is stuck in `initializing` or `draining`.",
+              ProxyMetricDefinitions.CLUSTER_LABEL)
+          .withUnit("seconds");
+  private static final MetricDefinition GENERATION =
+      MetricDefinition.gauge(
+          "sluice.virtual.cluster.generation",
+          "Generation of the virtual cluster. Increases with each configuration change or restart.",
+          "Check whether and when a reload was applied.",
+          ProxyMetricDefinitions.CLUSTER_LABEL);
+  private static final MetricDefinition TRANSITIONS =
+      MetricDefinition.counter(
+          "sluice.virtual.cluster.transitions",
+          "Number of virtual cluster state transitions.",
+          "Detect repeated failures and retries. `sluice status NAME -o json` shows the history.",
+          ProxyMetricDefinitions.CLUSTER_LABEL,
+          stateLabel("from", "The previous state"),
+          stateLabel("to", "The new state"));
+
+  private static final List<MetricDefinition> PER_CLUSTER_METRICS =
+      List.of(STATE, STATE_DURATION, GENERATION, TRANSITIONS);
+
+  /** The metrics that this class registers. */
+  public static final List<MetricDefinition> METRICS =
+      List.of(PROXY_STATE, STATE, STATE_DURATION, GENERATION, TRANSITIONS);
+
+  private final MeterRegistry registry;
+
+  /** Registers the gauges of an added virtual cluster. Does nothing until a proxy is bound. */
+  private volatile Consumer<String> clusterRegistrar = _ -> {};
+
+  public LifecycleStateMetrics(MeterRegistry registry) {
+    this.registry = registry;
+  }
+
+  /** Registers a series for every state of the proxy and of each virtual cluster. */
+  public void bindTo(Proxy proxy, Clock clock) {
+    clusterRegistrar = name -> registerCluster(proxy, name, clock);
+    for (var state : ProxyState.values()) {
+      PROXY_STATE
+          .newGauge(proxy, p -> p.state() == state ? 1 : 0, state.label())
+          .strongReference(true)
+          .register(registry);
+    }
+    for (var status : proxy.virtualClusters()) {
+      registerCluster(proxy, status.lifecycle().name(), clock);
+    }
+  }
+
+  private void registerCluster(Proxy proxy, String name, Clock clock) {
+    for (var kind : Kind.values()) {
+      registerGauge(STATE, proxy, status -> stateValue(status, kind), name, kind.label());
+    }
+    registerGauge(STATE_DURATION, proxy, status -> secondsInState(status, clock), name);
+    registerGauge(GENERATION, proxy, status -> status.lifecycle().generation(), name);
+  }
+
+  /** Registers a per-cluster gauge. The first label value must be the virtual cluster's name. */
+  private void registerGauge(
+      MetricDefinition metric,
+      Proxy proxy,
+      ToDoubleFunction<VirtualClusterStatus> value,
+      String... labels) {
+    metric
+        .newGauge(
+            proxy,
+            p -> p.virtualCluster(labels[0]).map(value::applyAsDouble).orElse(Double.NaN),
+            labels)
+        .strongReference(true)
+        .register(registry);
+  }
+
+  private static Label stateLabel(String name, String description) {
+    return Label.of(name, description, Arrays.stream(Kind.values()).map(Kind::label));
+  }
+
+  private static double stateValue(VirtualClusterStatus status, Kind kind) {
+    return status.lifecycle().state().kind() == kind ? 1 : 0;
+  }
+
+  private static double secondsInState(VirtualClusterStatus status, Clock clock) {
+    return Duration.between(status.lifecycle().since(), clock.instant()).toMillis()
+        / MILLIS_PER_SECOND;
+  }
+
+  @Override
+  public void onTransition(
+      VirtualClusterLifecycle before, VirtualClusterLifecycle after, TransitionResult result) {
+    if (result instanceof TransitionResult.Transitioned) {
+      TRANSITIONS
+          .newCounter(after.name(), before.state().kind().label(), after.state().kind().label())
+          .register(registry)
+          .increment();
+    }
+  }
+
+  @Override
+  public void onAdded(String name) {
+    clusterRegistrar.accept(name);
+  }
+
+  /** Removes the virtual cluster's series, including its counters. */
+  @Override
+  public void onRemoved(String name) {
+    registry.getMeters().stream()
+        .map(Meter::getId)
+        .filter(id -> name.equals(id.getTag(ProxyMetricDefinitions.CLUSTER_LABEL.name())))
+        .filter(
+            id ->
+                PER_CLUSTER_METRICS.stream().anyMatch(metric -> metric.name().equals(id.getName())))
+        .forEach(registry::remove);
+  }
+}

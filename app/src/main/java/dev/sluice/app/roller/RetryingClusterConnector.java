@@ -1,0 +1,68 @@
+package dev.sluice.app.roller;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
+import dev.sluice.kubernetes.RollControllerHealth;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.function.Consumer;
+
+/**
+ * Connects to a Kafka cluster, retrying indefinitely.
+ *
+ * <p>The roll controller may start before the cluster does, and exiting would cause a crash loop.
+ * It reports itself alive but not ready while it waits. Not thread-safe.
+ */
+public final class RetryingClusterConnector {
+
+  /** Delay between attempts, each of which can take up to 30 seconds. */
+  static final Duration RETRY_BACKOFF = Duration.ofSeconds(2);
+
+  private final RollConfig config;
+  private final RollControllerHealth health;
+  private final Consumer<String> progress;
+  private String lastReason = "";
+
+  /**
+   * Creates a connector.
+   *
+   * @param progress receives a message whenever the reason for waiting changes
+   */
+  public RetryingClusterConnector(
+      RollConfig config, RollControllerHealth health, Consumer<String> progress) {
+    this.config = config;
+    this.health = health;
+    this.progress = progress;
+  }
+
+  /**
+   * Blocks until the cluster is reachable.
+   *
+   * @throws IOException if the platform is not Kubernetes
+   */
+  public RollSession connect() throws IOException, InterruptedException {
+    if (!(config.platform() instanceof PlatformConfig.Kubernetes)) {
+      throw new IOException(
+          "'roll serve' requires platform.kubernetes. Use 'roll run' on other platforms.");
+    }
+    health.reportFailure("waiting for the cluster: fetching the cluster ID");
+    while (true) {
+      try {
+        return RollSession.open(config);
+      } catch (IOException e) {
+        reportWaiting(requireNonNull(String.valueOf(e.getMessage())));
+      }
+      Thread.sleep(RETRY_BACKOFF);
+    }
+  }
+
+  private void reportWaiting(String reason) {
+    health.reportFailure("waiting for the cluster: " + reason);
+    if (!reason.equals(lastReason)) {
+      progress.accept("Waiting for the cluster: " + reason);
+      lastReason = reason;
+    }
+  }
+}

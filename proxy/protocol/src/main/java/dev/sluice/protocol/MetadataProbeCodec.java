@@ -1,0 +1,97 @@
+package dev.sluice.protocol;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.MessageSizeAccumulator;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
+
+/**
+ * Builds and parses the Metadata exchange that discovers brokers and the cluster ID. The request
+ * lists no topics and works with Kafka 0.10.1 and later.
+ */
+public final class MetadataProbeCodec {
+
+  /** The key of the Metadata API. */
+  public static final short API_KEY = ApiKeys.METADATA.id;
+
+  /** The first version that includes the cluster ID. An empty topic list selects no topics. */
+  public static final short VERSION = 2;
+
+  private static final short HEADER_VERSION = 1;
+  private static final String CLIENT_ID = "sluice-discovery";
+
+  private MetadataProbeCodec() {}
+
+  /**
+   * The parts of a Metadata response that the proxy uses.
+   *
+   * @param brokers the advertised address of each live broker, by node ID
+   */
+  public record ClusterMetadata(Optional<String> clusterId, Map<Integer, Endpoint> brokers) {}
+
+  /**
+   * Parses the Metadata response. Brokers without a valid address are omitted.
+   *
+   * @param response the frame without its length prefix; neither modified nor released
+   * @throws MalformedFrameException if it is not a Metadata response
+   */
+  public static ClusterMetadata parse(ByteBuf response) throws MalformedFrameException {
+    var message = new MetadataResponseData();
+    var _ =
+        MessageCodec.decodeResponse(
+            response, ApiRegistry.responseHeaderVersion(API_KEY, VERSION), message, VERSION);
+    var brokers = new HashMap<Integer, Endpoint>();
+    for (var broker : message.brokers()) {
+      if (broker.nodeId() >= 0
+          && !broker.host().isEmpty()
+          && broker.port() >= 1
+          && broker.port() <= 65_535) {
+        brokers.put(broker.nodeId(), new Endpoint(broker.host(), broker.port()));
+      }
+    }
+    return new ClusterMetadata(Optional.ofNullable(message.clusterId()), Map.copyOf(brokers));
+  }
+
+  /** Returns a length-prefixed Metadata request. The caller releases it. */
+  public static ByteBuf metadataRequest(ByteBufAllocator allocator) {
+    return encode(new MetadataRequestData().setTopics(List.of()), VERSION, allocator);
+  }
+
+  /** Returns an ApiVersions v0 request, which needs no authentication. The caller releases it. */
+  public static ByteBuf apiVersionsRequest(ByteBufAllocator allocator) {
+    return encode(new ApiVersionsRequestData(), (short) 0, allocator);
+  }
+
+  private static ByteBuf encode(ApiMessage body, short version, ByteBufAllocator allocator) {
+    var header =
+        new RequestHeaderData()
+            .setRequestApiKey(body.apiKey())
+            .setRequestApiVersion(version)
+            .setCorrelationId(0)
+            .setClientId(CLIENT_ID);
+
+    var cache = new ObjectSerializationCache();
+    var size = new MessageSizeAccumulator();
+    header.addSize(size, cache, HEADER_VERSION);
+    body.addSize(size, cache, version);
+    int length = FrameValidator.LENGTH_BYTES + size.totalSize();
+    var frame = allocator.buffer(length, length);
+    frame.writeInt(size.totalSize());
+    var out =
+        new ByteBufferAccessor(frame.nioBuffer(FrameValidator.LENGTH_BYTES, size.totalSize()));
+    header.write(out, cache, HEADER_VERSION);
+    body.write(out, cache, version);
+    return frame.writerIndex(length);
+  }
+}

@@ -1,0 +1,93 @@
+package dev.sluice.proxy.connection;
+
+import dev.sluice.protocol.FrameValidator;
+import dev.sluice.protocol.MalformedFrameException;
+import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
+import dev.sluice.protocol.rewrite.BrokerAddressRewriter;
+import dev.sluice.protocol.rewrite.NodeEndpointsRewriter;
+import dev.sluice.proxy.config.ConfigFingerprinter;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.filter.FilterChain;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.metrics.LogRateLimiter;
+import dev.sluice.proxy.metrics.VirtualClusterMetrics;
+import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.TlsContexts;
+import dev.sluice.proxy.upstream.UpstreamCluster;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings and resources that all connections of one generation share. Immutable: a reload that
+ * keeps a connection open replaces its context as a whole.
+ *
+ * @param generation the generation number
+ * @param logLimiter the virtual cluster's rate limiter for disconnect messages
+ */
+public record SharedConnectionContext(
+    int generation,
+    VirtualClusterConfig config,
+    List<NodeAddressMapping> gateways,
+    TlsContexts tlsContexts,
+    FilterChain filters,
+    UpstreamCluster upstream,
+    ProxyContext network,
+    VirtualClusterMetrics metrics,
+    LogRateLimiter<DisconnectCause> logLimiter) {
+
+  public SharedConnectionContext {
+    gateways = List.copyOf(gateways);
+  }
+
+  String name() {
+    return config.name();
+  }
+
+  LimitsConfig limits() {
+    return config.limits();
+  }
+
+  Duration idleTimeout() {
+    return network.config().idleTimeout();
+  }
+
+  /** Returns this generation's gateway with the same name, or null. */
+  @Nullable NodeAddressMapping matchingGateway(NodeAddressMapping other) {
+    return gateways.stream().filter(gateway -> gateway.hasSameName(other)).findFirst().orElse(null);
+  }
+
+  boolean hasSameUpstreamSettings(SharedConnectionContext other) {
+    return config.bootstrapServers().equals(other.config.bootstrapServers())
+        && ConfigFingerprinter.upstreamTlsSettings(config)
+            .equals(ConfigFingerprinter.upstreamTlsSettings(other.config));
+  }
+
+  NodeEndpointsRewriter newEndpointsRewriter(
+      NodeAddressMapping gateway, ByteBufAllocator allocator) {
+    return new NodeEndpointsRewriter(
+        gateway::advertisedAddress, upstream.addressListener(), allocator);
+  }
+
+  /**
+   * Returns a copy of a response with the gateway's addresses in place of the brokers', or, for
+   * ApiVersions, limited to the versions that the proxy supports.
+   *
+   * @param frame the frame with its length prefix; the caller keeps ownership
+   */
+  ByteBuf rewriteResponse(NodeAddressMapping gateway, short apiKey, short version, ByteBuf frame)
+      throws MalformedFrameException {
+    var body =
+        frame.slice(
+            frame.readerIndex() + FrameValidator.LENGTH_BYTES,
+            frame.readableBytes() - FrameValidator.LENGTH_BYTES);
+    return apiKey == ApiVersionsRewriter.API_KEY
+        ? ApiVersionsRewriter.rewrite(version, body, frame.alloc())
+        : new BrokerAddressRewriter(gateway::advertisedAddress, upstream.addressListener())
+            .rewrite(apiKey, version, body, frame.alloc());
+  }
+}

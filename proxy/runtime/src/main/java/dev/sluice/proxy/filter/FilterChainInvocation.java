@@ -1,0 +1,257 @@
+package dev.sluice.proxy.filter;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.sluice.filter.CloseConnection;
+import dev.sluice.filter.FilterContext;
+import dev.sluice.filter.Forward;
+import dev.sluice.filter.RequestFilterResult;
+import dev.sluice.filter.RequestHeader;
+import dev.sluice.filter.ResponseFilterResult;
+import dev.sluice.filter.ShortCircuit;
+import dev.sluice.lifecycle.DurationFormat;
+import dev.sluice.protocol.DecodedResponse;
+import dev.sluice.protocol.MalformedFrameException;
+import dev.sluice.proxy.config.FilterConfig;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.Future;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes one request through the filter chain, and its response back in reverse order.
+ *
+ * <p>Must be called on the chain's executor. Timeouts fire on the event loop, so they also cover a
+ * filter that has not returned yet.
+ */
+public final class FilterChainInvocation {
+
+  /** The client connection that the request arrived on. Thread-safe. */
+  public interface Connection {
+    InetSocketAddress clientAddress();
+
+    EventLoop eventLoop();
+
+    /** Sends a filter's request to this connection's broker and returns the response frame. */
+    CompletionStage<ByteBuf> send(ByteBuf frame);
+
+    /** Closes the connection. */
+    void fail(Throwable failure);
+  }
+
+  private final FilterChain chain;
+  private final RequestHeader header;
+  private final Connection connection;
+  private final int firstFilter;
+  private final List<FilterContext> contexts;
+
+  // A filter's request can queue behind the client's long poll, so the wait is not the filter's
+  // time.
+  private final AtomicInteger upstreamRequests = new AtomicInteger();
+  private final AtomicLong upstreamWaitNanos = new AtomicLong();
+
+  public FilterChainInvocation(FilterChain chain, RequestHeader header, Connection connection) {
+    this(chain, header, connection, 0);
+  }
+
+  private FilterChainInvocation(
+      FilterChain chain, RequestHeader header, Connection connection, int firstFilter) {
+    this.chain = chain;
+    this.header = header;
+    this.connection = connection;
+    this.firstFilter = firstFilter;
+    this.contexts = new ArrayList<>(chain.size());
+    for (int i = 0; i < chain.size(); i++) {
+      int senderIndex = i;
+      contexts.add(
+          new FilterContext(
+              header,
+              connection.clientAddress(),
+              (request, version) -> sendUpstream(senderIndex, request, version)));
+    }
+  }
+
+  /**
+   * The result of filtering a request.
+   *
+   * @param body the request to forward, or a filter's response if {@code shortCircuit} is set
+   */
+  public record Result(ApiMessage body, boolean shortCircuit) {}
+
+  public CompletionStage<Result> filterRequest(ApiMessage body) {
+    return filterRequestFrom(firstFilter, body);
+  }
+
+  public CompletionStage<ApiMessage> filterResponse(ApiMessage body) {
+    return filterResponseFrom(chain.size() - 1, body);
+  }
+
+  private CompletionStage<Result> filterRequestFrom(int index, ApiMessage body) {
+    if (index == chain.size()) {
+      return completedFuture(new Result(body, false));
+    }
+    var entry = chain.entry(index);
+    if (!entry.selector().matchesRequest(header.apiKey(), header.apiVersion())) {
+      return filterRequestFrom(index + 1, body);
+    }
+    return new TimedCall<RequestFilterResult>(entry.config())
+        .run(() -> entry.filter().onRequest(contexts.get(index), body))
+        .thenCompose(
+            filterResult ->
+                switch (filterResult) {
+                  case Forward(var request) -> filterRequestFrom(index + 1, request);
+                  case ShortCircuit(var response) ->
+                      filterResponseFrom(index - 1, response)
+                          .thenApply(filtered -> new Result(filtered, true));
+                  case CloseConnection(var reason) -> throw closedBy(entry.config(), reason);
+                });
+  }
+
+  private CompletionStage<ApiMessage> filterResponseFrom(int index, ApiMessage body) {
+    if (index < firstFilter) {
+      return completedFuture(body);
+    }
+    var entry = chain.entry(index);
+    if (!entry.selector().matchesResponse(header.apiKey(), header.apiVersion())) {
+      return filterResponseFrom(index - 1, body);
+    }
+    return new TimedCall<ResponseFilterResult>(entry.config())
+        .run(() -> entry.filter().onResponse(contexts.get(index), body))
+        .thenCompose(
+            filterResult ->
+                switch (filterResult) {
+                  case Forward(var response) -> filterResponseFrom(index - 1, response);
+                  case CloseConnection(var reason) -> throw closedBy(entry.config(), reason);
+                });
+  }
+
+  private static FilterException closedBy(FilterConfig filter, String reason) {
+    return new FilterException(filter, "requested a disconnect: " + reason, null);
+  }
+
+  /**
+   * The request passes the later filters, so that the sender sees the same names as in client
+   * traffic.
+   */
+  private CompletionStage<ApiMessage> sendUpstream(
+      int senderIndex, ApiMessage request, short version) {
+    var copy = (ApiMessage) request.duplicate();
+    var clientId = DefaultFilterKafkaClient.clientId(chain.entry(senderIndex).config());
+    var nested =
+        new FilterChainInvocation(
+            chain,
+            new RequestHeader(request.apiKey(), version, -1, clientId),
+            connection,
+            senderIndex + 1);
+    long startNanos = System.nanoTime();
+    upstreamRequests.incrementAndGet();
+    return completedFuture(copy)
+        .thenComposeAsync(nested::filterRequest, chain.executor())
+        .thenCompose(
+            result ->
+                result.shortCircuit()
+                    ? completedFuture(result.body())
+                    : connection
+                        .send(DefaultFilterKafkaClient.encode(clientId, result.body(), version))
+                        .thenComposeAsync(nested::onUpstreamResponse, chain.executor()))
+        .whenComplete(
+            (_, _) -> {
+              upstreamWaitNanos.addAndGet(System.nanoTime() - startNanos);
+              upstreamRequests.decrementAndGet();
+            });
+  }
+
+  private CompletionStage<ApiMessage> onUpstreamResponse(ByteBuf frame) {
+    try {
+      return filterResponse(
+          DecodedResponse.decode(header.apiKey(), header.apiVersion(), frame).body());
+    } catch (MalformedFrameException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /** A single filter call, subject to the filter's timeout. */
+  private final class TimedCall<V> {
+    private final FilterConfig filter;
+    private final CompletableFuture<V> result = new CompletableFuture<>();
+    private final long startNanos = filterClockNanos();
+    private volatile @Nullable Future<?> timer;
+
+    TimedCall(FilterConfig filter) {
+      this.filter = filter;
+    }
+
+    CompletionStage<V> run(Supplier<CompletionStage<V>> call) {
+      scheduleTimeout(filter.timeout().toNanos());
+      try {
+        call.get().whenComplete(this::complete);
+      } catch (Throwable t) {
+        complete(null, t);
+      }
+      // The next filter must not run on whichever thread completes this filter's stage.
+      return result.isDone()
+          ? result
+          : result.thenApplyAsync(filterResult -> filterResult, chain.executor());
+    }
+
+    private void complete(@Nullable V filterResult, @Nullable Throwable failure) {
+      requireNonNull(timer).cancel(false);
+      if (failure != null) {
+        var cause = FilterException.unwrap(failure);
+        fail("failed: " + cause, cause);
+      } else if (filterResult == null) {
+        fail("returned null", null);
+      } else if (remainingNanos() <= 0) {
+        timeOut();
+      } else {
+        result.complete(filterResult);
+      }
+    }
+
+    private long filterClockNanos() {
+      return System.nanoTime() - upstreamWaitNanos.get();
+    }
+
+    private long remainingNanos() {
+      long timeoutNanos = filter.timeout().toNanos();
+      return upstreamRequests.get() > 0
+          ? timeoutNanos
+          : timeoutNanos - (filterClockNanos() - startNanos);
+    }
+
+    private void scheduleTimeout(long delayNanos) {
+      timer = connection.eventLoop().schedule(this::maybeTimeOut, delayNanos, TimeUnit.NANOSECONDS);
+    }
+
+    private void maybeTimeOut() {
+      long remaining = remainingNanos();
+      if (remaining <= 0) {
+        timeOut();
+      } else if (!result.isDone()) {
+        scheduleTimeout(remaining);
+      }
+    }
+
+    private void timeOut() {
+      fail("timed out after " + DurationFormat.format(filter.timeout()), null);
+    }
+
+    private void fail(String problem, @Nullable Throwable cause) {
+      var failure = new FilterException(filter, problem, cause);
+      if (result.completeExceptionally(failure)) {
+        connection.fail(failure); // Nothing observes the result until the filter has returned.
+      }
+    }
+  }
+}

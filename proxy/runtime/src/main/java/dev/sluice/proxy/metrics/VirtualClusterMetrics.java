@@ -1,0 +1,221 @@
+package dev.sluice.proxy.metrics;
+
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
+import dev.sluice.lifecycle.quiesce.QuiesceReport;
+import dev.sluice.protocol.ApiRegistry;
+import dev.sluice.proxy.config.LimitType;
+import dev.sluice.proxy.config.LimitsConfig;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+
+/** Records the data path metrics of one virtual cluster. Thread-safe. */
+public final class VirtualClusterMetrics {
+
+  /** Higher API keys share the last slot. Kafka 4.4 has fewer than 100. */
+  private static final int MAX_API_KEYS = 256;
+
+  private static final Duration[] LATENCY_BUCKETS = {
+    Duration.ofMillis(1),
+    Duration.ofMillis(2),
+    Duration.ofMillis(5),
+    Duration.ofMillis(10),
+    Duration.ofMillis(25),
+    Duration.ofMillis(50),
+    Duration.ofMillis(100),
+    Duration.ofMillis(250),
+    Duration.ofMillis(500),
+    Duration.ofSeconds(1),
+    Duration.ofSeconds(5),
+    Duration.ofSeconds(30),
+  };
+
+  private final MeterRegistry registry;
+  private final String virtualCluster;
+  private final Set<Meter> registered = ConcurrentHashMap.newKeySet();
+  private final LongAdder requestsStarted = new LongAdder();
+  private final LongAdder requestsCompleted = new LongAdder();
+  private final LongAdder requestBytes = new LongAdder();
+  private final LongAdder responseBytes = new LongAdder();
+  private final AtomicReferenceArray<ApiMetrics> byApi = new AtomicReferenceArray<>(MAX_API_KEYS);
+  private final Map<DisconnectCause, Counter> disconnects = new EnumMap<>(DisconnectCause.class);
+  private final Map<LimitType, Counter> limitsReached = new EnumMap<>(LimitType.class);
+
+  private volatile boolean removed;
+
+  private record ApiMetrics(Counter requests, Timer latency) {}
+
+  public VirtualClusterMetrics(
+      MeterRegistry registry,
+      String virtualCluster,
+      IntSupplier connections,
+      Supplier<LimitsConfig> limits) {
+    this.registry = registry;
+    this.virtualCluster = virtualCluster;
+    track(
+        ProxyMetricDefinitions.CONNECTIONS
+            .newGauge(connections, IntSupplier::getAsInt, virtualCluster)
+            .strongReference(true) // Nothing else references the supplier.
+            .register(registry));
+    track(
+        ProxyMetricDefinitions.IN_FLIGHT
+            .newGauge(this, VirtualClusterMetrics::inFlight, virtualCluster)
+            .register(registry));
+    track(
+        ProxyMetricDefinitions.REQUEST_BYTES
+            .newCounter(requestBytes, LongAdder::sum, virtualCluster)
+            .register(registry));
+    track(
+        ProxyMetricDefinitions.RESPONSE_BYTES
+            .newCounter(responseBytes, LongAdder::sum, virtualCluster)
+            .register(registry));
+    registerLimitGauge(LimitType.MAX_FRAME_SIZE, limits, LimitsConfig::maxFrameSize);
+    registerLimitGauge(LimitType.MAX_CONNECTIONS, limits, LimitsConfig::maxConnections);
+    registerLimitGauge(LimitType.MAX_IN_FLIGHT_REQUESTS, limits, LimitsConfig::maxInFlightRequests);
+    for (var limit : LimitType.values()) {
+      limitsReached.put(limit, counter(ProxyMetricDefinitions.LIMIT_REACHED, limit.label()));
+    }
+    for (var outcome : QuiesceOutcome.values()) {
+      counter(
+          ProxyMetricDefinitions.DRAIN_CONNECTIONS, ProxyMetricDefinitions.outcomeLabel(outcome));
+    }
+    counter(ProxyMetricDefinitions.DRAIN_EARLY_RESPONSES, "Fetch");
+    drainTimer();
+    for (var cause : DisconnectCause.values()) {
+      disconnects.put(cause, counter(ProxyMetricDefinitions.DISCONNECTS, cause.label()));
+    }
+  }
+
+  private void registerLimitGauge(
+      LimitType limit, Supplier<LimitsConfig> limits, ToDoubleFunction<LimitsConfig> value) {
+    track(
+        ProxyMetricDefinitions.LIMIT
+            .newGauge(
+                limits,
+                supplier -> value.applyAsDouble(supplier.get()),
+                virtualCluster,
+                limit.label())
+            .strongReference(true) // Nothing else references the supplier.
+            .register(registry));
+  }
+
+  public void recordLimitReached(LimitType limit) {
+    Objects.requireNonNull(limitsReached.get(limit)).increment();
+  }
+
+  public void recordRequest(short apiKey, long bytes) {
+    requestsStarted.increment();
+    requestBytes.add(bytes);
+    apiMetrics(apiKey).requests.increment();
+  }
+
+  /** Records the time from reading a request to passing its response to the client channel. */
+  public void recordLatency(short apiKey, long latencyNanos) {
+    apiMetrics(apiKey).latency.record(latencyNanos, TimeUnit.NANOSECONDS);
+  }
+
+  public void recordResponseBytes(int bytes) {
+    responseBytes.add(bytes);
+  }
+
+  /** Records requests that completed or were lost with their connection. */
+  public void recordCompleted(int count) {
+    requestsCompleted.add(count);
+  }
+
+  public void recordDisconnect(DisconnectCause cause) {
+    Objects.requireNonNull(disconnects.get(cause)).increment();
+  }
+
+  public void recordQuiesced(QuiesceReport report) {
+    report
+        .outcomes()
+        .forEach(
+            (outcome, count) ->
+                counter(
+                        ProxyMetricDefinitions.DRAIN_CONNECTIONS,
+                        ProxyMetricDefinitions.outcomeLabel(outcome))
+                    .increment(count));
+    report
+        .rejected()
+        .forEach(
+            (api, count) ->
+                counter(ProxyMetricDefinitions.DRAIN_REJECTED_REQUESTS, api).increment(count));
+    report
+        .unanswered()
+        .forEach(
+            (api, count) ->
+                counter(ProxyMetricDefinitions.DRAIN_UNANSWERED_REQUESTS, api).increment(count));
+    if (report.earlyResponses() > 0) {
+      counter(ProxyMetricDefinitions.DRAIN_EARLY_RESPONSES, "Fetch")
+          .increment(report.earlyResponses());
+    }
+  }
+
+  private Counter counter(MetricDefinition metric, String labelValue) {
+    return track(metric.newCounter(virtualCluster, labelValue).register(registry));
+  }
+
+  public void recordDrain(Duration duration) {
+    drainTimer().record(duration);
+  }
+
+  private Timer drainTimer() {
+    return track(ProxyMetricDefinitions.DRAIN_DURATION.newTimer(virtualCluster).register(registry));
+  }
+
+  /** Returns the number of requests whose responses have not been written. */
+  public int inFlight() {
+    // Read in this order so that a concurrent update can only cause overcounting.
+    long completed = requestsCompleted.sum();
+    return (int) (requestsStarted.sum() - completed);
+  }
+
+  /** Removes all of the virtual cluster's meters from the registry. */
+  public void remove() {
+    removed = true;
+    registered.forEach(registry::remove);
+    registered.clear();
+  }
+
+  private ApiMetrics apiMetrics(short apiKey) {
+    int index = Math.clamp(apiKey, 0, MAX_API_KEYS - 1);
+    var metrics = byApi.get(index);
+    return metrics == null
+        ? byApi.updateAndGet(
+            index, existing -> existing == null ? createApiMetrics(apiKey) : existing)
+        : metrics;
+  }
+
+  private ApiMetrics createApiMetrics(short apiKey) {
+    var api = ApiRegistry.name(apiKey);
+    return new ApiMetrics(
+        counter(ProxyMetricDefinitions.REQUESTS, api),
+        track(
+            ProxyMetricDefinitions.LATENCY
+                .newTimer(virtualCluster, api)
+                .serviceLevelObjectives(LATENCY_BUCKETS)
+                .register(registry)));
+  }
+
+  private <M extends Meter> M track(M meter) {
+    registered.add(meter);
+    if (removed) {
+      registry.remove(meter);
+    }
+    return meter;
+  }
+}

@@ -1,0 +1,28 @@
+package dev.sluice.proxy.net;
+
+import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.metrics.ProxyMetrics;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.EventLoopGroup;
+import io.netty.util.concurrent.EventExecutor;
+import java.time.Clock;
+import java.util.concurrent.Executor;
+
+/**
+ * The resources shared by all virtual clusters.
+ *
+ * @param workerGroup the I/O event loops, which must never block
+ * @param tlsExecutor runs delegated TLS tasks, which may block, without queuing them
+ * @param controlExecutor the single thread on which virtual cluster state changes
+ * @param closePortsFirst whether a shutdown closes ports before draining connections
+ */
+public record ProxyContext(
+    Transport transport,
+    EventLoopGroup workerGroup,
+    Executor tlsExecutor,
+    EventExecutor controlExecutor,
+    NetworkConfig config,
+    boolean closePortsFirst,
+    MeterRegistry meterRegistry,
+    ProxyMetrics metrics,
+    Clock clock) {}

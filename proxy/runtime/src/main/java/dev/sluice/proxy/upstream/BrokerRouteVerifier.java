@@ -1,0 +1,132 @@
+package dev.sluice.proxy.upstream;
+
+import dev.sluice.protocol.ApiRegistry;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.MetadataProbeCodec;
+import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
+import io.netty.channel.Channel;
+import io.netty.util.AttributeKey;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks whether an upstream connection leads to the broker that the client requested.
+ *
+ * <p>A SASL listener returns broker addresses only to authenticated clients, and the proxy has no
+ * credentials. While a broker's address is unknown, its clients therefore authenticate with a
+ * bootstrap server. The proxy then verifies the route with a Metadata request on that connection,
+ * before it forwards any other request.
+ *
+ * <p>Not thread-safe; use only on the channel's event loop.
+ */
+public final class BrokerRouteVerifier {
+
+  /** The action to take for the client's next request. */
+  public enum Action {
+    FORWARD,
+    VERIFY,
+    WAIT,
+    /** The requested broker has another address. */
+    RECONNECT,
+    /** The requested broker is not in the cluster's metadata. */
+    REJECT
+  }
+
+  private enum State {
+    VERIFIED,
+    UNVERIFIED,
+    VERIFYING,
+    MISROUTED,
+    BROKER_OFFLINE
+  }
+
+  private static final AttributeKey<BrokerRouteVerifier> ATTRIBUTE =
+      AttributeKey.valueOf(BrokerRouteVerifier.class, "route");
+
+  /** From this version, ApiVersions names the broker that the client expects (KIP-1242). */
+  private static final short API_VERSIONS_WITH_NODE_ID = 5;
+
+  private final Endpoint endpoint;
+  private State state = State.VERIFIED;
+  private @Nullable Map<Integer, Endpoint> checkedAddresses;
+
+  private BrokerRouteVerifier(Endpoint endpoint) {
+    this.endpoint = endpoint;
+  }
+
+  static void attach(Channel channel, Endpoint endpoint) {
+    channel.attr(ATTRIBUTE).set(new BrokerRouteVerifier(endpoint));
+  }
+
+  public static BrokerRouteVerifier of(Channel channel) {
+    return Objects.requireNonNull(channel.attr(ATTRIBUTE).get());
+  }
+
+  public Endpoint endpoint() {
+    return endpoint;
+  }
+
+  public boolean isVerifying() {
+    return state == State.VERIFYING;
+  }
+
+  void requireVerification() {
+    state = State.UNVERIFIED;
+  }
+
+  public void onVerificationStarted() {
+    state = State.VERIFYING;
+  }
+
+  /** Completes verification with the broker's advertised address, or null if it has none. */
+  public void onVerified(@Nullable Endpoint advertised) {
+    if (advertised == null) {
+      state = State.BROKER_OFFLINE;
+    } else {
+      state = endpoint.equals(advertised) ? State.VERIFIED : State.MISROUTED;
+    }
+  }
+
+  /**
+   * Requires verification if another broker has taken over this connection's address.
+   *
+   * @param addresses an immutable snapshot, compared by identity because this runs for every
+   *     request
+   */
+  @SuppressWarnings("ReferenceEquality")
+  public void checkAddresses(int nodeId, Map<Integer, Endpoint> addresses) {
+    if (state == State.VERIFIED && addresses != checkedAddresses) {
+      checkedAddresses = addresses;
+      if (!endpoint.equals(addresses.get(nodeId)) && addresses.containsValue(endpoint)) {
+        state = State.UNVERIFIED;
+      }
+    }
+  }
+
+  /**
+   * Decides on the client's next request.
+   *
+   * <p>The Java client sends ApiVersions after it has authenticated. Verifying at that point closes
+   * a misrouted connection before it carries any records. It also keeps the wrong broker from
+   * responding with REBOOTSTRAP_REQUIRED, which can make a 4.4.0 consumer throw from {@code poll}.
+   *
+   * @param metadataAllowed whether the client has authenticated or the listener is known not to
+   *     require it
+   */
+  public Action actionFor(short apiKey, short apiVersion, boolean metadataAllowed) {
+    boolean apiVersions = apiKey == ApiVersionsRewriter.API_KEY;
+    boolean handshake = ApiRegistry.isAuthentication(apiKey) || (apiVersions && !metadataAllowed);
+    // These let a client that knows only an offline broker find the others.
+    boolean bootstrap =
+        apiKey == MetadataProbeCodec.API_KEY
+            || (apiVersions && apiVersion < API_VERSIONS_WITH_NODE_ID);
+    return switch (state) {
+      case VERIFIED -> Action.FORWARD;
+      case UNVERIFIED -> handshake ? Action.FORWARD : Action.VERIFY;
+      case VERIFYING -> Action.WAIT;
+      case MISROUTED -> Action.RECONNECT;
+      case BROKER_OFFLINE -> handshake || bootstrap ? Action.FORWARD : Action.REJECT;
+    };
+  }
+}

@@ -1,0 +1,195 @@
+package dev.sluice.kubernetes;
+
+import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.client.RetryAfterInterceptor;
+import dev.sluice.kubernetes.coordination.ConfigMapJournal;
+import dev.sluice.kubernetes.coordination.LeaseAcquirer;
+import dev.sluice.kubernetes.coordination.LeaseGuard;
+import dev.sluice.kubernetes.coordination.RollLease;
+import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.PodOwnerInfo;
+import dev.sluice.kubernetes.model.PodRollSettings;
+import dev.sluice.kubernetes.model.PodSelection;
+import dev.sluice.kubernetes.model.PodSetSnapshot;
+import dev.sluice.kubernetes.observe.KubernetesDesiredConfigSource;
+import dev.sluice.kubernetes.observe.PodSnapshotReader;
+import dev.sluice.kubernetes.observe.PodWatcher;
+import dev.sluice.kubernetes.restart.RestartEventPublisher;
+import dev.sluice.roller.Platform;
+import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollNode;
+import dev.sluice.roller.cluster.DesiredConfigSource;
+import io.fabric8.kubernetes.client.Config;
+import io.fabric8.kubernetes.client.ConfigBuilder;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * Entry point for rolling a Kafka cluster that runs on Kubernetes.
+ *
+ * <p>Uses the pod's service account inside Kubernetes and a kubeconfig file otherwise. Thread-safe.
+ */
+public final class KubernetesRollContext implements AutoCloseable {
+
+  /** The timeout of a single API request. */
+  public static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(4);
+
+  private static final int MAX_RETRIES = 2;
+  private static final int RETRY_BACKOFF_MS = 200;
+
+  private final KubernetesClient client;
+  private final NamespacedApi api;
+  private final PodRollSettings settings;
+  private final PodSnapshotReader reader;
+  private final AtomicReference<LeaseGuard> leaseGuard = new AtomicReference<>(() -> false);
+  private final Platform platform;
+  private final RestartEventPublisher eventPublisher;
+
+  private KubernetesRollContext(KubernetesClient client, PodRollSettings settings) {
+    this.client = client;
+    this.settings = settings;
+    String namespace =
+        settings.namespace().or(() -> Optional.ofNullable(client.getNamespace())).orElse("default");
+    this.api = new NamespacedApi(client, namespace);
+    this.reader = new PodSnapshotReader(api, settings);
+    this.platform =
+        new KubernetesPlatform(
+            api, reader, settings, () -> leaseGuard.get().isHeld(), Clock.systemUTC());
+    this.eventPublisher = new RestartEventPublisher(api, reader, Clock.systemUTC());
+  }
+
+  /** Creates the client without contacting the API server. */
+  public static KubernetesRollContext open(PodRollSettings settings) {
+    Config config =
+        new ConfigBuilder(Config.autoConfigure(settings.context().orElse(null)))
+            .withConnectionTimeout((int) REQUEST_TIMEOUT.toMillis())
+            .withRequestTimeout((int) REQUEST_TIMEOUT.toMillis())
+            .withRequestRetryBackoffLimit(MAX_RETRIES)
+            .withRequestRetryBackoffInterval(RETRY_BACKOFF_MS)
+            .build();
+    return new KubernetesRollContext(createClient(config), settings);
+  }
+
+  /**
+   * Creates an HTTP/1.1 client, so that a request timeout discards a dead connection. With HTTP/2,
+   * all requests would share that connection until TCP times out after about 15 minutes.
+   */
+  static KubernetesClient createClient(Config config) {
+    return new KubernetesClientBuilder()
+        .withConfig(new ConfigBuilder(config).withHttp2Disable(true).build())
+        .withHttpClientBuilderConsumer(
+            http -> http.addOrReplaceInterceptor("throttled", new RetryAfterInterceptor()))
+        .build();
+  }
+
+  NamespacedApi api() {
+    return api;
+  }
+
+  static KubernetesRollContext of(KubernetesClient client, PodRollSettings settings) {
+    return new KubernetesRollContext(client, settings);
+  }
+
+  /**
+   * Lists all Kafka nodes, including those whose pod is declared by an owner but does not exist.
+   *
+   * @throws IOException if there are no nodes or the listing fails
+   */
+  public List<RollNode> listNodes() throws IOException, InterruptedException {
+    List<RollNode> nodes = reader.read().nodes();
+    if (nodes.isEmpty()) {
+      throw new IOException(
+          "No Kafka pods in namespace %s match %s. Check platform.kubernetes."
+              .formatted(
+                  api.namespace(),
+                  settings.selections().stream().map(PodSelection::labelSelector).toList()));
+    }
+    return nodes;
+  }
+
+  /**
+   * Returns the reason if the owners of all pods forbid restarts. Disruption budgets are not
+   * considered because they block only temporarily.
+   */
+  public Optional<String> restartForbiddenReason() throws IOException, InterruptedException {
+    PodSetSnapshot snapshot = reader.read();
+    List<String> reasons =
+        snapshot.pods().stream()
+            .flatMap(pod -> snapshot.ownerOf(pod).flatMap(PodOwnerInfo::forbiddenReason).stream())
+            .toList();
+    return !reasons.isEmpty() && reasons.size() == snapshot.pods().size()
+        ? Optional.of(reasons.getFirst())
+        : Optional.empty();
+  }
+
+  public Platform platform() {
+    return platform;
+  }
+
+  /**
+   * Returns the source of the nodes' desired configs.
+   *
+   * @param ignoredKeys the keys to exclude from comparison
+   */
+  public DesiredConfigSource desiredConfigSource(Set<String> ignoredKeys) {
+    return new KubernetesDesiredConfigSource(api, reader, settings, ignoredKeys);
+  }
+
+  /**
+   * Returns a listener that publishes Kubernetes events and removes completed restart annotations.
+   */
+  public RollListener eventPublisher() {
+    return eventPublisher;
+  }
+
+  /** Creates an acquirer that competes for the cluster's lease under the given identity. */
+  public LeaseAcquirer leaseAcquirer(String clusterId, String identity) {
+    return new LeaseAcquirer(api, clusterId, identity, LeaseAcquirer.LEASE_DURATION);
+  }
+
+  /** Sets the lease that must be held to evict or delete a pod. */
+  public void setLease(RollLease lease) {
+    leaseGuard.set(lease);
+  }
+
+  public ConfigMapJournal openJournal(String clusterId) throws IOException {
+    return ConfigMapJournal.open(api, clusterId);
+  }
+
+  /** Returns the values of address placeholders other than {@code {id}}. */
+  public Map<String, String> templateVariables(RollNode node) throws IOException {
+    try {
+      String pod = reader.read().podOf(node.id()).map(PodInfo::name).orElse("");
+      return Map.of("pod", pod, "namespace", api.namespace());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", e);
+    }
+  }
+
+  /**
+   * Runs a callback whenever a Kafka pod changes. A watch that closes, fails, expires or stalls is
+   * restarted indefinitely. The next poll picks up any missed changes.
+   */
+  public AutoCloseable watch(Runnable onChange) {
+    return watch(onChange, PodWatcher.Timing.DEFAULT);
+  }
+
+  AutoCloseable watch(Runnable onChange, PodWatcher.Timing timing) {
+    return PodWatcher.start(api, settings.selections(), onChange, timing);
+  }
+
+  @Override
+  public void close() {
+    eventPublisher.close();
+    client.close();
+  }
+}

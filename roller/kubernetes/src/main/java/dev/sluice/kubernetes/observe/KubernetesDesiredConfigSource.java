@@ -1,0 +1,180 @@
+package dev.sluice.kubernetes.observe;
+
+import static java.util.Objects.requireNonNullElse;
+
+import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.model.Annotations;
+import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.PodRollSettings;
+import dev.sluice.kubernetes.model.PodRollSettings.ConfigLocation;
+import dev.sluice.kubernetes.model.PodSetSnapshot;
+import dev.sluice.kubernetes.model.TextExcerpts;
+import dev.sluice.planner.config.DesiredConfig;
+import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.roller.RollNode;
+import dev.sluice.roller.cluster.DesiredConfigSource;
+import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.Secret;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Reads desired node configs from ConfigMaps or Secrets.
+ *
+ * <p>The location comes from the pod's annotation, its owner's annotation or the settings, in that
+ * order. Without a location, configs are not compared. Thread-safe.
+ */
+public final class KubernetesDesiredConfigSource implements DesiredConfigSource {
+
+  /** Lets all nodes in one observation share a single read. */
+  private static final Duration CACHE_TTL = Duration.ofSeconds(1);
+
+  private static final int MAX_CACHE_SIZE = 2_000;
+
+  private final NamespacedApi api;
+  private final PodSnapshotReader reader;
+  private final PodRollSettings settings;
+  private final Set<String> ignoredKeys;
+  private final Map<CacheKey, CacheEntry> cache = new ConcurrentHashMap<>();
+
+  public KubernetesDesiredConfigSource(
+      NamespacedApi api,
+      PodSnapshotReader reader,
+      PodRollSettings settings,
+      Set<String> ignoredKeys) {
+    this.api = api;
+    this.reader = reader;
+    this.settings = settings;
+    this.ignoredKeys = Set.copyOf(ignoredKeys);
+  }
+
+  private record CacheKey(boolean secret, String name) {}
+
+  private record CacheEntry(Map<String, String> data, long fetchedAtNanos) {}
+
+  @Override
+  public Optional<DesiredConfig> load(RollNode node) throws IOException {
+    Optional<ConfigLocation> source;
+    try {
+      source = findSource(node, reader.read());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", e);
+    }
+    return source.isEmpty() ? Optional.empty() : Optional.of(read(source.get()));
+  }
+
+  private Optional<ConfigLocation> findSource(RollNode node, PodSetSnapshot snapshot)
+      throws IOException {
+    Optional<PodInfo> pod = snapshot.podOf(node.id());
+    Optional<String> annotation =
+        pod.map(podInfo -> podInfo.annotations().get(Annotations.CONFIGURATION))
+            .or(
+                () ->
+                    pod.flatMap(snapshot::ownerOf)
+                        .map(owner -> owner.annotations().get(Annotations.CONFIGURATION)));
+    if (annotation.isPresent()) {
+      return Optional.of(expand(parseAnnotation(annotation.get()), node, pod));
+    }
+    return settings.configuration().map(template -> expand(template, node, pod));
+  }
+
+  private static ConfigLocation parseAnnotation(String text) throws IOException {
+    String[] parts = text.strip().split("/", 3);
+    boolean secret = parts[0].equalsIgnoreCase("secret");
+    boolean validKind = secret || parts[0].equalsIgnoreCase("configmap");
+    if (parts.length < 3 || !validKind) {
+      throw new IOException(
+          "Invalid value '%s' in annotation %s: use configmap/NAME/KEY or secret/NAME/KEY"
+              .formatted(TextExcerpts.excerpt(text), Annotations.CONFIGURATION));
+    }
+    return new ConfigLocation(secret, parts[1], parts[2]);
+  }
+
+  private static ConfigLocation expand(
+      ConfigLocation source, RollNode node, Optional<PodInfo> pod) {
+    return new ConfigLocation(
+        source.secret(), expand(source.name(), node, pod), expand(source.key(), node, pod));
+  }
+
+  private static String expand(String text, RollNode node, Optional<PodInfo> pod) {
+    String role =
+        !node.isBroker()
+            ? "controller"
+            : node.roles().contains(NodeRole.CONTROLLER) ? "combined" : "broker";
+    return text.replace("{id}", Integer.toString(node.id()))
+        .replace("{role}", role)
+        .replace("{pod}", pod.map(PodInfo::name).orElse(""));
+  }
+
+  private DesiredConfig read(ConfigLocation source) throws IOException {
+    Map<String, String> data = fetchData(new CacheKey(source.secret(), source.name()));
+    String text = data.get(source.key());
+    String location =
+        "%s %s/%s"
+            .formatted(source.secret() ? "Secret" : "ConfigMap", api.namespace(), source.name());
+    if (text == null) {
+      throw new IOException(
+          "Key %s not found in %s; available keys: %s"
+              .formatted(source.key(), location, data.keySet()));
+    }
+    Properties properties = new Properties();
+    try {
+      properties.load(new StringReader(text));
+    } catch (IllegalArgumentException e) {
+      throw new IOException(
+          "Key " + source.key() + " in " + location + " is not a valid properties file", e);
+    }
+    TreeMap<String, String> values = new TreeMap<>();
+    properties.forEach((key, value) -> values.put(key.toString(), value.toString()));
+    return new DesiredConfig(values, ignoredKeys);
+  }
+
+  private Map<String, String> fetchData(CacheKey source) throws IOException {
+    CacheEntry cached = cache.get(source);
+    if (cached != null && System.nanoTime() - cached.fetchedAtNanos() < CACHE_TTL.toNanos()) {
+      return cached.data();
+    }
+    if (cache.size() >= MAX_CACHE_SIZE) {
+      cache.clear();
+    }
+    Map<String, String> data =
+        source.secret() ? readSecret(source.name()) : readConfigMap(source.name());
+    cache.put(source, new CacheEntry(data, System.nanoTime()));
+    return data;
+  }
+
+  private Map<String, String> readConfigMap(String name) throws IOException {
+    return api.get(ConfigMap.class, name)
+        .map(configMap -> requireNonNullElse(configMap.getData(), Map.<String, String>of()))
+        .orElseThrow(() -> notFound("ConfigMap", name));
+  }
+
+  private Map<String, String> readSecret(String name) throws IOException {
+    Map<String, String> encoded =
+        api.get(Secret.class, name)
+            .map(secret -> requireNonNullElse(secret.getData(), Map.<String, String>of()))
+            .orElseThrow(() -> notFound("Secret", name));
+    Map<String, String> decoded = new TreeMap<>();
+    encoded.forEach(
+        (key, value) ->
+            decoded.put(
+                key, new String(Base64.getDecoder().decode(value), StandardCharsets.UTF_8)));
+    return decoded;
+  }
+
+  private IOException notFound(String kind, String name) {
+    return new IOException(
+        "%s %s/%s with the desired configuration does not exist"
+            .formatted(kind, api.namespace(), name));
+  }
+}

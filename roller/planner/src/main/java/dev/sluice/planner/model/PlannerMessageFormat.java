@@ -1,0 +1,31 @@
+package dev.sluice.planner.model;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.stream.Collectors;
+
+/** Formats values for planner messages. */
+public final class PlannerMessageFormat {
+
+  private PlannerMessageFormat() {}
+
+  public static String duration(Duration duration) {
+    long seconds = duration.toSeconds();
+    if (seconds < 60) {
+      return seconds == 0 ? duration.toMillis() + "ms" : seconds + "s";
+    }
+    long minutes = seconds / 60;
+    String secondsPart = seconds % 60 == 0 ? "" : seconds % 60 + "s";
+    return minutes < 60
+        ? minutes + "m" + secondsPart
+        : minutes / 60 + "h" + minutes % 60 + "m" + secondsPart;
+  }
+
+  public static String count(long count, String noun) {
+    return count + " " + noun + (count == 1 ? "" : "s");
+  }
+
+  static String set(Collection<Integer> ids) {
+    return ids.stream().map(String::valueOf).collect(Collectors.joining(", ", "{", "}"));
+  }
+}

@@ -1,0 +1,29 @@
+package dev.sluice.roller;
+
+import dev.sluice.planner.model.RollDecision;
+import java.util.List;
+import java.util.Optional;
+
+/** Applies the planner's decisions to a cluster. */
+public interface RollActionExecutor {
+
+  /**
+   * Executes the actions of a batch concurrently. Returns when all have completed or after a
+   * timeout; unfinished actions continue in the background.
+   */
+  List<ActionResult> execute(RollDecision.Execute batch) throws InterruptedException;
+
+  /** Runs a preferred leader election for the partitions on a best-effort basis. */
+  void electPreferredLeaders(List<Observation.NonPreferredLeader> partitions)
+      throws InterruptedException;
+
+  /** Returns the last lines of a node's log, for diagnosing a failed restart. */
+  List<String> logTail(int nodeId);
+
+  /**
+   * The result of an action on one node.
+   *
+   * @param failure the error message; empty if the action succeeded or is still running
+   */
+  record ActionResult(int nodeId, Optional<String> failure) {}
+}

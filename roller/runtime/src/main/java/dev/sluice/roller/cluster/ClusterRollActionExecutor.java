@@ -1,0 +1,179 @@
+package dev.sluice.roller.cluster;
+
+import dev.sluice.planner.config.ConfigKeyCatalog;
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.roller.Observation;
+import dev.sluice.roller.Platform;
+import dev.sluice.roller.RollActionExecutor;
+import dev.sluice.roller.RollNode;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ElectLeadersOptions;
+import org.apache.kafka.common.ElectionType;
+import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Restarts and reconfigures the nodes of a Kafka cluster. Called on the roll thread; each action
+ * runs on its own virtual thread.
+ */
+public final class ClusterRollActionExecutor implements RollActionExecutor, AutoCloseable {
+
+  /** How long to wait for a batch before observing again. Slower actions keep running. */
+  private static final Duration BATCH_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(20);
+  private static final int ELECTION_BATCH_SIZE = 1_000;
+  private static final int LOG_TAIL_LINES = 15;
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterRollActionExecutor.class);
+
+  private final AdminClients adminClients;
+  private final Platform platform;
+  private final Map<Integer, RollNode> nodes = new LinkedHashMap<>();
+  private final Duration reconfigurationTimeout;
+  private final ConfigKeyCatalog keyCatalog = ConfigKeyCatalogLoader.load();
+  private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+
+  /**
+   * Creates an executor.
+   *
+   * @param reconfigurationTimeout applies separately to a config update being accepted and taking
+   *     effect
+   */
+  public ClusterRollActionExecutor(
+      AdminClients adminClients,
+      Platform platform,
+      List<RollNode> nodes,
+      Duration reconfigurationTimeout) {
+    this.adminClients = adminClients;
+    this.platform = platform;
+    this.reconfigurationTimeout = reconfigurationTimeout;
+    nodes.forEach(node -> this.nodes.put(node.id(), node));
+  }
+
+  @Override
+  public List<ActionResult> execute(RollDecision.Execute batch) throws InterruptedException {
+    Map<Integer, Future<Optional<String>>> futures = new LinkedHashMap<>();
+    batch
+        .targets()
+        .forEach(
+            (nodeId, action) ->
+                futures.put(
+                    nodeId,
+                    executor.submit(
+                        () -> executeAction(nodeId, action, expectedSince(batch, nodeId)))));
+    long deadlineNanos = System.nanoTime() + BATCH_TIMEOUT.toNanos();
+    List<ActionResult> results = new ArrayList<>();
+    for (var entry : futures.entrySet()) {
+      results.add(new ActionResult(entry.getKey(), awaitFailure(entry.getValue(), deadlineNanos)));
+    }
+    return results;
+  }
+
+  private Optional<String> executeAction(
+      int nodeId, RequiredAction action, Optional<Instant> expectedSince)
+      throws IOException, InterruptedException, ExecutionException, TimeoutException {
+    RollNode node = node(nodeId);
+    return switch (action) {
+      case RequiredAction.Restart _ -> {
+        platform.restart(node, expectedSince);
+        yield Optional.empty();
+      }
+      case RequiredAction.Reconfigure(List<ConfigOperation> operations) -> {
+        Admin admin =
+            adminClients
+                .forNode(node)
+                .orElseThrow(() -> new IOException("kafka.bootstrapControllers is not set"));
+        yield new DynamicConfigUpdater(admin, nodeId, reconfigurationTimeout, keyCatalog)
+            .apply(operations);
+      }
+      case RequiredAction.None _, RequiredAction.Undetermined _ ->
+          throw new IllegalStateException("Action is not executable: " + action);
+    };
+  }
+
+  private static Optional<String> awaitFailure(Future<Optional<String>> future, long deadlineNanos)
+      throws InterruptedException {
+    try {
+      return future.get(Math.max(0, deadlineNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
+    } catch (TimeoutException _) {
+      return Optional.empty(); // Still running; later observations track its progress.
+    } catch (ExecutionException e) {
+      return Optional.of(ParallelProbeRunner.errorMessage(e));
+    }
+  }
+
+  private static Optional<Instant> expectedSince(RollDecision.Execute batch, int nodeId) {
+    return batch.nodes().stream()
+        .filter(node -> node.nodeId() == nodeId)
+        .findFirst()
+        .flatMap(NodeAssessment::processStartedAt);
+  }
+
+  @Override
+  public void electPreferredLeaders(List<Observation.NonPreferredLeader> nonPreferredLeaders)
+      throws InterruptedException {
+    for (int from = 0; from < nonPreferredLeaders.size(); from += ELECTION_BATCH_SIZE) {
+      Set<TopicPartition> partitions = new HashSet<>();
+      nonPreferredLeaders
+          .subList(from, Math.min(from + ELECTION_BATCH_SIZE, nonPreferredLeaders.size()))
+          .forEach(
+              partition ->
+                  partitions.add(new TopicPartition(partition.topic(), partition.partition())));
+      var options = new ElectLeadersOptions().timeoutMs((int) ELECTION_TIMEOUT.toMillis());
+      try {
+        AdminClients.get(
+            adminClients
+                .brokers()
+                .electLeaders(ElectionType.PREFERRED, partitions, options)
+                .partitions(),
+            ELECTION_TIMEOUT);
+      } catch (ExecutionException | TimeoutException e) {
+        // Not critical: automatic leader rebalancing eventually does the same.
+        LOG.atWarn()
+            .addKeyValue("cause", ParallelProbeRunner.errorMessage(e))
+            .log("Preferred leader election failed; it needs the Alter ACL on the cluster");
+        return;
+      }
+    }
+  }
+
+  @Override
+  public List<String> logTail(int nodeId) {
+    return platform.logTail(node(nodeId), LOG_TAIL_LINES);
+  }
+
+  private RollNode node(int nodeId) {
+    RollNode node = nodes.get(nodeId);
+    if (node == null) {
+      throw new IllegalArgumentException(
+          "Unknown node ID " + nodeId + ". Known nodes: " + nodes.keySet());
+    }
+    return node;
+  }
+
+  /** Returns immediately without canceling running actions. */
+  @Override
+  public void close() {
+    executor.shutdown();
+  }
+}

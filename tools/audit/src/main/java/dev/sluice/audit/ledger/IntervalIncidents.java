@@ -1,0 +1,28 @@
+package dev.sluice.audit.ledger;
+
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * One client's incidents in part of a phase, such as one of several restarts.
+ *
+ * @param incidentsByMessage occurrences by message, each prefixed with the metric label and a colon
+ * @param longestPause the longest pause that ended in the interval
+ */
+public record IntervalIncidents(SortedMap<String, Long> incidentsByMessage, Duration longestPause) {
+
+  public IntervalIncidents {
+    incidentsByMessage = Collections.unmodifiableSortedMap(new TreeMap<>(incidentsByMessage));
+  }
+
+  /** Returns the number of incidents of this type. */
+  public long count(AuditMetric metric) {
+    return incidentsByMessage.tailMap(metric.label() + ": ").entrySet().stream()
+        .takeWhile(entry -> entry.getKey().startsWith(metric.label() + ": "))
+        .mapToLong(Map.Entry::getValue)
+        .sum();
+  }
+}
