@@ -7,6 +7,7 @@ import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,11 +17,23 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.spi.ToolProvider;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Runs {@link ForkedProxyMain} in a separate JVM with resource limits. */
 public final class ForkedProxy implements AutoCloseable {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  /**
+   * Only jars, as in the distribution. Loading a class from a directory needs a free file
+   * descriptor.
+   */
+  private static final String CLASS_PATH =
+      Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+          .map(entry -> new File(entry).isDirectory() ? createJar(entry) : entry)
+          .collect(Collectors.joining(File.pathSeparator));
 
   private final Queue<String> output = new ConcurrentLinkedQueue<>();
   private final Endpoint bootstrap;
@@ -78,11 +91,26 @@ public final class ForkedProxy implements AutoCloseable {
             "--enable-native-access=ALL-UNNAMED",
             "--sun-misc-unsafe-memory-access=allow",
             "-cp",
-            System.getProperty("java.class.path"),
+            CLASS_PATH,
             ForkedProxyMain.class.getName(),
             String.valueOf(broker.endpoint().port()),
             String.valueOf(port)));
     return new ProcessBuilder(command).redirectErrorStream(true);
+  }
+
+  private static String createJar(String directory) {
+    try {
+      var jar = File.createTempFile("sluice-classes", ".jar");
+      jar.deleteOnExit();
+      int status =
+          ToolProvider.findFirst("jar")
+              .orElseThrow()
+              .run(System.out, System.err, "cf0", jar.getPath(), "-C", directory, ".");
+      assertThat(status).as("exit status of jar").isZero();
+      return jar.getPath();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   public Endpoint bootstrap() {
