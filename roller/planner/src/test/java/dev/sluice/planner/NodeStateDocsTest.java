@@ -95,10 +95,7 @@ class NodeStateDocsTest {
     Stream.of(NodeState.class.getPermittedSubclasses())
         .map(
             type ->
-                type.getSimpleName()
-                    .replaceAll("(?<=.)(?=[A-Z])", "_")
-                    .toLowerCase(Locale.ROOT)
-                    .replace('_', '-'))
+                type.getSimpleName().replaceAll("(?<=.)(?=[A-Z])", "_").toLowerCase(Locale.ROOT))
         .forEach(label -> assertThat(page).contains("| " + label + " |"));
     Stream.of(RequiredAction.class.getPermittedSubclasses())
         .forEach(type -> assertThat(page).contains("| " + type.getSimpleName() + " |"));
