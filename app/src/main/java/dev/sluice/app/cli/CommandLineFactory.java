@@ -63,6 +63,11 @@ public final class CommandLineFactory {
         .setErr(terminal.err())
         .setColorScheme(
             CommandLine.Help.defaultColorScheme(terminal.interactive() ? Ansi.ON : Ansi.OFF))
+        .setExecutionStrategy(
+            parsed -> {
+              root.configureLogging();
+              return new CommandLine.RunLast().execute(parsed);
+            })
         .setParameterExceptionHandler((e, _) -> handleUsageError(e))
         .setExecutionExceptionHandler((e, _, _) -> handleFailure(e, root.debug(), terminal));
   }

@@ -39,8 +39,10 @@ final class RootCommand implements Runnable {
       paramLabel = "FORMAT",
       scope = ScopeType.INHERIT,
       description = "Format of the log on standard error: text or json (default: text).")
-  void setLogFormat(ConsoleLogConfigurer.Format format) {
-    if (format == ConsoleLogConfigurer.Format.json) {
+  private ConsoleLogConfigurer.Format logFormat = ConsoleLogConfigurer.Format.text;
+
+  void configureLogging() {
+    if (logFormat == ConsoleLogConfigurer.Format.json) {
       ConsoleLogConfigurer.useJson();
     }
   }
