@@ -1,7 +1,6 @@
 package dev.sluice.proxy.cluster;
 
 import dev.sluice.lifecycle.listener.ListenerKey;
-import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.SharedConnectionContext;
 import dev.sluice.proxy.connection.UpstreamReconnectPolicy;
@@ -35,15 +34,7 @@ public final class Generation {
     this.listenerKeys = Set.copyOf(listenerKeys);
   }
 
-  public int number() {
-    return context.generation();
-  }
-
-  public VirtualClusterConfig config() {
-    return context.config();
-  }
-
-  public UpstreamCluster upstream() {
+  UpstreamCluster upstream() {
     return context.upstream();
   }
 
@@ -51,7 +42,7 @@ public final class Generation {
     return connections;
   }
 
-  public TlsContexts tlsContexts() {
+  TlsContexts tlsContexts() {
     return context.tlsContexts();
   }
 
@@ -62,7 +53,7 @@ public final class Generation {
   /**
    * Maps another generation's endpoint to this one; see {@link GatewayEndpoints#replacementFor}.
    */
-  public GatewayEndpoint endpointFor(GatewayEndpoint other) {
+  GatewayEndpoint endpointFor(GatewayEndpoint other) {
     return endpoints.replacementFor(other);
   }
 
@@ -70,11 +61,11 @@ public final class Generation {
     reconnectPolicy = policy;
   }
 
-  public UpstreamReconnectPolicy reconnectPolicy() {
+  UpstreamReconnectPolicy reconnectPolicy() {
     return reconnectPolicy;
   }
 
-  public Optional<String> clusterId() {
+  Optional<String> clusterId() {
     return context.upstream().clusterId();
   }
 

@@ -71,8 +71,7 @@ final class ClientInfo {
     return authenticated;
   }
 
-  public ConnectionDrainKey connectionKey(
-      long connectionId, @Nullable InetSocketAddress remoteAddress) {
+  ConnectionDrainKey connectionKey(long connectionId, @Nullable InetSocketAddress remoteAddress) {
     var address = remoteAddress == null ? "" : remoteAddress.getAddress().getHostAddress();
     return new ConnectionDrainKey(
         connectionId,

@@ -59,17 +59,17 @@ public final class InFlightRequests {
   }
 
   /** Marks the latest request as a fetch, which the broker may delay. */
-  public void recordFetch(int maxWaitMs, int sessionId) {
+  void recordFetch(int maxWaitMs, int sessionId) {
     fetches[slot(nextPosition - 1)] = ((long) maxWaitMs << 32) | (sessionId & 0xFFFF_FFFFL);
   }
 
   /** Marks a request that a filter short-circuited, so that no broker response is expected. */
-  public void markLocalResponse(long position) {
+  void markLocalResponse(long position) {
     localResponse[slot(position)] = true;
   }
 
   /** Returns the position that the next request will have. */
-  public long nextPosition() {
+  long nextPosition() {
     return nextPosition;
   }
 
@@ -92,7 +92,7 @@ public final class InFlightRequests {
   }
 
   /** Stops expecting responses from a replaced upstream connection. Nothing may be in flight. */
-  public void abandonBrokerResponses() {
+  void abandonBrokerResponses() {
     if (!isEmpty()) {
       throw new IllegalStateException(size() + " requests are still in flight");
     }
@@ -100,7 +100,7 @@ public final class InFlightRequests {
   }
 
   /** Returns whether the response has already been passed to the client channel. */
-  public boolean isResponded(long position) {
+  boolean isResponded(long position) {
     return position < respondedPosition;
   }
 
@@ -108,7 +108,7 @@ public final class InFlightRequests {
     return (short) (requests[slot(position)] >>> 48);
   }
 
-  public short version(long position) {
+  short version(long position) {
     return (short) (requests[slot(position)] >>> 32);
   }
 
@@ -116,22 +116,22 @@ public final class InFlightRequests {
     return (int) requests[slot(position)];
   }
 
-  public long receivedNanos(long position) {
+  long receivedNanos(long position) {
     return receivedNanos[slot(position)];
   }
 
   /** Returns the maximum wait of a fetch, or a negative value for other requests. */
-  public int maxWaitMs(long position) {
+  int maxWaitMs(long position) {
     return (int) (fetches[slot(position)] >> 32);
   }
 
   /** Returns the fetch session ID. */
-  public int sessionId(long position) {
+  int sessionId(long position) {
     return (int) fetches[slot(position)];
   }
 
   /** Returns the first position whose response has not been written. */
-  public long writtenPosition() {
+  long writtenPosition() {
     return writtenPosition;
   }
 
@@ -141,12 +141,12 @@ public final class InFlightRequests {
   }
 
   /** Returns whether any response has yet to be passed to the client channel. */
-  public boolean hasPendingResponse() {
+  boolean hasPendingResponse() {
     return respondedPosition < nextPosition;
   }
 
   /** Returns whether the next response comes from the proxy. */
-  public boolean isNextResponseLocal() {
+  boolean isNextResponseLocal() {
     return hasPendingResponse() && localResponse[slot(respondedPosition)];
   }
 
@@ -180,7 +180,7 @@ public final class InFlightRequests {
   }
 
   /** Returns whether no request is in flight. */
-  public boolean isEmpty() {
+  boolean isEmpty() {
     return nextPosition == writtenPosition;
   }
 

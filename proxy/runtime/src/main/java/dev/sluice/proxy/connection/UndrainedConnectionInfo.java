@@ -49,7 +49,7 @@ public record UndrainedConnectionInfo(
     }
 
     /** Returns a human-readable description. */
-    public String message() {
+    String message() {
       return message;
     }
   }

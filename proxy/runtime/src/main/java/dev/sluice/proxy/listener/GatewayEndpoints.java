@@ -98,7 +98,7 @@ public final class GatewayEndpoints {
     return byKey.values();
   }
 
-  public SortedMap<ListenerKey, String> gatewayNames() {
+  SortedMap<ListenerKey, String> gatewayNames() {
     var names = new TreeMap<ListenerKey, String>();
     byKey.forEach((key, endpoint) -> names.put(key, endpoint.gateway().name()));
     return names;

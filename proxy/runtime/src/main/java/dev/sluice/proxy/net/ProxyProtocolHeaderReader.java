@@ -37,7 +37,7 @@ public final class ProxyProtocolHeaderReader extends ByteToMessageDecoder {
   }
 
   /**
-   * Appends a detector to the pipeline unless the PROXY protocol is disabled.
+   * Appends a reader to the pipeline unless the PROXY protocol is disabled.
    *
    * @param onClientAddress receives the client's address; not called for the load balancer's own
    *     connections

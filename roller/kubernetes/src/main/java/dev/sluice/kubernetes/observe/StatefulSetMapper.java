@@ -12,7 +12,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** Maps a StatefulSet to an {@link PodOwnerInfo}. */
+/** Maps a StatefulSet to a {@link PodOwnerInfo}. */
 final class StatefulSetMapper {
 
   private final StatefulSet statefulSet;
