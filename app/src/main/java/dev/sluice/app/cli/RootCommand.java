@@ -1,6 +1,6 @@
 package dev.sluice.app.cli;
 
-import dev.sluice.app.logging.ConsoleLogConfigurer;
+import dev.sluice.app.logging.ConsoleLogOutput;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -39,11 +39,11 @@ final class RootCommand implements Runnable {
       paramLabel = "FORMAT",
       scope = ScopeType.INHERIT,
       description = "Format of the log on standard error: text or json (default: text).")
-  private ConsoleLogConfigurer.Format logFormat = ConsoleLogConfigurer.Format.text;
+  private ConsoleLogOutput.Format logFormat = ConsoleLogOutput.Format.text;
 
   void configureLogging() {
-    if (logFormat == ConsoleLogConfigurer.Format.json) {
-      ConsoleLogConfigurer.useJson();
+    if (logFormat == ConsoleLogOutput.Format.json) {
+      ConsoleLogOutput.useJson();
     }
   }
 

@@ -7,7 +7,7 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
-import dev.sluice.app.logging.ConsoleLogConfigurer;
+import dev.sluice.app.logging.ConsoleLogOutput;
 import dev.sluice.app.proxy.ProxyServer;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
@@ -102,7 +102,7 @@ public final class DemoCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     var runner = new DemoRunner(env, demoOutput);
     boolean passed = false;
-    try (var _ = ConsoleLogConfigurer.redirectTo(demoOutput.details().err())) {
+    try (var _ = ConsoleLogOutput.redirectTo(demoOutput.details().err())) {
       for (var scenario : DemoScenario.all()) {
         runner.run(scenario);
       }

@@ -4,9 +4,9 @@ import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
-import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.model.PodSetSnapshot;
 import dev.sluice.kubernetes.observe.PodLogReader;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
@@ -70,7 +70,7 @@ final class KubernetesPlatform implements Platform {
         .formatted(
             api.namespace(),
             String.join(
-                " or ", settings.selections().stream().map(PodSelection::labelSelector).toList()),
+                " or ", settings.selections().stream().map(PodNodeMapping::labelSelector).toList()),
             settings.action() == RestartMethod.EVICT
                 ? "restarted by eviction"
                 : "restarted by deletion (ignores PodDisruptionBudgets)");

@@ -7,14 +7,14 @@ import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.coordination.RollLease;
 import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodOwnerInfo;
 import dev.sluice.kubernetes.model.PodRollSettings;
-import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.model.PodSetSnapshot;
 import dev.sluice.kubernetes.observe.KubernetesDesiredConfigSource;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.kubernetes.observe.PodWatcher;
-import dev.sluice.kubernetes.restart.RestartEventPublisher;
+import dev.sluice.kubernetes.restart.RollEventPublisher;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollNode;
@@ -51,7 +51,7 @@ public final class KubernetesRollContext implements AutoCloseable {
   private final PodSnapshotReader reader;
   private final AtomicReference<LeaseGuard> leaseGuard = new AtomicReference<>(() -> false);
   private final Platform platform;
-  private final RestartEventPublisher eventPublisher;
+  private final RollEventPublisher eventPublisher;
 
   private KubernetesRollContext(KubernetesClient client, PodRollSettings settings) {
     this.client = client;
@@ -63,7 +63,7 @@ public final class KubernetesRollContext implements AutoCloseable {
     this.platform =
         new KubernetesPlatform(
             api, reader, settings, () -> leaseGuard.get().isHeld(), Clock.systemUTC());
-    this.eventPublisher = new RestartEventPublisher(api, reader, Clock.systemUTC());
+    this.eventPublisher = new RollEventPublisher(api, reader, Clock.systemUTC());
   }
 
   /** Creates the client without contacting the API server. */
@@ -110,7 +110,7 @@ public final class KubernetesRollContext implements AutoCloseable {
           "No Kafka pods in namespace %s match %s. Check platform.kubernetes."
               .formatted(
                   api.namespace(),
-                  settings.selections().stream().map(PodSelection::labelSelector).toList()));
+                  settings.selections().stream().map(PodNodeMapping::labelSelector).toList()));
     }
     return nodes;
   }

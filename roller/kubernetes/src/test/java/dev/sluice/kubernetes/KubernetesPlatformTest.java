@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.kubernetes.SimKubelet.PodBehavior;
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
-import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.kubernetes.restart.PodEvictor;
 import dev.sluice.planner.snapshot.NodeRole;
@@ -292,10 +292,10 @@ class KubernetesPlatformTest {
 
   private static PodRollSettings settings(RestartMethod action) {
     var brokers =
-        new PodSelection(
+        new PodNodeMapping(
             new TreeMap<>(Map.of("app", "kafka", "role", "broker")),
             Set.of(NodeRole.BROKER),
-            new PodSelection.NodeIdSource.Ordinal(0));
+            new PodNodeMapping.NodeIdSource.Ordinal(0));
     return new PodRollSettings(
         Optional.empty(), Optional.empty(), List.of(brokers), "kafka", action, Optional.empty());
   }

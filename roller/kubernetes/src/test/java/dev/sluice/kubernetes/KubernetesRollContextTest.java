@@ -6,11 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.model.Annotations;
+import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.ConfigLocation;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
-import dev.sluice.kubernetes.model.PodSelection;
-import dev.sluice.kubernetes.restart.RestartEventPublisher;
+import dev.sluice.kubernetes.restart.RollEventPublisher;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.model.RollDecision;
@@ -80,8 +80,8 @@ class KubernetesRollContextTest {
                   .startsWith("Kafka node 0: restart: revision changed from 'a'");
               assertThat(event.getMessage().getBytes(StandardCharsets.UTF_8).length)
                   .isBetween(
-                      RestartEventPublisher.MAX_MESSAGE_BYTES - 8,
-                      RestartEventPublisher.MAX_MESSAGE_BYTES);
+                      RollEventPublisher.MAX_MESSAGE_BYTES - 8,
+                      RollEventPublisher.MAX_MESSAGE_BYTES);
             });
   }
 
@@ -213,10 +213,10 @@ class KubernetesRollContextTest {
 
   static PodRollSettings settings() {
     var brokers =
-        new PodSelection(
+        new PodNodeMapping(
             new TreeMap<>(Map.of("app", "kafka")),
             Set.of(NodeRole.BROKER),
-            new PodSelection.NodeIdSource.Ordinal(0));
+            new PodNodeMapping.NodeIdSource.Ordinal(0));
     return new PodRollSettings(
         Optional.empty(),
         Optional.of(SimKubelet.NAMESPACE),

@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
-import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.observe.PodWatcher;
 import dev.sluice.planner.snapshot.NodeRole;
 import io.fabric8.kubernetes.api.model.Pod;
@@ -221,10 +221,10 @@ class ListAndWatchTest {
 
   private static PodRollSettings settings() {
     var brokers =
-        new PodSelection(
+        new PodNodeMapping(
             new TreeMap<>(Map.of("app", "kafka")),
             Set.of(NodeRole.BROKER),
-            new PodSelection.NodeIdSource.Ordinal(0));
+            new PodNodeMapping.NodeIdSource.Ordinal(0));
     return new PodRollSettings(
         Optional.of(SimKubelet.NAMESPACE),
         Optional.empty(),

@@ -6,7 +6,7 @@ import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
-import dev.sluice.kubernetes.restart.RestartEventPublisher;
+import dev.sluice.kubernetes.restart.RollEventPublisher;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
@@ -114,7 +114,7 @@ final class PodRollHarness {
     var platform = new KubernetesPlatform(api, reader, settings, leaseGuard, Clock.systemUTC());
     var kafka = new PodBackedKafka(platform, reader.read().nodes());
     try (var journal = ConfigMapJournal.open(api, CLUSTER_ID);
-        var eventPublisher = new RestartEventPublisher(api, reader, Clock.systemUTC())) {
+        var eventPublisher = new RollEventPublisher(api, reader, Clock.systemUTC())) {
       var listener = new StepNotifier(eventPublisher, stepListener);
       var loop = new RollLoop(kafka, kafka, journal, listener, FAST_POLLING);
       loopRef.set(loop);
@@ -127,7 +127,7 @@ final class PodRollHarness {
     }
   }
 
-  private record StepNotifier(RestartEventPublisher eventPublisher, StepListener stepListener)
+  private record StepNotifier(RollEventPublisher eventPublisher, StepListener stepListener)
       implements RollListener {
 
     @Override

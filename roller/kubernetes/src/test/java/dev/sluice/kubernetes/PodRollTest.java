@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.SimKubelet.PodBehavior;
 import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
-import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.RollOutcome;
 import io.fabric8.kubernetes.api.model.Event;
@@ -198,10 +198,10 @@ class PodRollTest {
 
   private static PodRollSettings settings() {
     var brokers =
-        new PodSelection(
+        new PodNodeMapping(
             new TreeMap<>(Map.of("app", "kafka", "role", "broker")),
             Set.of(NodeRole.BROKER),
-            new PodSelection.NodeIdSource.Ordinal(0));
+            new PodNodeMapping.NodeIdSource.Ordinal(0));
     return new PodRollSettings(
         Optional.empty(),
         Optional.empty(),

@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.model.Annotations;
+import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
-import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.kubernetes.restart.RestartAnnotationCleaner;
 import dev.sluice.planner.snapshot.NodeRole;
@@ -184,17 +184,17 @@ class RbacRoleTest {
   private static PodRollSettings settings(RestartMethod action) {
     return settings(
         action,
-        new PodSelection(
+        new PodNodeMapping(
             new TreeMap<>(Map.of("app", "kafka")),
             Set.of(NodeRole.BROKER),
-            new PodSelection.NodeIdSource.Ordinal(0)));
+            new PodNodeMapping.NodeIdSource.Ordinal(0)));
   }
 
   private static PodRollSettings strimziSettings() {
-    return settings(RestartMethod.EVICT, PodSelection.strimzi(SimStrimzi.CLUSTER));
+    return settings(RestartMethod.EVICT, PodNodeMapping.strimzi(SimStrimzi.CLUSTER));
   }
 
-  private static PodRollSettings settings(RestartMethod action, PodSelection pods) {
+  private static PodRollSettings settings(RestartMethod action, PodNodeMapping pods) {
     return new PodRollSettings(
         Optional.empty(), Optional.empty(), List.of(pods), "kafka", action, Optional.empty());
   }

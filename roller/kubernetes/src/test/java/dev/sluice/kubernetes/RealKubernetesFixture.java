@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
+import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
-import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.PlatformStatus;
@@ -136,10 +136,10 @@ final class RealKubernetesFixture implements AutoCloseable {
 
   static PodRollSettings settings(RestartMethod action) {
     var brokers =
-        new PodSelection(
+        new PodNodeMapping(
             new TreeMap<>(Map.of("app", "kafka")),
             Set.of(NodeRole.BROKER),
-            new PodSelection.NodeIdSource.Ordinal(0));
+            new PodNodeMapping.NodeIdSource.Ordinal(0));
     return new PodRollSettings(
         Optional.empty(), Optional.empty(), List.of(brokers), "kafka", action, Optional.empty());
   }

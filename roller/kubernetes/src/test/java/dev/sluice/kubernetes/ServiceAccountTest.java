@@ -3,9 +3,9 @@ package dev.sluice.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
+import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
-import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.planner.snapshot.NodeRole;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -63,10 +63,10 @@ class ServiceAccountTest {
 
   private static PodRollSettings settings() {
     var brokers =
-        new PodSelection(
+        new PodNodeMapping(
             new TreeMap<>(Map.of("app", "kafka")),
             Set.of(NodeRole.BROKER),
-            new PodSelection.NodeIdSource.Ordinal(0));
+            new PodNodeMapping.NodeIdSource.Ordinal(0));
     return new PodRollSettings(
         Optional.empty(),
         Optional.empty(),

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
+import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodOwnerKinds;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
-import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.PlatformStatus;
@@ -51,14 +51,14 @@ class StrimziPodsTest {
 
   static Stream<Arguments> selections() {
     return Stream.of(
-        Arguments.of("by Strimzi cluster name", PodSelection.strimzi(SimStrimzi.CLUSTER)),
+        Arguments.of("by Strimzi cluster name", PodNodeMapping.strimzi(SimStrimzi.CLUSTER)),
         Arguments.of("by cluster label", selectByLabel("strimzi.io/cluster", SimStrimzi.CLUSTER)),
         Arguments.of("by another label", selectByLabel("strimzi.io/broker-role", "true")));
   }
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("selections")
-  void shouldForbidRestartUnlessReconciliationIsPaused(String description, PodSelection selection)
+  void shouldForbidRestartUnlessReconciliationIsPaused(String description, PodNodeMapping selection)
       throws Exception {
     strimzi.applyKafka(false);
     for (RestartMethod action : RestartMethod.values()) {
@@ -77,7 +77,7 @@ class StrimziPodsTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("selections")
-  void shouldReadDesiredRevisionFromPodSet(String description, PodSelection selection)
+  void shouldReadDesiredRevisionFromPodSet(String description, PodNodeMapping selection)
       throws Exception {
     strimzi.applyKafka(true);
 
@@ -89,7 +89,7 @@ class StrimziPodsTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("selections")
-  void shouldForbidRestartWhenPodSetIsMissing(String description, PodSelection selection)
+  void shouldForbidRestartWhenPodSetIsMissing(String description, PodNodeMapping selection)
       throws Exception {
     strimzi.applyKafka(true);
     admin
@@ -111,13 +111,13 @@ class StrimziPodsTest {
   void shouldRequireBothPauseAnnotationAndCondition(
       boolean annotated, String type, String status, String remedy) throws Exception {
     strimzi.applyKafka(annotated, type, status);
-    var platform = platform(PodSelection.strimzi(SimStrimzi.CLUSTER), RestartMethod.DELETE);
+    var platform = platform(PodNodeMapping.strimzi(SimStrimzi.CLUSTER), RestartMethod.DELETE);
 
     assertThat(platform.status(NODE).forbiddenReason().orElse("")).contains(remedy);
     assertThatThrownBy(() -> platform.restart(NODE, Optional.empty())).hasMessageContaining(remedy);
   }
 
-  private KubernetesPlatform platform(PodSelection selection, RestartMethod action) {
+  private KubernetesPlatform platform(PodNodeMapping selection, RestartMethod action) {
     var settings =
         new PodRollSettings(
             Optional.empty(),
@@ -135,10 +135,10 @@ class StrimziPodsTest {
         Clock.systemUTC());
   }
 
-  private static PodSelection selectByLabel(String key, String value) {
-    return new PodSelection(
+  private static PodNodeMapping selectByLabel(String key, String value) {
+    return new PodNodeMapping(
         new TreeMap<>(Map.of(key, value)),
         Set.of(NodeRole.BROKER),
-        new PodSelection.NodeIdSource.Ordinal(0));
+        new PodNodeMapping.NodeIdSource.Ordinal(0));
   }
 }

@@ -27,7 +27,7 @@ final class StageAssigner {
   private final RollHistory history;
   private final RollPolicy policy;
   private final QuorumSafety quorum;
-  private final Optional<NodeAssessment> uncheckedBroker;
+  private final Optional<NodeAssessment> brokerWithUnknownConfig;
   private final Map<RollStage, List<NodeAssessment>> candidates = new EnumMap<>(RollStage.class);
   private final List<BlockedNode> blocked = new ArrayList<>();
   private final List<BlockedNode> skippedNodes = new ArrayList<>();
@@ -42,7 +42,7 @@ final class StageAssigner {
     this.history = history;
     this.policy = policy;
     this.quorum = quorum;
-    this.uncheckedBroker =
+    this.brokerWithUnknownConfig =
         nodes.stream().filter(node -> node.isBroker() && node.configDiff().isEmpty()).findFirst();
     nodes.forEach(this::assign);
     candidates
@@ -125,13 +125,14 @@ final class StageAssigner {
       block(node, stateBlockReason(node));
     } else if (reconfiguredAt.isPresent() && now.isBefore(reconfiguredAt.get().plus(timeout))) {
       block(node, new BlockReason.ReconfigurationInProgress());
-    } else if (uncheckedBroker.isPresent()
+    } else if (brokerWithUnknownConfig.isPresent()
         && node.operations().orElseThrow().stream()
             .anyMatch(operation -> operation.scope() == ConfigUpdateMode.CLUSTER_WIDE)) {
       block(
           node,
           new BlockReason.ConfigUnknown(
-              uncheckedBroker.get().nodeId(), "a cluster-wide change affects every broker"));
+              brokerWithUnknownConfig.get().nodeId(),
+              "a cluster-wide change affects every broker"));
     } else {
       add(RollStage.RECONFIGURE, node);
     }

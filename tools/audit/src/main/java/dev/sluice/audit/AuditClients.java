@@ -6,11 +6,11 @@ import dev.sluice.audit.client.jvm.JavaClientFactory;
 import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.AuditRunId;
 import dev.sluice.audit.config.ExternalClientType;
-import dev.sluice.audit.config.JavaClientType;
+import dev.sluice.audit.config.JavaClientProfile;
 import dev.sluice.audit.ledger.ClientLedger;
 import dev.sluice.audit.ledger.ClientReport.Role;
 import dev.sluice.audit.ledger.ConsumerLedger;
-import dev.sluice.audit.ledger.ProducerTopic;
+import dev.sluice.audit.ledger.ProducerLedger;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +23,7 @@ public final class AuditClients {
   private final AuditConfig config;
   private final AuditRunId runId;
   private final AuditTopics topics;
-  private final List<ProducerTopic> producerTopics = new ArrayList<>();
+  private final List<ProducerLedger> producerTopics = new ArrayList<>();
   private final List<ConsumerLedger> consumers = new ArrayList<>();
   private final List<UnstartedClient> pendingClients = new ArrayList<>();
   private final List<String> skipped = new ArrayList<>();
@@ -38,7 +38,7 @@ public final class AuditClients {
     config.clients().externalClients().forEach(this::addExternalClient);
   }
 
-  List<ProducerTopic> producerTopics() {
+  List<ProducerLedger> producerTopics() {
     return producerTopics;
   }
 
@@ -61,15 +61,15 @@ public final class AuditClients {
 
   void createTopics() throws InterruptedException {
     var names =
-        Stream.concat(producerTopics.stream().map(ProducerTopic::topic), outputTopics()).toList();
+        Stream.concat(producerTopics.stream().map(ProducerLedger::topic), outputTopics()).toList();
     if (names.isEmpty()) {
       return;
     }
     topics.create(names, config.partitions());
     createdTopics.addAll(names);
     if (consumers.stream()
-        .anyMatch(ledger -> ledger.client().equals(JavaClientType.SHARE.clientName()))) {
-      topics.configureEarliestOffsetReset(runId.resourceName(JavaClientType.SHARE.clientName()));
+        .anyMatch(ledger -> ledger.client().equals(JavaClientProfile.SHARE.clientName()))) {
+      topics.configureEarliestOffsetReset(runId.resourceName(JavaClientProfile.SHARE.clientName()));
     }
   }
 
@@ -82,16 +82,16 @@ public final class AuditClients {
     }
   }
 
-  private void addJavaClient(JavaClientFactory factory, JavaClientType client) {
+  private void addJavaClient(JavaClientFactory factory, JavaClientProfile client) {
     String name = client.clientName();
-    Optional<JavaClientType> source = client.source();
+    Optional<JavaClientProfile> source = client.source();
     if (source.isEmpty()) {
-      ProducerTopic producerTopic = addProducerTopic(name);
+      ProducerLedger producerTopic = addProducerTopic(name);
       pendingClients.add(
           new UnstartedClient(producerTopic, () -> factory.createProducer(client, producerTopic)));
       return;
     }
-    ProducerTopic producerTopic = findProducerTopic(source.get().clientName());
+    ProducerLedger producerTopic = findProducerTopic(source.get().clientName());
     var ledger = ConsumerLedger.of(name, producerTopic, client.role(), client.ordered());
     consumers.add(ledger);
     pendingClients.add(new UnstartedClient(ledger, () -> factory.createConsumer(client, ledger)));
@@ -107,7 +107,7 @@ public final class AuditClients {
       skipped.add(clientType.clientName() + ": this audit client does not support TLS or SASL");
       return;
     }
-    ProducerTopic producerTopic = addProducerTopic(clientType.clientName());
+    ProducerLedger producerTopic = addProducerTopic(clientType.clientName());
     var ledger = ConsumerLedger.of(clientType.consumerName(), producerTopic, Role.CONSUMER, true);
     consumers.add(ledger);
     pendingClients.add(
@@ -123,7 +123,7 @@ public final class AuditClients {
   }
 
   private ExternalClientProtocol.StartCommand startCommand(
-      String role, ClientLedger ledger, ProducerTopic producerTopic) {
+      String role, ClientLedger ledger, ProducerLedger producerTopic) {
     return new ExternalClientProtocol.StartCommand(
         role,
         config.bootstrapServers(),
@@ -135,13 +135,13 @@ public final class AuditClients {
         config.security());
   }
 
-  private ProducerTopic addProducerTopic(String name) {
-    var producerTopic = ProducerTopic.of(runId.resourceName(name), name);
+  private ProducerLedger addProducerTopic(String name) {
+    var producerTopic = ProducerLedger.of(runId.resourceName(name), name);
     producerTopics.add(producerTopic);
     return producerTopic;
   }
 
-  private ProducerTopic findProducerTopic(String name) {
+  private ProducerLedger findProducerTopic(String name) {
     return producerTopics.stream()
         .filter(topic -> topic.client().equals(name))
         .findFirst()

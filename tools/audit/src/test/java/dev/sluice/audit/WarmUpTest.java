@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.audit.client.AuditedClient;
 import dev.sluice.audit.config.LoadProfile;
-import dev.sluice.audit.ledger.ProducerTopic;
+import dev.sluice.audit.ledger.ProducerLedger;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,11 +24,11 @@ class WarmUpTest {
   /** Acknowledges records immediately up to a maximum rate, and never above it. */
   private final class FakeProducer implements AuditedClient {
 
-    private final ProducerTopic producerTopic;
+    private final ProducerLedger producerTopic;
     private final int maxRate;
     private long sequence;
 
-    FakeProducer(ProducerTopic producerTopic, int maxRate) {
+    FakeProducer(ProducerLedger producerTopic, int maxRate) {
       this.producerTopic = producerTopic;
       this.maxRate = maxRate;
     }
@@ -125,7 +125,7 @@ class WarmUpTest {
   }
 
   private UnstartedClient pendingClient(String name, int maxRate) {
-    var producerTopic = ProducerTopic.of("topic", name);
+    var producerTopic = ProducerLedger.of("topic", name);
     return new UnstartedClient(producerTopic, () -> new FakeProducer(producerTopic, maxRate));
   }
 }

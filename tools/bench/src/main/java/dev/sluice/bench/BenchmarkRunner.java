@@ -15,7 +15,7 @@ import dev.sluice.bench.process.VariantBinaries;
 import dev.sluice.bench.process.VariantLauncher;
 import dev.sluice.bench.scenario.IdleConnectionMemoryScenario;
 import dev.sluice.bench.scenario.LatencyScenario;
-import dev.sluice.bench.scenario.LifecycleScenario;
+import dev.sluice.bench.scenario.LifecycleTimingScenario;
 import dev.sluice.bench.scenario.LoadGeneratorClient;
 import dev.sluice.bench.scenario.RawProduceScenario;
 import dev.sluice.bench.scenario.Scenario;
@@ -107,7 +107,7 @@ final class BenchmarkRunner implements AutoCloseable {
                   new IdleConnectionMemoryScenario(loadDriver, config.idleConnections()),
                   launcher.withJvmOptions(IdleConnectionMemoryScenario.JVM_OPTIONS));
           case LIFECYCLE ->
-              new LifecycleScenario(loadDriver, launcher, binaries, stub.bootstrapServers())
+              new LifecycleTimingScenario(loadDriver, launcher, binaries, stub.bootstrapServers())
                   .run(config);
           default -> runWithLongLivedVariants(workload);
         });

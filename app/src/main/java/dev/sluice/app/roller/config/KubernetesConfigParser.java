@@ -1,11 +1,11 @@
 package dev.sluice.app.roller.config;
 
 import dev.sluice.app.config.ConfigTreeNode;
+import dev.sluice.kubernetes.model.PodNodeMapping;
+import dev.sluice.kubernetes.model.PodNodeMapping.NodeIdSource;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.ConfigLocation;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
-import dev.sluice.kubernetes.model.PodSelection;
-import dev.sluice.kubernetes.model.PodSelection.NodeIdSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -38,17 +38,17 @@ final class KubernetesConfigParser {
             configSource()));
   }
 
-  private List<PodSelection> selections() {
+  private List<PodNodeMapping> selections() {
     var strimzi = kubernetes.getString("strimzi");
     if (strimzi.isPresent()) {
-      return List.of(PodSelection.strimzi(strimzi.get()));
+      return List.of(PodNodeMapping.strimzi(strimzi.get()));
     }
-    var selections = new ArrayList<PodSelection>();
+    var selections = new ArrayList<PodNodeMapping>();
     for (var pods : kubernetes.children("pods")) {
       var labels = new TreeMap<>(pods.getStringMap("labels"));
       var roles = pods.getStringList("roles").map(RollConfigParser::parseRoles);
       if (!labels.isEmpty() && roles.isPresent() && !roles.get().isEmpty()) {
-        selections.add(new PodSelection(labels, roles.get(), nodeId(pods)));
+        selections.add(new PodNodeMapping(labels, roles.get(), nodeId(pods)));
       }
     }
     return selections;

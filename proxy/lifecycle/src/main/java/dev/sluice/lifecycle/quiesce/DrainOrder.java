@@ -39,7 +39,7 @@ public final class DrainOrder {
    * The result of an event.
    *
    * @param toQuiesce the IDs of the connections to start quiescing now, in order
-   * @param timerAt when to send {@link ClientDrainEvent.TimerExpired}; empty when done
+   * @param timerAt when to send {@link ClientDrainOrderEvent.TimerExpired}; empty when done
    */
   public record Result(ClientDrainState state, List<Long> toQuiesce, OptionalLong timerAt) {
     public Result {
@@ -79,22 +79,22 @@ public final class DrainOrder {
           var state =
               new ClientDrainState(
                   client, remainingNodes, new Progress.NotStarted(startAt), pacing, 0);
-          results.add(handle(state, new ClientDrainEvent.TimerExpired(now)));
+          results.add(handle(state, new ClientDrainOrderEvent.TimerExpired(now)));
         });
     return results;
   }
 
   /** Returns the result of an event in the given state. Never throws. */
-  public static Result handle(ClientDrainState state, ClientDrainEvent event) {
+  public static Result handle(ClientDrainState state, ClientDrainOrderEvent event) {
     return switch (event) {
-      case ClientDrainEvent.TimerExpired(long now) -> advance(state, now);
-      case ClientDrainEvent.ConnectionAdded(long now, ConnectionDrainKey key) ->
+      case ClientDrainOrderEvent.TimerExpired(long now) -> advance(state, now);
+      case ClientDrainOrderEvent.ConnectionAdded(long now, ConnectionDrainKey key) ->
           advance(withConnection(state, key, now), now);
-      case ClientDrainEvent.ConnectionClosed(long now, long connectionId) ->
+      case ClientDrainOrderEvent.ConnectionClosed(long now, long connectionId) ->
           advance(withoutConnection(state, connectionId), now);
-      case ClientDrainEvent.ClientReconnected(long now, int nodeId) ->
+      case ClientDrainOrderEvent.ClientReconnected(long now, int nodeId) ->
           advance(onReconnected(state, nodeId), now);
-      case ClientDrainEvent.DeadlineTightened(long now, long quiesceAllDeadline) ->
+      case ClientDrainOrderEvent.DeadlineTightened(long now, long quiesceAllDeadline) ->
           advance(
               quiesceAllDeadline - state.quiesceAllDeadline() < 0
                   ? new ClientDrainState(

@@ -2,11 +2,11 @@ package dev.sluice.lifecycle.quiesce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.quiesce.ClientDrainEvent.ClientReconnected;
-import dev.sluice.lifecycle.quiesce.ClientDrainEvent.ConnectionAdded;
-import dev.sluice.lifecycle.quiesce.ClientDrainEvent.ConnectionClosed;
-import dev.sluice.lifecycle.quiesce.ClientDrainEvent.DeadlineTightened;
-import dev.sluice.lifecycle.quiesce.ClientDrainEvent.TimerExpired;
+import dev.sluice.lifecycle.quiesce.ClientDrainOrderEvent.ClientReconnected;
+import dev.sluice.lifecycle.quiesce.ClientDrainOrderEvent.ConnectionAdded;
+import dev.sluice.lifecycle.quiesce.ClientDrainOrderEvent.ConnectionClosed;
+import dev.sluice.lifecycle.quiesce.ClientDrainOrderEvent.DeadlineTightened;
+import dev.sluice.lifecycle.quiesce.ClientDrainOrderEvent.TimerExpired;
 import dev.sluice.lifecycle.quiesce.ConnectionDrainKey.ClientKey;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -178,7 +178,7 @@ class DrainOrderTest {
     }
   }
 
-  private record ScheduledEvent(long at, int clientIndex, ClientDrainEvent event)
+  private record ScheduledEvent(long at, int clientIndex, ClientDrainOrderEvent event)
       implements Comparable<ScheduledEvent> {
     @Override
     public int compareTo(ScheduledEvent other) {
@@ -266,7 +266,7 @@ class DrainOrderTest {
     handle(new TimerExpired(result.timerAt().getAsLong()));
   }
 
-  private void handle(ClientDrainEvent event) {
+  private void handle(ClientDrainOrderEvent event) {
     result = DrainOrder.handle(result.state(), event);
   }
 }

@@ -4,7 +4,7 @@ import dev.sluice.filter.FilterFactoryContext;
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.InitializationException;
-import dev.sluice.proxy.config.ListFormat;
+import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.filter.DefaultFilterKafkaClient;
 import dev.sluice.proxy.filter.FilterChain;
@@ -126,7 +126,7 @@ public final class FilterChainFactory {
         "filter_failed",
         "The filter chain (%s) failed to initialize within %s. Check the services that the filters depend on."
             .formatted(
-                ListFormat.format(configs.stream().map(FilterConfig::name).toList()),
+                TruncatedListFormat.format(configs.stream().map(FilterConfig::name).toList()),
                 DurationFormat.format(INIT_TIMEOUT)));
   }
 }

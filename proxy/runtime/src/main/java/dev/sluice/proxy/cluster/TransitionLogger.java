@@ -4,7 +4,7 @@ import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState;
-import dev.sluice.proxy.config.ListFormat;
+import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -71,7 +71,7 @@ final class TransitionLogger implements LifecycleListener {
   }
 
   private String bootstrapAddresses(String name) {
-    return ListFormat.format(
+    return TruncatedListFormat.format(
         configByName.apply(name).gateways(), gateway -> gateway.bootstrapAddress().toString());
   }
 }

@@ -306,10 +306,10 @@ final class ConnectionQuiescer implements TrafficInterceptor {
         responseWriter.scheduleLocalResponse(position, toMillis(throttleNanos));
       }
       case QuiesceAction.StopReading _ -> stopReading();
-      case QuiesceAction.ResumeReading _ -> reads.restart();
+      case QuiesceAction.ResumeReading _ -> reads.cancelStop();
       case QuiesceAction.ShutdownOutput _ -> {
         closer.shutdownOutput();
-        reads.restart();
+        reads.cancelStop();
       }
       case QuiesceAction.Close _ -> close(report());
       case QuiesceAction.ScheduleTimer(long deadlineNanos) -> scheduleTimer(deadlineNanos);

@@ -31,7 +31,7 @@ final class ReadController {
   private final EnumSet<PauseReason> pauses = EnumSet.noneOf(PauseReason.class);
   private boolean resumeScheduled;
   private boolean stoppedAtFrameBoundary;
-  private boolean restartScheduled;
+  private boolean cancelStopScheduled;
   private boolean withinRequest;
   private boolean filteringResponse;
   private @Nullable Channel brokerChannel;
@@ -73,7 +73,7 @@ final class ReadController {
 
   /** Stops reading from the client once the current request has been read to its end. */
   void stopAtFrameBoundary() {
-    restartScheduled = false;
+    cancelStopScheduled = false;
     stoppedAtFrameBoundary = true;
     updateClientReads();
   }
@@ -83,13 +83,13 @@ final class ReadController {
   }
 
   /** Undoes {@link #stopAtFrameBoundary}, unless it is called again before the task runs. */
-  void restart() {
-    restartScheduled = true;
+  void cancelStop() {
+    cancelStopScheduled = true;
     state
         .eventLoop()
         .execute(
             () -> {
-              if (restartScheduled && stoppedAtFrameBoundary) {
+              if (cancelStopScheduled && stoppedAtFrameBoundary) {
                 stoppedAtFrameBoundary = false;
                 onResumed.run();
               }

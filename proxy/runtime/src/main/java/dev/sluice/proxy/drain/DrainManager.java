@@ -2,7 +2,7 @@ package dev.sluice.proxy.drain;
 
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.proxy.config.ListFormat;
+import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.UndrainedConnectionInfo;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
@@ -82,7 +82,7 @@ public final class DrainManager {
           .log(
               "Drain of {} is still waiting for {}",
               virtualCluster,
-              ListFormat.format(blockedBy, progress.remainingConnections()));
+              TruncatedListFormat.format(blockedBy, progress.remainingConnections()));
     }
   }
 

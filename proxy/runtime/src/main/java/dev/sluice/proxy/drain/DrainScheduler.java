@@ -1,6 +1,6 @@
 package dev.sluice.proxy.drain;
 
-import dev.sluice.lifecycle.quiesce.ClientDrainEvent;
+import dev.sluice.lifecycle.quiesce.ClientDrainOrderEvent;
 import dev.sluice.lifecycle.quiesce.ClientDrainState;
 import dev.sluice.lifecycle.quiesce.ConnectionDrainKey;
 import dev.sluice.lifecycle.quiesce.DrainOrder;
@@ -59,7 +59,8 @@ final class DrainScheduler {
         newClientConnections.add(key);
       } else {
         apply(
-            DrainOrder.handle(state, new ClientDrainEvent.ConnectionAdded(System.nanoTime(), key)));
+            DrainOrder.handle(
+                state, new ClientDrainOrderEvent.ConnectionAdded(System.nanoTime(), key)));
       }
     }
     long seed = ThreadLocalRandom.current().nextLong();
@@ -106,7 +107,8 @@ final class DrainScheduler {
     if (state != null && !state.isDone()) {
       apply(
           DrainOrder.handle(
-              state, new ClientDrainEvent.ConnectionClosed(System.nanoTime(), key.connectionId())));
+              state,
+              new ClientDrainOrderEvent.ConnectionClosed(System.nanoTime(), key.connectionId())));
     }
   }
 
@@ -119,7 +121,7 @@ final class DrainScheduler {
         apply(
             DrainOrder.handle(
                 state,
-                new ClientDrainEvent.DeadlineTightened(
+                new ClientDrainOrderEvent.DeadlineTightened(
                     nowNanos, DrainOrder.quiesceAllDeadline(newOptions))));
       }
     }
@@ -131,7 +133,7 @@ final class DrainScheduler {
     if (state != null && !state.isDone()) {
       apply(
           DrainOrder.handle(
-              state, new ClientDrainEvent.ClientReconnected(System.nanoTime(), key.nodeId())));
+              state, new ClientDrainOrderEvent.ClientReconnected(System.nanoTime(), key.nodeId())));
     }
   }
 
@@ -177,7 +179,7 @@ final class DrainScheduler {
   private void onTimerExpired(ConnectionDrainKey.ClientKey client) {
     var state = clientStates.get(client);
     if (state != null && !state.isDone()) {
-      apply(DrainOrder.handle(state, new ClientDrainEvent.TimerExpired(System.nanoTime())));
+      apply(DrainOrder.handle(state, new ClientDrainOrderEvent.TimerExpired(System.nanoTime())));
     }
   }
 }

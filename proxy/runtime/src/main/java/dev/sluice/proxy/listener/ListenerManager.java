@@ -3,8 +3,8 @@ package dev.sluice.proxy.listener;
 import dev.sluice.lifecycle.listener.ListenerKey;
 import dev.sluice.lifecycle.listener.ListenerSet;
 import dev.sluice.lifecycle.reload.BindAddress;
-import dev.sluice.proxy.config.ListFormat;
 import dev.sluice.proxy.config.SniHostPattern;
+import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.net.AcceptedConnection;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.VirtualClusterTimers;
@@ -217,7 +217,7 @@ public final class ListenerManager {
           .addKeyValue("virtualCluster", virtualCluster)
           .addKeyValue(
               "ports",
-              ListFormat.format(
+              TruncatedListFormat.format(
                   keys.stream().map(key -> key.bindAddress().port()).distinct().toList()))
           .log(message);
     }

@@ -1,7 +1,7 @@
 package dev.sluice.proxy.listener;
 
 import dev.sluice.proxy.config.InitializationException;
-import dev.sluice.proxy.config.ListFormat;
+import dev.sluice.proxy.config.TruncatedListFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,7 +56,7 @@ public final class PortBindException extends Exception {
    * @param owners descriptions of the known port owners, by port
    */
   public InitializationException toInitializationException(Map<Integer, String> owners) {
-    var ports = ListFormat.format(failures, failure -> failure.format(owners));
+    var ports = TruncatedListFormat.format(failures, failure -> failure.format(owners));
     return failures.stream().allMatch(Failure::isAddressInUse)
         ? new InitializationException(
             "port_busy",

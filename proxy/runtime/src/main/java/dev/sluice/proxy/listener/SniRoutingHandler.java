@@ -2,7 +2,7 @@ package dev.sluice.proxy.listener;
 
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
-import dev.sluice.proxy.config.ListFormat;
+import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.SniRejectReason;
 import dev.sluice.proxy.net.AcceptedConnection;
@@ -144,7 +144,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
                         hostName == null
                             ? "no SNI host name"
                             : "unknown SNI host name '" + sanitize(hostName) + "'",
-                        ListFormat.format(port.hostPatterns())));
+                        TruncatedListFormat.format(port.hostPatterns())));
     client.writeAndFlush(Unpooled.wrappedBuffer(UNRECOGNIZED_NAME));
     DiscardAndCloseHandler.reject(client);
     handoffPromise.trySuccess(null);

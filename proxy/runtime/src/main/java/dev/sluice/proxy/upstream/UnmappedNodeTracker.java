@@ -1,7 +1,7 @@
 package dev.sluice.proxy.upstream;
 
-import dev.sluice.proxy.config.ListFormat;
 import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.config.TruncatedListFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -42,7 +42,7 @@ final class UnmappedNodeTracker {
         "Clients cannot reach partitions led by broker "
             + nodeId
             + ". Add its ID to nodeIdRanges of "
-            + ListFormat.format(affectedGateways)
+            + TruncatedListFormat.format(affectedGateways)
             + ".");
   }
 }

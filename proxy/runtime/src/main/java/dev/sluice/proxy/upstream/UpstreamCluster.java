@@ -4,8 +4,8 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.rewrite.BrokerAddressListener;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.LimitType;
-import dev.sluice.proxy.config.ListFormat;
 import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.net.HostResolver;
 import dev.sluice.proxy.net.ProxyContext;
@@ -74,7 +74,7 @@ public final class UpstreamCluster {
         "bootstrap_unresolvable",
         "Cannot resolve bootstrap "
             + (servers.size() == 1 ? "server " : "servers ")
-            + ListFormat.format(servers)
+            + TruncatedListFormat.format(servers)
             + ". Check targetCluster.bootstrapServers.");
   }
 

@@ -16,7 +16,7 @@ import java.util.Optional;
 public record PodRollSettings(
     Optional<String> context,
     Optional<String> namespace,
-    List<PodSelection> selections,
+    List<PodNodeMapping> selections,
     String container,
     RestartMethod action,
     Optional<ConfigLocation> configuration) {

@@ -21,7 +21,7 @@ import java.util.TreeMap;
  * @param notReadyNodes the Kubernetes nodes that host Kafka pods and are not ready, by name
  */
 public record PodSetSnapshot(
-    List<PodSelection> selections,
+    List<PodNodeMapping> selections,
     List<PodInfo> pods,
     Map<String, PodOwnerInfo> owners,
     List<DisruptionBudgetInfo> budgets,
@@ -109,7 +109,7 @@ public record PodSetSnapshot(
 
   private Optional<RollNode> toNodeConfig(
       String name, Map<String, String> labels, Map<String, String> annotations) {
-    for (PodSelection selection : selections) {
+    for (PodNodeMapping selection : selections) {
       if (selection.matches(labels)) {
         Set<NodeRole> roles = selection.rolesOf(labels);
         return selection

@@ -4,11 +4,11 @@ import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.model.DisruptionBudgetInfo;
 import dev.sluice.kubernetes.model.PodInfo;
+import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodOwnerInfo;
 import dev.sluice.kubernetes.model.PodOwnerKinds;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
-import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.kubernetes.model.PodSetSnapshot;
 import dev.sluice.kubernetes.model.UnreadyKubernetesNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
@@ -102,7 +102,7 @@ public final class PodSnapshotReader {
 
   private PodSetSnapshot fetch() throws KubernetesApiException {
     Map<String, PodInfo> pods = new LinkedHashMap<>();
-    for (PodSelection selection : settings.selections()) {
+    for (PodNodeMapping selection : settings.selections()) {
       for (var pod : api.list(Pod.class, selection.labelSelector())) {
         PodInfo podInfo = ResourceMapper.toPodInfo(pod, settings.container());
         if (selection.matches(podInfo.labels())) {
@@ -126,7 +126,7 @@ public final class PodSnapshotReader {
       var podSetType =
           api.preferredType(
               PodOwnerKinds.STRIMZI_GROUP, PodOwnerKinds.STRIMZI_POD_SET, STRIMZI_VERSION);
-      String selector = PodSelection.strimzi(cluster).labelSelector();
+      String selector = PodNodeMapping.strimzi(cluster).labelSelector();
       for (GenericKubernetesResource set : api.list(podSetType, selector)) {
         PodOwnerInfo owner = ResourceMapper.toOwnerInfo(set).withForbiddenReason(forbiddenReason);
         owners.put(owner.uid(), owner);
@@ -148,7 +148,7 @@ public final class PodSnapshotReader {
     settings.selections().forEach(selection -> selection.strimziCluster().ifPresent(clusters::add));
     pods.stream()
         .filter(PodInfo::isOwnedByStrimzi)
-        .flatMap(pod -> PodSelection.strimziCluster(pod.labels()).stream())
+        .flatMap(pod -> PodNodeMapping.strimziCluster(pod.labels()).stream())
         .forEach(clusters::add);
     return clusters;
   }

@@ -2,7 +2,7 @@ package dev.sluice.kubernetes.observe;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
-import dev.sluice.kubernetes.model.PodSelection;
+import dev.sluice.kubernetes.model.PodNodeMapping;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.informers.ResourceEventHandler;
 import io.fabric8.kubernetes.client.informers.SharedIndexInformer;
@@ -45,7 +45,7 @@ public final class PodWatcher implements AutoCloseable {
   }
 
   private PodWatcher(
-      NamespacedApi api, List<PodSelection> selections, Runnable onChange, Timing timing) {
+      NamespacedApi api, List<PodNodeMapping> selections, Runnable onChange, Timing timing) {
     this.api = api;
     this.onChange = onChange;
     this.timing = timing;
@@ -54,7 +54,7 @@ public final class PodWatcher implements AutoCloseable {
   }
 
   public static PodWatcher start(
-      NamespacedApi api, List<PodSelection> selections, Runnable onChange, Timing timing) {
+      NamespacedApi api, List<PodNodeMapping> selections, Runnable onChange, Timing timing) {
     var watcher = new PodWatcher(api, selections, onChange, timing);
     watcher.watches.forEach(SelectionWatch::start);
     watcher.checkThread.start();
@@ -92,10 +92,10 @@ public final class PodWatcher implements AutoCloseable {
   /** Watches the pods of one selection. */
   private final class SelectionWatch {
 
-    private final PodSelection selection;
+    private final PodNodeMapping selection;
     private SharedIndexInformer<Pod> informer;
 
-    SelectionWatch(PodSelection selection) {
+    SelectionWatch(PodNodeMapping selection) {
       this.selection = selection;
       this.informer = createInformer();
     }

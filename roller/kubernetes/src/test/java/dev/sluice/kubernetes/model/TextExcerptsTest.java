@@ -2,7 +2,7 @@ package dev.sluice.kubernetes.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.kubernetes.restart.RestartEventPublisher;
+import dev.sluice.kubernetes.restart.RollEventPublisher;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,7 +30,7 @@ class TextExcerptsTest {
   @ValueSource(strings = {"x", "ä", "€", "😀"})
   void shouldTruncateEventMessageAtByteLimit(String character) {
     int bytesPerChar = character.getBytes(StandardCharsets.UTF_8).length;
-    int maxBytes = RestartEventPublisher.MAX_MESSAGE_BYTES;
+    int maxBytes = RollEventPublisher.MAX_MESSAGE_BYTES;
     int ellipsisBytes = 3;
     String longestMessage = character.repeat(maxBytes / bytesPerChar);
 

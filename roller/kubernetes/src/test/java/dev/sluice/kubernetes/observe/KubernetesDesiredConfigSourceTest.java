@@ -9,10 +9,10 @@ import dev.sluice.kubernetes.SimStrimzi;
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.model.Annotations;
+import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.ConfigLocation;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
-import dev.sluice.kubernetes.model.PodSelection;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.DesiredConfigSource;
@@ -131,7 +131,7 @@ class KubernetesDesiredConfigSourceTest {
         new PodRollSettings(
             Optional.empty(),
             Optional.empty(),
-            List.of(PodSelection.strimzi(SimStrimzi.CLUSTER)),
+            List.of(PodNodeMapping.strimzi(SimStrimzi.CLUSTER)),
             "kafka",
             RestartMethod.EVICT,
             location);

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 public record ClientSelection(Set<String> names) {
 
   /** Every Java client. */
-  public static final ClientSelection JAVA = new ClientSelection(JavaClientType.names());
+  public static final ClientSelection JAVA = new ClientSelection(JavaClientProfile.names());
 
   /** Every non-Java client. */
   public static final ClientSelection EXTERNAL = new ClientSelection(ExternalClientType.names());
@@ -55,8 +55,8 @@ public record ClientSelection(Set<String> names) {
     };
   }
 
-  public List<JavaClientType> javaClients() {
-    return Arrays.stream(JavaClientType.values()).filter(this::includes).toList();
+  public List<JavaClientProfile> javaClients() {
+    return Arrays.stream(JavaClientProfile.values()).filter(this::includes).toList();
   }
 
   public List<ExternalClientType> externalClients() {
@@ -65,9 +65,9 @@ public record ClientSelection(Set<String> names) {
         .toList();
   }
 
-  private boolean includes(JavaClientType client) {
+  private boolean includes(JavaClientProfile client) {
     return names.contains(client.clientName())
-        || Arrays.stream(JavaClientType.values())
+        || Arrays.stream(JavaClientProfile.values())
             .filter(consumer -> names.contains(consumer.clientName()))
             .anyMatch(consumer -> consumer.source().filter(client::equals).isPresent());
   }

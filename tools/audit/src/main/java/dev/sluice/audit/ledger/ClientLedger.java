@@ -1,7 +1,7 @@
 package dev.sluice.audit.ledger;
 
 /** Tracks the records and incidents of one client. */
-public sealed interface ClientLedger permits ProducerTopic, ConsumerLedger {
+public sealed interface ClientLedger permits ProducerLedger, ConsumerLedger {
 
   /** Returns the client name. */
   String client();

@@ -10,10 +10,11 @@ import dev.sluice.audit.ledger.ClientReport.Role;
  * @param source the topic being consumed
  */
 public record ConsumerLedger(
-    String client, ProducerTopic source, Consumption consumption, ClientIncidents incidents)
+    String client, ProducerLedger source, Consumption consumption, ClientIncidents incidents)
     implements ClientLedger {
 
-  public static ConsumerLedger of(String client, ProducerTopic source, Role role, boolean ordered) {
+  public static ConsumerLedger of(
+      String client, ProducerLedger source, Role role, boolean ordered) {
     var consumption = new Consumption(new ConsumedSequences(source.produced()), role, ordered);
     return new ConsumerLedger(client, source, consumption, new ClientIncidents());
   }

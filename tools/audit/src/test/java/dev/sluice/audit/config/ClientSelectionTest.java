@@ -10,14 +10,14 @@ class ClientSelectionTest {
   @Test
   void shouldIncludeProducerOfSelectedConsumer() {
     assertThat(ClientSelection.parse("java-streams").javaClients())
-        .containsExactly(JavaClientType.IDEMPOTENT, JavaClientType.STREAMS);
+        .containsExactly(JavaClientProfile.IDEMPOTENT, JavaClientProfile.STREAMS);
   }
 
   @Test
   void shouldAcceptMixOfGroupsAndNames() {
     var selection = ClientSelection.parse("java, kafkajs");
 
-    assertThat(selection.javaClients()).containsExactly(JavaClientType.values());
+    assertThat(selection.javaClients()).containsExactly(JavaClientProfile.values());
     assertThat(selection.externalClients()).containsExactly(ExternalClientType.KAFKAJS);
     assertThat(ClientSelection.parse("java,others")).isEqualTo(ClientSelection.ALL);
   }

@@ -7,7 +7,7 @@ import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.ClientIncidents;
 import dev.sluice.audit.ledger.ClientLedger;
 import dev.sluice.audit.ledger.ConsumerLedger;
-import dev.sluice.audit.ledger.ProducerTopic;
+import dev.sluice.audit.ledger.ProducerLedger;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -67,7 +67,7 @@ public final class ExternalClient implements AuditedClient {
 
   @Override
   public void setRate(int recordsPerSecond) {
-    if (ledger instanceof ProducerTopic) {
+    if (ledger instanceof ProducerLedger) {
       sendCommand(ExternalClientProtocol.rateCommand(recordsPerSecond));
     }
   }
@@ -75,7 +75,7 @@ public final class ExternalClient implements AuditedClient {
   @Override
   public void stopProducing() throws InterruptedException {
     switch (ledger) {
-      case ProducerTopic producerTopic -> {
+      case ProducerLedger producerTopic -> {
         stopProcess();
         producerTopic.incidents().stopTrackingPauses(System.nanoTime());
       }
@@ -144,10 +144,10 @@ public final class ExternalClient implements AuditedClient {
 
   private void handleEvent(ExternalClientEvent event) {
     switch (event) {
-      case ExternalClientEvent.Sent sent when ledger instanceof ProducerTopic producerTopic ->
+      case ExternalClientEvent.Sent sent when ledger instanceof ProducerLedger producerTopic ->
           producerTopic.produced().recordSent(sent.sequence());
       case ExternalClientEvent.Acknowledged acknowledged
-          when ledger instanceof ProducerTopic producerTopic ->
+          when ledger instanceof ProducerLedger producerTopic ->
           producerTopic.recordAcknowledged(acknowledged.sequence());
       case ExternalClientEvent.Consumed consumed when ledger instanceof ConsumerLedger consumer ->
           consumer.recordConsumed(consumed.partition(), consumed.value().getBytes(UTF_8));

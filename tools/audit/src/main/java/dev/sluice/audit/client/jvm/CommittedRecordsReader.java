@@ -1,7 +1,7 @@
 package dev.sluice.audit.client.jvm;
 
 import dev.sluice.audit.config.AuditRunId;
-import dev.sluice.audit.ledger.ProducerTopic;
+import dev.sluice.audit.ledger.ProducerLedger;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -28,14 +28,14 @@ public final class CommittedRecordsReader {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-  private final Map<String, ProducerTopic> producerTopics;
+  private final Map<String, ProducerLedger> producerTopics;
   private final Map<String, Object> configs;
   private final int partitions;
 
   public CommittedRecordsReader(
-      Collection<ProducerTopic> producerTopics, int partitions, Map<String, Object> configs) {
+      Collection<ProducerLedger> producerTopics, int partitions, Map<String, Object> configs) {
     this.producerTopics =
-        producerTopics.stream().collect(Collectors.toMap(ProducerTopic::topic, topic -> topic));
+        producerTopics.stream().collect(Collectors.toMap(ProducerLedger::topic, topic -> topic));
     this.partitions = partitions;
     this.configs = configs;
   }
@@ -91,7 +91,7 @@ public final class CommittedRecordsReader {
 
   private void poll(KafkaConsumer<byte[], byte[]> consumer) {
     for (var record : consumer.poll(POLL_TIMEOUT)) {
-      ProducerTopic producerTopic = producerTopics.get(record.topic());
+      ProducerLedger producerTopic = producerTopics.get(record.topic());
       if (producerTopic != null) {
         producerTopic.verified().recordConsumed(record.partition(), record.value());
       }

@@ -3,10 +3,10 @@ package dev.sluice.audit.client.jvm;
 import dev.sluice.audit.client.AuditedClient;
 import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.AuditRunId;
-import dev.sluice.audit.config.JavaClientType;
+import dev.sluice.audit.config.JavaClientProfile;
 import dev.sluice.audit.ledger.ClientReport.Role;
 import dev.sluice.audit.ledger.ConsumerLedger;
-import dev.sluice.audit.ledger.ProducerTopic;
+import dev.sluice.audit.ledger.ProducerLedger;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -34,18 +34,18 @@ public final class JavaClientFactory {
     this.runId = runId;
   }
 
-  public AuditedClient createProducer(JavaClientType client, ProducerTopic producerTopic) {
+  public AuditedClient createProducer(JavaClientProfile client, ProducerLedger producerTopic) {
     var props = clientConfigs(client);
     props.put(ProducerConfig.KEY_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
     props.put(ProducerConfig.VALUE_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
-    if (client == JavaClientType.TRANSACTIONAL) {
+    if (client == JavaClientProfile.TRANSACTIONAL) {
       props.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, runId.resourceName(client.clientName()));
       return new TransactionalProducer(producerTopic, config.load(), props);
     }
     return new NonTransactionalProducer(producerTopic, config.load(), props);
   }
 
-  public AuditedClient createConsumer(JavaClientType client, ConsumerLedger ledger) {
+  public AuditedClient createConsumer(JavaClientProfile client, ConsumerLedger ledger) {
     if (client.role() == Role.COPIER) {
       return createStreamsCopier(client, ledger);
     }
@@ -53,7 +53,7 @@ public final class JavaClientFactory {
     props.put(ConsumerConfig.GROUP_ID_CONFIG, runId.resourceName(client.clientName()));
     props.put(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
     props.put(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
-    if (client == JavaClientType.SHARE) {
+    if (client == JavaClientProfile.SHARE) {
       return new PollingConsumer(ledger, consumerLedger -> new SharePoller(consumerLedger, props));
     }
     props.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
@@ -62,7 +62,7 @@ public final class JavaClientFactory {
     return new PollingConsumer(ledger, consumerLedger -> new GroupPoller(consumerLedger, props));
   }
 
-  private AuditedClient createStreamsCopier(JavaClientType client, ConsumerLedger ledger) {
+  private AuditedClient createStreamsCopier(JavaClientProfile client, ConsumerLedger ledger) {
     var props = clientConfigs(client);
     props.put(StreamsConfig.APPLICATION_ID_CONFIG, runId.resourceName(client.clientName()));
     props.put(StreamsConfig.STATE_DIR_CONFIG, createStateDir().toString());
@@ -90,7 +90,7 @@ public final class JavaClientFactory {
     }
   }
 
-  private Map<String, Object> clientConfigs(JavaClientType client) {
+  private Map<String, Object> clientConfigs(JavaClientProfile client) {
     var props = new HashMap<String, Object>(client.configs());
     props.putAll(config.clientConfigs());
     props.put(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, config.bootstrapServers());

@@ -4,7 +4,7 @@ import dev.sluice.audit.client.AuditedClient;
 import dev.sluice.audit.client.ClientThread;
 import dev.sluice.audit.client.RateLimiter;
 import dev.sluice.audit.config.LoadProfile;
-import dev.sluice.audit.ledger.ProducerTopic;
+import dev.sluice.audit.ledger.ProducerLedger;
 import dev.sluice.audit.ledger.RecordPayload;
 import java.time.Duration;
 import java.util.Map;
@@ -19,14 +19,14 @@ final class NonTransactionalProducer implements AuditedClient {
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
 
-  private final ProducerTopic producerTopic;
+  private final ProducerLedger producerTopic;
   private final LoadProfile load;
   private final KafkaProducer<byte[], byte[]> producer;
   private final RateLimiter rateLimiter;
   private final ClientThread thread;
 
   NonTransactionalProducer(
-      ProducerTopic producerTopic, LoadProfile load, Map<String, Object> configs) {
+      ProducerLedger producerTopic, LoadProfile load, Map<String, Object> configs) {
     this.producerTopic = producerTopic;
     this.load = load;
     rateLimiter = new RateLimiter(load.initialRate());

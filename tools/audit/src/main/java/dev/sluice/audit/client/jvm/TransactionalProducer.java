@@ -4,7 +4,7 @@ import dev.sluice.audit.client.AuditedClient;
 import dev.sluice.audit.client.ClientThread;
 import dev.sluice.audit.client.RateLimiter;
 import dev.sluice.audit.config.LoadProfile;
-import dev.sluice.audit.ledger.ProducerTopic;
+import dev.sluice.audit.ledger.ProducerLedger;
 import dev.sluice.audit.ledger.RecordPayload;
 import java.time.Duration;
 import java.util.Map;
@@ -22,7 +22,7 @@ final class TransactionalProducer implements AuditedClient {
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
   private static final int TRANSACTIONS_PER_SECOND = 5;
 
-  private final ProducerTopic producerTopic;
+  private final ProducerLedger producerTopic;
   private final LoadProfile load;
   private final Map<String, Object> configs;
   private final RateLimiter rateLimiter;
@@ -30,7 +30,7 @@ final class TransactionalProducer implements AuditedClient {
   private long nextSequence;
 
   TransactionalProducer(
-      ProducerTopic producerTopic, LoadProfile load, Map<String, Object> configs) {
+      ProducerLedger producerTopic, LoadProfile load, Map<String, Object> configs) {
     this.producerTopic = producerTopic;
     this.load = load;
     this.configs = configs;

@@ -9,7 +9,7 @@ import dev.sluice.audit.config.ClientSelection;
 import dev.sluice.audit.config.ExternalClientType;
 import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.AuditPhase;
-import dev.sluice.audit.ledger.ProducerTopic;
+import dev.sluice.audit.ledger.ProducerLedger;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ class ExternalClientTest {
 
   @TempDir Path dir;
 
-  private final ProducerTopic producerTopic = ProducerTopic.of("t", "p");
+  private final ProducerLedger producerTopic = ProducerLedger.of("t", "p");
 
   @Test
   void shouldRecordEventsInLedger() throws Exception {

@@ -7,13 +7,13 @@ package dev.sluice.audit.ledger;
  * @param verified the records found in the topic after the run
  * @param incidents the producer's incidents
  */
-public record ProducerTopic(
+public record ProducerLedger(
     String topic, ProducedSequences produced, ConsumedSequences verified, ClientIncidents incidents)
     implements ClientLedger {
 
-  public static ProducerTopic of(String topic, String producer) {
+  public static ProducerLedger of(String topic, String producer) {
     var produced = new ProducedSequences(producer);
-    return new ProducerTopic(
+    return new ProducerLedger(
         topic, produced, new ConsumedSequences(produced), new ClientIncidents());
   }
 

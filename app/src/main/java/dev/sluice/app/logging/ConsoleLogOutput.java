@@ -11,7 +11,7 @@ import java.util.List;
 import org.slf4j.LoggerFactory;
 
 /** Reconfigures the root logger's console appenders. */
-public final class ConsoleLogConfigurer {
+public final class ConsoleLogOutput {
 
   /** The values of {@code --log-format}. */
   public enum Format {
@@ -25,7 +25,7 @@ public final class ConsoleLogConfigurer {
     void close();
   }
 
-  private ConsoleLogConfigurer() {}
+  private ConsoleLogOutput() {}
 
   /** Switches to one JSON object per line. Call this before starting threads that log. */
   public static void useJson() {

@@ -5,11 +5,11 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Formats a list for a message, showing the first few items and a count of the rest. */
-public final class ListFormat {
+public final class TruncatedListFormat {
 
   private static final int MAX_ITEMS = 5;
 
-  private ListFormat() {}
+  private TruncatedListFormat() {}
 
   public static String format(List<?> items) {
     return format(items, Object::toString);

@@ -29,14 +29,14 @@ import org.slf4j.LoggerFactory;
  * Publishes a Kubernetes event on the pod and its owner for every restart, and removes completed
  * restart annotations. Failures are logged and never stop a roll.
  */
-public final class RestartEventPublisher implements RollListener, AutoCloseable {
+public final class RollEventPublisher implements RollListener, AutoCloseable {
 
   /** The API server's size limit for an event message. */
   public static final int MAX_MESSAGE_BYTES = 1_024;
 
   private static final long CLOSE_TIMEOUT_SECONDS = 10;
   private static final String COMPONENT = "sluice";
-  private static final Logger LOG = LoggerFactory.getLogger(RestartEventPublisher.class);
+  private static final Logger LOG = LoggerFactory.getLogger(RollEventPublisher.class);
 
   private final NamespacedApi api;
   private final PodSnapshotReader reader;
@@ -46,7 +46,7 @@ public final class RestartEventPublisher implements RollListener, AutoCloseable 
       Executors.newSingleThreadExecutor(Thread.ofVirtual().name("roll-events").factory());
   private final AtomicLong sequence = new AtomicLong();
 
-  public RestartEventPublisher(NamespacedApi api, PodSnapshotReader reader, Clock clock) {
+  public RollEventPublisher(NamespacedApi api, PodSnapshotReader reader, Clock clock) {
     this.api = api;
     this.reader = reader;
     this.annotationCleaner = new RestartAnnotationCleaner(api, reader);

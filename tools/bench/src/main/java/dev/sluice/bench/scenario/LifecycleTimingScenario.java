@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Measures startup, status, reload and drain times with new proxy processes in each round. */
-public record LifecycleScenario(
-    LoadGeneratorClient loadDriver,
+public record LifecycleTimingScenario(
+    LoadGeneratorClient loadGenerator,
     VariantLauncher launcher,
     VariantBinaries binaries,
     String stubAddress) {
@@ -57,7 +57,7 @@ public record LifecycleScenario(
       samples.add(BenchMetric.STARTUP_ONE_CLUSTER, proxy.secondsUntilReady());
       samples.add(BenchMetric.STATUS, timeStatusCommand(managementPort));
       var variant = new RunningVariant(ProxyVariant.SLUICE, "127.0.0.1:" + firstPort, null);
-      loadDriver.execute(LoadRequest.Operation.OPEN, variant, connections);
+      loadGenerator.execute(LoadRequest.Operation.OPEN, variant, connections);
       var drainTask =
           new FutureTask<>(() -> awaitDrain(variant, connections / CONNECTIONS_PER_SLOW_REQUEST));
       Thread.ofPlatform().start(drainTask);
@@ -85,7 +85,7 @@ public record LifecycleScenario(
 
   /** Returns the time of the last response. */
   private double awaitDrain(RunningVariant variant, int count) throws IOException {
-    return loadDriver
+    return loadGenerator
         .execute(LoadRequest.Operation.AWAIT_DRAIN, variant, count)
         .extraValues()
         .getFirst();

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.KeyValuePair;
 
-class ConsoleLogConfigurerTest {
+class ConsoleLogOutputTest {
 
   private static final String SECRET = "secret-0123456789abcdef0123456789abcdef";
 
@@ -32,10 +32,10 @@ class ConsoleLogConfigurerTest {
 
   @Test
   void shouldWriteZonedTimestampAndEscapedValuesUntilRedirectionIsClosed() {
-    var log = LoggerFactory.getLogger(ConsoleLogConfigurerTest.class);
+    var log = LoggerFactory.getLogger(ConsoleLogOutputTest.class);
     var text = new StringWriter();
 
-    try (var _ = ConsoleLogConfigurer.redirectTo(new PrintWriter(text))) {
+    try (var _ = ConsoleLogOutput.redirectTo(new PrintWriter(text))) {
       log.atWarn().addKeyValue("clientId", "a\" b\nc").addKeyValue("path", "/x").log("Rejected");
     }
     log.warn("Back on the console");

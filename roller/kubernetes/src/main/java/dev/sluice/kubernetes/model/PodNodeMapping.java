@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
  * @param roles the nodes' roles; empty to derive them from Strimzi's labels
  * @param nodeIdSource where to read the Kafka node ID
  */
-public record PodSelection(
+public record PodNodeMapping(
     SortedMap<String, String> labels, Set<NodeRole> roles, NodeIdSource nodeIdSource) {
 
   private static final String STRIMZI_CLUSTER = "strimzi.io/cluster";
   private static final String STRIMZI_BROKER = "strimzi.io/broker-role";
   private static final String STRIMZI_CONTROLLER = "strimzi.io/controller-role";
 
-  public PodSelection {
+  public PodNodeMapping {
     labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
     if (labels.isEmpty()) {
       throw new IllegalArgumentException(
@@ -51,8 +51,8 @@ public record PodSelection(
   }
 
   /** Selects the nodes of a Kafka cluster managed by Strimzi. */
-  public static PodSelection strimzi(String cluster) {
-    return new PodSelection(
+  public static PodNodeMapping strimzi(String cluster) {
+    return new PodNodeMapping(
         new TreeMap<>(Map.of(STRIMZI_CLUSTER, cluster)), Set.of(), new NodeIdSource.Ordinal(0));
   }
 

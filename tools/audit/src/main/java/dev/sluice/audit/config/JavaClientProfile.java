@@ -11,7 +11,7 @@ import org.apache.kafka.streams.StreamsConfig;
 import org.jspecify.annotations.Nullable;
 
 /** The Java client configurations, each of which reacts differently to a disconnect. */
-public enum JavaClientType {
+public enum JavaClientProfile {
   /** Receives no responses, so any request that is not forwarded is lost. */
   ACKS0("java-acks0", Role.PRODUCER, null),
   ACKS1("java-acks1", Role.PRODUCER, null),
@@ -29,9 +29,9 @@ public enum JavaClientType {
 
   private final String clientName;
   private final Role role;
-  private final @Nullable JavaClientType source;
+  private final @Nullable JavaClientProfile source;
 
-  JavaClientType(String clientName, Role role, @Nullable JavaClientType source) {
+  JavaClientProfile(String clientName, Role role, @Nullable JavaClientProfile source) {
     this.clientName = clientName;
     this.role = role;
     this.source = source;
@@ -45,7 +45,7 @@ public enum JavaClientType {
     return role;
   }
 
-  public Optional<JavaClientType> source() {
+  public Optional<JavaClientProfile> source() {
     return Optional.ofNullable(source);
   }
 
@@ -74,7 +74,7 @@ public enum JavaClientType {
   }
 
   static List<String> names() {
-    return Arrays.stream(values()).map(JavaClientType::clientName).toList();
+    return Arrays.stream(values()).map(JavaClientProfile::clientName).toList();
   }
 
   private static Map<String, Object> producerConfigs(boolean idempotent, String acks) {
