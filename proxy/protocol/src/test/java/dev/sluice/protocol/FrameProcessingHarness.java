@@ -129,7 +129,7 @@ final class FrameProcessingHarness {
   }
 
   private void recordRejection(MalformedFrameException e) {
-    assertThat(e).hasMessageContaining("found");
+    assertThat(e).hasMessageMatching("(?s)Invalid (request for|response to) .+ version -?\\d+: .+");
     rejectedCount++;
   }
 
