@@ -4,7 +4,6 @@ import dev.sluice.lifecycle.listener.ListenerKey;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.SharedConnectionContext;
 import dev.sluice.proxy.connection.UpstreamReconnectPolicy;
-import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.listener.GatewayEndpoints;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.upstream.UpstreamCluster;
@@ -48,13 +47,6 @@ public final class Generation {
 
   GatewayEndpoints endpoints() {
     return endpoints;
-  }
-
-  /**
-   * Maps another generation's endpoint to this one; see {@link GatewayEndpoints#replacementFor}.
-   */
-  GatewayEndpoint endpointFor(GatewayEndpoint other) {
-    return endpoints.replacementFor(other);
   }
 
   void setReconnectPolicy(UpstreamReconnectPolicy policy) {

@@ -113,9 +113,14 @@ final class ResponseWriter {
     }
     inFlight.markWrittenUpTo(position);
     state.metrics().recordCompleted(completedResponses);
-    state.interceptor().onResponseWritten(position);
     if (inFlight.size() < state.limits().maxInFlightRequests()) {
       reads.resume(PauseReason.AWAITING_RESPONSES);
+    }
+    if (state.isIntercepted() && reads.isResumeScheduled()) {
+      // The interceptor must see the buffered requests first, or it would consider the client idle.
+      state.eventLoop().execute(() -> state.interceptor().onResponseWritten(position));
+    } else {
+      state.interceptor().onResponseWritten(position);
     }
     listener.onRequestsCompleted();
   }

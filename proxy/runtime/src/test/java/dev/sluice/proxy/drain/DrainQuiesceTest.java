@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.quiesce.QuiesceLimits;
+import dev.sluice.lifecycle.quiesce.QuiesceOptions;
 import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import dev.sluice.proxy.KafkaFrames;
@@ -16,7 +17,9 @@ import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.DrainStrategy;
 import dev.sluice.proxy.config.LimitType;
+import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -202,6 +205,52 @@ class DrainQuiesceTest {
       assertThat(client.readToEnd()).isEmpty();
       client.disconnect();
       proxy.awaitDisconnect(DisconnectCause.DRAINED);
+    }
+  }
+
+  @Test
+  void shouldForwardRequestsBufferedAtInFlightLimitBeforeFinishingDrain() throws Exception {
+    var limits = new LimitsConfig(LimitsConfig.DEFAULT.maxFrameSize(), 10, 2);
+    var respond = new CountDownLatch(1);
+    try (var broker =
+            new StubBroker(
+                peer -> {
+                  var first = KafkaFrames.echoResponse(peer.readFrame());
+                  var second = KafkaFrames.echoResponse(peer.readFrame());
+                  respond.await();
+                  peer.write(KafkaFrames.concat(first, second));
+                  peer.write(KafkaFrames.echoResponse(peer.readFrame()));
+                  peer.readToEnd();
+                });
+        var proxy = ProxyFixture.serving(broker, ProxyFixture.Options.DEFAULT.withLimits(limits));
+        var client = proxy.connect()) {
+      client.write(
+          KafkaFrames.concat(
+              KafkaFrames.heartbeat(1), KafkaFrames.heartbeat(2), KafkaFrames.heartbeat(3)));
+      await().until(() -> proxy.limitReachedCount(LimitType.MAX_IN_FLIGHT_REQUESTS) > 0);
+      var connection = proxy.onlyConnection();
+      connection.quiesce(
+          QuiesceOptions.of(
+              QuiesceOptions.QuiesceMode.THROTTLE_AND_CLOSE,
+              Duration.ofMillis(200),
+              System.nanoTime(),
+              Duration.ofSeconds(30)));
+      // Injected, because only some transports report the client's EOF while reads are paused.
+      connection
+          .eventLoop()
+          .submit(
+              () ->
+                  proxy
+                      .onlyClientChannel()
+                      .pipeline()
+                      .fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE))
+          .sync();
+
+      respond.countDown();
+
+      for (int id = 1; id <= 3; id++) {
+        assertThat(KafkaFrames.correlationIdOfResponse(client.readFrame())).isEqualTo(id);
+      }
     }
   }
 }
