@@ -58,21 +58,6 @@ public final class ConfigValueParser {
     return port < 1 || port > 65_535 ? Optional.empty() : Optional.of(new Endpoint(host, port));
   }
 
-  /** Formats a duration in the syntax of {@link #parseDuration}. */
-  public static String formatDuration(Duration duration) {
-    if (duration.isZero()) {
-      return "0s";
-    }
-    return formatUnit(duration.toHours(), "h")
-        + formatUnit(duration.toMinutesPart(), "m")
-        + formatUnit(duration.toSecondsPart(), "s")
-        + formatUnit(duration.toMillisPart(), "ms");
-  }
-
-  private static String formatUnit(long amount, String unit) {
-    return amount == 0 ? "" : amount + unit;
-  }
-
   private static long groupValue(Matcher matcher, int group) {
     return matcher.group(group) == null ? 0 : Long.parseLong(matcher.group(group));
   }

@@ -4,11 +4,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.cli.client.ManagementClientOptions;
-import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.lifecycle.DurationFormat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -118,7 +118,7 @@ public final class ReloadCommand implements Callable<Integer> {
         "Reload "
             + number
             + " is still running after "
-            + ConfigValueParser.formatDuration(TIMEOUT)
+            + DurationFormat.format(TIMEOUT)
             + ". Check its result with GET /api/v1/reloads/"
             + number
             + ".");

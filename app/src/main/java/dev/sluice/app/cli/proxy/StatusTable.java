@@ -1,8 +1,8 @@
 package dev.sluice.app.cli.proxy;
 
-import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.console.TableFormatter;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
+import dev.sluice.lifecycle.DurationFormat;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -135,7 +135,6 @@ final class StatusTable {
 
   private static String formatAge(Duration age) {
     var precision = age.toHours() > 0 ? ChronoUnit.MINUTES : ChronoUnit.SECONDS;
-    return ConfigValueParser.formatDuration(
-        age.isNegative() ? Duration.ZERO : age.truncatedTo(precision));
+    return DurationFormat.format(age.isNegative() ? Duration.ZERO : age.truncatedTo(precision));
   }
 }

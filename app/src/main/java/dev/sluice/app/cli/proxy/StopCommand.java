@@ -2,12 +2,12 @@ package dev.sluice.app.cli.proxy;
 
 import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.cli.client.ManagementClientOptions;
-import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.ShutdownJson;
+import dev.sluice.lifecycle.DurationFormat;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -46,9 +46,7 @@ public final class StopCommand implements Callable<Integer> {
     while (client.isReachable()) {
       if (System.nanoTime() - deadlineNanos > 0) {
         throw new CommandFailedException(
-            "The proxy did not stop within "
-                + ConfigValueParser.formatDuration(timeout)
-                + ". Check its log.");
+            "The proxy did not stop within " + DurationFormat.format(timeout) + ". Check its log.");
       }
       Thread.sleep(POLL_INTERVAL);
     }

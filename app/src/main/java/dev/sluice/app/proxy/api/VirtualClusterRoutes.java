@@ -1,8 +1,8 @@
 package dev.sluice.app.proxy.api;
 
-import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.app.http.QueryFlag;
+import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.proxy.Proxy;
@@ -116,9 +116,7 @@ final class VirtualClusterRoutes {
       throw new IllegalStateException(e.getCause());
     } catch (TimeoutException e) {
       throw new IllegalStateException(
-          "Lifecycle transition timed out after "
-              + ConfigValueParser.formatDuration(TRANSITION_TIMEOUT),
-          e);
+          "Lifecycle transition timed out after " + DurationFormat.format(TRANSITION_TIMEOUT), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException(e);

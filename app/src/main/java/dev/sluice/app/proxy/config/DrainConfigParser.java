@@ -1,7 +1,7 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigTreeNode;
-import dev.sluice.app.config.ConfigValueParser;
+import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.quiesce.QuiesceLimits;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.NetworkConfig;
@@ -39,9 +39,9 @@ final class DrainConfigParser {
     if (timeout.compareTo(network.shutdownTimeout()) > 0 && cluster.has("drainTimeout")) {
       cluster.warning(
           "drainTimeout",
-          ConfigValueParser.formatDuration(timeout)
+          DurationFormat.format(timeout)
               + " exceeds network.proxy.shutdownTimeout ("
-              + ConfigValueParser.formatDuration(network.shutdownTimeout())
+              + DurationFormat.format(network.shutdownTimeout())
               + "), so a shutdown may force-close connections before the drain completes");
     }
     return timeout;
@@ -54,9 +54,9 @@ final class DrainConfigParser {
       drain.error(
           key,
           "must be between "
-              + ConfigValueParser.formatDuration(min)
+              + DurationFormat.format(min)
               + " and "
-              + ConfigValueParser.formatDuration(max)
+              + DurationFormat.format(max)
               + ", but is "
               + drain.displayValue(key));
       return defaultValue;

@@ -1,8 +1,8 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigTreeNode;
-import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.proxy.config.FailureWebhookConfig.Argument;
+import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.FailurePolicy.Retry;
 import dev.sluice.lifecycle.FailurePolicy.Serve;
@@ -51,7 +51,7 @@ final class FailurePolicyConfigParser {
       section.error(
           "maxBackoff",
           "must not be less than backoff ("
-              + ConfigValueParser.formatDuration(backoff)
+              + DurationFormat.format(backoff)
               + "), but is "
               + section.displayValue("maxBackoff"));
     }
