@@ -2,6 +2,9 @@ package dev.sluice.localcluster;
 
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
+import java.io.ByteArrayOutputStream;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -17,6 +20,10 @@ public final class TestCertificateAuthority {
   private static final Duration VALIDITY = Duration.ofDays(2);
   private static final String DNS_PREFIX = "dns:";
   private static final String IP_PREFIX = "ip:";
+  private static final String SUBJECT_ALT_NAME_OID = "2.5.29.17";
+  private static final int SEQUENCE_TAG = 0x30;
+  private static final int DNS_NAME_TAG = 0x82;
+  private static final int IP_ADDRESS_TAG = 0x87;
 
   private final X509Bundle root;
 
@@ -62,16 +69,10 @@ public final class TestCertificateAuthority {
   }
 
   private IssuedCertificate sign(CertificateBuilder builder, String... subjectAltNames) {
-    for (String name : subjectAltNames) {
-      if (name.startsWith(DNS_PREFIX)) {
-        builder.addSanDnsName(name.substring(DNS_PREFIX.length()));
-      } else if (name.startsWith(IP_PREFIX)) {
-        builder.addSanIpAddress(name.substring(IP_PREFIX.length()));
-      } else {
-        throw new IllegalArgumentException("Unsupported subject alternative name: " + name);
-      }
-    }
     try {
+      if (subjectAltNames.length > 0) {
+        builder.addExtensionOctetString(SUBJECT_ALT_NAME_OID, false, encodeNames(subjectAltNames));
+      }
       X509Bundle issued = builder.buildIssuedBy(root);
       return new IssuedCertificate(
           issued.getKeyPair().getPrivate(),
@@ -79,5 +80,40 @@ public final class TestCertificateAuthority {
     } catch (Exception e) {
       throw new IllegalStateException("Failed to issue a certificate", e);
     }
+  }
+
+  /** Encodes GeneralNames (RFC 5280), because {@code addSanDnsName} does not accept wildcards. */
+  private static byte[] encodeNames(String... names) {
+    var out = new ByteArrayOutputStream();
+    for (String name : names) {
+      if (name.startsWith(DNS_PREFIX)) {
+        out.writeBytes(
+            encodeDer(
+                DNS_NAME_TAG,
+                name.substring(DNS_PREFIX.length()).getBytes(StandardCharsets.US_ASCII)));
+      } else if (name.startsWith(IP_PREFIX)) {
+        out.writeBytes(
+            encodeDer(
+                IP_ADDRESS_TAG,
+                InetAddress.ofLiteral(name.substring(IP_PREFIX.length())).getAddress()));
+      } else {
+        throw new IllegalArgumentException("Unsupported subject alternative name: " + name);
+      }
+    }
+    return encodeDer(SEQUENCE_TAG, out.toByteArray());
+  }
+
+  private static byte[] encodeDer(int tag, byte[] value) {
+    if (value.length > 255) {
+      throw new IllegalArgumentException("Subject alternative names exceed 255 bytes");
+    }
+    var out = new ByteArrayOutputStream();
+    out.write(tag);
+    if (value.length > 127) {
+      out.write(0x81); // Long form with one length byte.
+    }
+    out.write(value.length);
+    out.writeBytes(value);
+    return out.toByteArray();
   }
 }
