@@ -16,9 +16,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
@@ -69,12 +71,16 @@ class ShareAcknowledgeIT {
     createGroup(clients, group, topic);
     try (var producer = clients.producer(Map.of());
         var admin = clients.admin()) {
-      JavaClients.produce(producer, topic, 10);
       var descriptions = getResult(admin.describeTopics(List.of(topic)).allTopicNames());
       var description = Objects.requireNonNull(descriptions.get(topic));
       var leader = description.partitions().getFirst().leader().id();
       try (var client = new RawKafkaClient(nodeEndpoint(proxy, leader))) {
-        long offset = fetchOne(client, group, description.topicId());
+        long offset =
+            fetchOne(
+                client,
+                group,
+                description.topicId(),
+                () -> producer.send(new ProducerRecord<>(topic, 0, null, null)).get());
         alterOffsets(admin, group, new TopicPartition(topic, 0));
 
         var response = acknowledge(client, group, description.topicId(), offset, version);
@@ -106,11 +112,19 @@ class ShareAcknowledgeIT {
     }
   }
 
-  /** Retries because a broker may return no records while it initializes the share partition. */
-  private long fetchOne(RawKafkaClient client, String group, Uuid topic) {
+  /**
+   * Retries with a new record, because the share partition may still be initializing, and it then
+   * starts at the latest offset.
+   */
+  private long fetchOne(RawKafkaClient client, String group, Uuid topic, Callable<?> produce) {
     return await()
         .atMost(JavaClients.TIMEOUT)
-        .until(() -> acquireOffsets(client, group, topic), offsets -> !offsets.isEmpty())
+        .until(
+            () -> {
+              produce.call();
+              return acquireOffsets(client, group, topic);
+            },
+            offsets -> !offsets.isEmpty())
         .getFirst();
   }
 
