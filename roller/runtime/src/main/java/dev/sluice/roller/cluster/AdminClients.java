@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.errors.AuthenticationException;
 
 /** Holds the Admin clients for a cluster's brokers and controllers during a roll. Thread-safe. */
 public final class AdminClients implements AutoCloseable {
@@ -143,6 +144,9 @@ public final class AdminClients implements AutoCloseable {
     try {
       return result.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException | ExecutionException e) {
+      if (e.getCause() instanceof AuthenticationException) {
+        throw new ExecutionException(ParallelProbeRunner.errorMessage(e), e);
+      }
       String subject = controllers().isPresent() ? "no broker or controller" : "no broker";
       throw new ExecutionException(
           subject + " responded within " + PlannerMessageFormat.duration(timeout), e);

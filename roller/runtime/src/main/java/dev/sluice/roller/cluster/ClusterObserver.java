@@ -48,10 +48,12 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.ListPartitionReassignmentsOptions;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 
 /**
@@ -178,10 +180,20 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
   private BaseObservation observeWithoutPartitions(RollHistory history, RollPolicy policy)
       throws InterruptedException {
     long deadlineNanos = probeRunner.newDeadlineNanos();
-    var brokers = probeRunner.submit("brokers", deadlineNanos, this::fetchBrokers);
+    var authenticationFailure = new AtomicReference<String>();
+    var brokers =
+        probeRunner.submit(
+            "brokers",
+            deadlineNanos,
+            recordingAuthenticationFailure("brokers", authenticationFailure, this::fetchBrokers));
     var controllers =
         probeRunner.submit(
-            "controllers", deadlineNanos, missingAcls.requiring(ALTER, this::fetchControllers));
+            "controllers",
+            deadlineNanos,
+            recordingAuthenticationFailure(
+                "controllers",
+                authenticationFailure,
+                missingAcls.requiring(ALTER, this::fetchControllers)));
     var quorum = probeRunner.submit("quorum", deadlineNanos, this::fetchQuorum);
     var reassignments =
         probeRunner.submit(
@@ -208,8 +220,16 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
             quorum);
     Observed<Reassignments> activeReassignments = awaitIfVerified(registeredBrokers, reassignments);
     List<NodeProbeResults> results = new ArrayList<>();
+    String failure = authenticationFailure.get();
     for (PendingNodeProbes probes : pendingProbes) {
-      results.add(probes.awaitAll());
+      NodeProbeResults result = probes.awaitAll();
+      // Rejected credentials hide part of the cluster. Marking every node as unknown blocks all
+      // actions.
+      results.add(
+          failure == null
+              ? result
+              : new NodeProbeResults(
+                  result.node(), Observed.missing(failure), result.recovery(), result.listener()));
     }
     Observed<QuorumStatus> quorumStatus =
         quorumLossDetector.evaluate(describedQuorum, results, clock.instant());
@@ -230,6 +250,24 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
             missingAcls.drain(),
             estimatedChanges(results, nodes));
     return new BaseObservation(snapshot, registeredBrokers);
+  }
+
+  private static <T> Callable<T> recordingAuthenticationFailure(
+      String target, AtomicReference<String> failure, Callable<T> request) {
+    return () -> {
+      try {
+        return request.call();
+      } catch (ExecutionException e) {
+        if (e.getCause() instanceof AuthenticationException) {
+          failure.set(
+              "cannot authenticate with the "
+                  + target
+                  + ": "
+                  + ParallelProbeRunner.errorMessage(e));
+        }
+        throw e;
+      }
+    };
   }
 
   private Map<Integer, List<ConfigChange>> estimatedChanges(
@@ -296,7 +334,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
   private ParallelProbeRunner.PendingProbe<NodeListenerProbe.Result> submitListenerProbe(
       RollNode node, long deadlineNanos) {
     return probeRunner.submit(
-        "port of " + node.id(), deadlineNanos, () -> listenerProbe.probe(node));
+        "listener of " + node.id(), deadlineNanos, () -> listenerProbe.probe(node));
   }
 
   private Map<Integer, Node> fetchBrokers() throws Exception {

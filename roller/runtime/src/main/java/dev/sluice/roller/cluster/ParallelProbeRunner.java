@@ -64,8 +64,7 @@ final class ParallelProbeRunner implements AutoCloseable {
     }
     Instant startedAt = clock.instant();
     // A cancelled future is done even if its probe ignores the interrupt, so the key stays in
-    // flight
-    // until the probe returns.
+    // flight until the probe returns.
     executor.execute(
         () -> {
           future.run();

@@ -46,6 +46,26 @@ class SecuredRollIT {
     }
   }
 
+  @Test
+  void shouldNotRestartControllerWhenBrokersRejectCredentials() throws Exception {
+    try (var cluster = SecuredCluster.start(directory, KafkaVersion.V4_4)) {
+      cluster.allow(USER, CLUSTER, ALTER, DESCRIBE_CONFIGS);
+      var roller =
+          new SecuredRoller(cluster, directory, USER)
+              .grantMinimumAcls()
+              .useControllerListener()
+              .brokerPassword("wrong")
+              .policy("policy: { minReadyTime: 1s, blockedTimeout: 3s }");
+      try (var roll = roller.start("run", "--reason", "test")) {
+        assertThat(roll.awaitExit()).as(roll.output()).isEqualTo(3);
+        assertThat(cluster.kafka().statuses())
+            .extracting(ProcessStatus::startCount)
+            .containsOnly(1);
+        assertThat(roll.stdout()).contains("cannot authenticate with the brokers");
+      }
+    }
+  }
+
   @Tag("acceptance")
   @ParameterizedTest
   @EnumSource(KafkaVersion.class)
