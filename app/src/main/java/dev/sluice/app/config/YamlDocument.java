@@ -39,6 +39,11 @@ public final class YamlDocument {
   /** Maximum number of values after alias expansion. */
   static final int MAX_VALUES = 100_000;
 
+  // These mistakes put a value, which may be a secret, into text that would otherwise be reported.
+  private static final Pattern KEY_WITH_VALUE = Pattern.compile("[:=\\s]");
+  private static final Pattern PROBLEM_WITH_VALUE =
+      Pattern.compile("undefined alias|undefined tag|Global tag");
+
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
   private static final Pattern INTEGER = Pattern.compile("[-+]?(0|[1-9][0-9]{0,30})");
   private static final Pattern DECIMAL =
@@ -113,6 +118,9 @@ public final class YamlDocument {
   }
 
   private static String describe(MarkedYAMLException e) {
+    if (PROBLEM_WITH_VALUE.matcher(String.valueOf(e.getProblem())).find()) {
+      return "undefined alias or tag; quote a value that starts with * or !";
+    }
     return e.getContext() == null ? e.getProblem() : e.getProblem() + " " + e.getContext();
   }
 
@@ -144,6 +152,10 @@ public final class YamlDocument {
         continue;
       }
       var key = keyNode.getValue();
+      if (tuple.getValueNode().getTag().equals(Tag.NULL) && KEY_WITH_VALUE.matcher(key).find()) {
+        issues.error(path, keyPosition, "separate the key from its value with a colon and a space");
+        continue;
+      }
       var child = ConfigKeyPaths.child(path, key);
       if (!seenKeys.add(key)) {
         var first = keyPositions.getOrDefault(child, Position.START);
@@ -166,7 +178,7 @@ public final class YamlDocument {
 
   private JsonNode convertScalar(String path, ScalarNode scalar) {
     if (!SCALAR_TAGS.contains(scalar.getTag())) {
-      issues.error(path, "unsupported YAML tag " + scalar.getTag().getValue());
+      issues.error(path, "unsupported YAML tag; quote a value that starts with !");
     }
     var substitution = EnvSubstitution.expand(scalar.getValue(), environment);
     if (substitution.replaced() && !variablesAllowed) {

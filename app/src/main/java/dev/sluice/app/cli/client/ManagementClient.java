@@ -52,7 +52,8 @@ public final class ManagementClient implements AutoCloseable {
    */
   ManagementClient(
       URI baseUrl, Optional<String> token, Optional<SSLContext> tls, boolean customTrust) {
-    this.baseUrl = baseUrl;
+    // User info is never sent, and must not appear in error messages.
+    this.baseUrl = URI.create(baseUrl.toString().replaceFirst("//[^/]*@(?=[^/])", "//"));
     this.token = token;
     this.customTrust = customTrust;
     var builder = HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT);

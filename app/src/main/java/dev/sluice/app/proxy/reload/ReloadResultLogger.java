@@ -23,7 +23,7 @@ final class ReloadResultLogger {
               .addKeyValue("outcome", result.outcome())
               .addKeyValue("durationMs", result.duration().toMillis())
               .addKeyValue("unchanged", countUnchanged(report))
-              .log("Reload completed");
+              .log(result.succeeded() ? "Reload completed" : "Reload did not apply all changes");
       case Disposition.Invalid(var issues) -> {
         for (var issue : issues) {
           if (issue.severity() == Severity.ERROR) {

@@ -443,4 +443,22 @@ class ProxyConfigLoaderTest {
     return new ProxyConfigLoader(
         ConfigSchema.loadProxy(), name -> Optional.ofNullable(environment.get(name)));
   }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "password:hunter2",
+        "password=hunter2",
+        "password hunter2",
+        "password: *hunter2",
+        "password: !hunter2 ",
+        "password: !!hunter2 ",
+        "password: !hunter2!x "
+      })
+  void shouldNotEchoSecretFromMistypedYaml(String entry) {
+    var yaml = "management: { tls: { key: { storeFile: f, storePassword: { " + entry + " } } } }\n";
+    assertThat(issues(yaml + MINIMAL_CONFIG))
+        .isNotEmpty()
+        .noneMatch(issue -> issue.contains("hunter2"));
+  }
 }
