@@ -56,6 +56,12 @@ public final class TestCertificateAuthority {
     return sign(builder(name).rsa2048(), subjectAltNames);
   }
 
+  /** Like {@link #issue}, but the certificate has already expired. */
+  public IssuedCertificate issueExpired(String name) {
+    var expiry = Instant.now().minus(VALIDITY);
+    return sign(builder(name).notBefore(expiry.minus(VALIDITY)).notAfter(expiry));
+  }
+
   /** Returns the CA certificate. */
   public IssuedCertificate root() {
     return new IssuedCertificate(root.getKeyPair().getPrivate(), List.of(root.getCertificate()));

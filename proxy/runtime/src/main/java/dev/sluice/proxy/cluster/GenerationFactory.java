@@ -128,7 +128,9 @@ final class GenerationFactory {
   }
 
   private void loadTlsContexts(Duration discoveryTimeout) {
-    TlsContextsFactory.create(config, network.controlExecutor())
+    // An expired certificate must not replace the one of a generation that is serving.
+    boolean previousServing = !discoveryTimeout.isZero();
+    TlsContextsFactory.create(config, previousServing, network.controlExecutor())
         .addListener(
             (Future<TlsContexts> future) -> {
               if (continueOrFail(future)) {

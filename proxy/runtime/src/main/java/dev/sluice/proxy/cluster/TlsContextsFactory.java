@@ -10,6 +10,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
+import java.time.Instant;
 import java.util.HashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -24,9 +25,11 @@ final class TlsContextsFactory {
   /**
    * Starts loading.
    *
+   * @param rejectExpired whether an expired gateway certificate is an error
    * @return a future on the control thread that may fail with {@link InitializationException}
    */
-  static Future<TlsContexts> create(VirtualClusterConfig config, EventExecutor controlExecutor) {
+  static Future<TlsContexts> create(
+      VirtualClusterConfig config, boolean rejectExpired, EventExecutor controlExecutor) {
     boolean plaintext =
         config.upstreamTls().isEmpty()
             && config.gateways().stream().allMatch(gateway -> gateway.tls().isEmpty());
@@ -34,11 +37,12 @@ final class TlsContextsFactory {
       return controlExecutor.newSucceededFuture(TlsContexts.PLAINTEXT);
     }
     Promise<TlsContexts> promise = controlExecutor.newPromise();
-    Thread.ofVirtual().name("tls-loader").start(() -> load(config, promise));
+    Thread.ofVirtual().name("tls-loader").start(() -> load(config, rejectExpired, promise));
     return promise;
   }
 
-  private static void load(VirtualClusterConfig config, Promise<TlsContexts> promise) {
+  private static void load(
+      VirtualClusterConfig config, boolean rejectExpired, Promise<TlsContexts> promise) {
     var location = "targetCluster";
     try {
       @Nullable SslContext upstreamContext = null;
@@ -49,7 +53,15 @@ final class TlsContextsFactory {
       for (var gateway : config.gateways()) {
         location = "gateway " + gateway.name();
         if (gateway.tls().isPresent()) {
-          gatewayContexts.put(gateway.name(), SslContextLoader.forServer(gateway.tls().get()));
+          var context = SslContextLoader.forServer(gateway.tls().get());
+          var expiry = context.certificate().notAfter();
+          if (rejectExpired && expiry.isBefore(Instant.now())) {
+            promise.setFailure(
+                new InitializationException(
+                    ERROR_CODE, location + ": the certificate expired at " + expiry));
+            return;
+          }
+          gatewayContexts.put(gateway.name(), context);
         }
       }
       promise.setSuccess(new TlsContexts(gatewayContexts, upstreamContext));

@@ -213,7 +213,12 @@ final class BrokerConnection {
     if (!attempt.isSuccess()) {
       listener.onCloseRequired(
           DisconnectCause.UPSTREAM_UNREACHABLE,
-          "cannot connect to any broker: " + attempt.cause().getMessage());
+          "cannot connect to %s: %s"
+              .formatted(
+                  state.nodeId().isPresent()
+                      ? "broker " + state.nodeId().getAsInt()
+                      : "any bootstrap server",
+                  attempt.cause().getMessage()));
     } else if (state.isClosing()) {
       discard(attempt);
     } else {

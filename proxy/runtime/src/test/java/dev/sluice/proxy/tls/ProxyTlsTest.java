@@ -12,6 +12,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.IssuedCertificate;
+import dev.sluice.localcluster.TestCertificateAuthority;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
@@ -232,6 +233,23 @@ class ProxyTlsTest {
       assertThat(peerCertificate(socket)).isEqualTo(firstCertificate.chain().getFirst());
       try (var newSocket = tls.connect(proxy.bootstrap())) {
         assertThat(peerCertificate(newSocket)).isEqualTo(secondCertificate.chain().getFirst());
+      }
+    }
+  }
+
+  @Test
+  void shouldKeepCertificateWhenReplacementHasExpired() throws Exception {
+    var expired = TestCertificateAuthority.create("other").issueExpired("expired");
+    try (var broker = StubBroker.echo();
+        var proxy = startWithGatewayTls(broker, tls.serverConfig(firstCertificate))) {
+      var config = withGatewayTls(proxy, tls.serverConfig(expired));
+
+      var submission = ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).submit(config));
+      var lifecycle = ProxyOperations.awaitPrepared(proxy, submission.generation());
+
+      assertThat(lifecycle.lastFailure().orElseThrow().cause()).contains("certificate expired at");
+      try (var socket = tls.connect(proxy.bootstrap())) {
+        assertThat(peerCertificate(socket)).isEqualTo(firstCertificate.chain().getFirst());
       }
     }
   }
