@@ -21,6 +21,7 @@ import io.netty.util.concurrent.Promise;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -56,6 +57,7 @@ final class GenerationFactory {
   private final VirtualClusterConfig config;
   private final List<NodeAddressMapping> gateways;
   private final ClusterResources cluster;
+  private final Optional<TlsContexts> servingTls;
   private final ListenerManager listenerManager;
   private final ProxyContext network;
   private final Promise<Generation> promise;
@@ -67,12 +69,14 @@ final class GenerationFactory {
       int number,
       VirtualClusterConfig config,
       ClusterResources cluster,
+      Optional<TlsContexts> servingTls,
       ListenerManager listenerManager,
       ProxyContext network) {
     this.number = number;
     this.config = config;
     this.gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
     this.cluster = cluster;
+    this.servingTls = servingTls;
     this.listenerManager = listenerManager;
     this.network = network;
     this.promise = network.controlExecutor().newPromise();
@@ -81,18 +85,25 @@ final class GenerationFactory {
   /**
    * Starts the initialization.
    *
-   * @param previousServing whether another generation is serving, which leaves time to wait for the
-   *     cluster ID
+   * @param serving the generation that is serving meanwhile, if any, which leaves time to wait for
+   *     the cluster ID
    */
   static GenerationFactory start(
       int number,
       VirtualClusterConfig config,
       ClusterResources cluster,
-      boolean previousServing,
+      Optional<Generation> serving,
       ListenerManager listenerManager,
       ProxyContext network) {
-    var factory = new GenerationFactory(number, config, cluster, listenerManager, network);
-    factory.resolveBootstrapServers(previousServing ? DISCOVERY_TIMEOUT : Duration.ZERO);
+    var factory =
+        new GenerationFactory(
+            number,
+            config,
+            cluster,
+            serving.map(Generation::tlsContexts),
+            listenerManager,
+            network);
+    factory.resolveBootstrapServers(serving.isPresent() ? DISCOVERY_TIMEOUT : Duration.ZERO);
     return factory;
   }
 
@@ -128,9 +139,7 @@ final class GenerationFactory {
   }
 
   private void loadTlsContexts(Duration discoveryTimeout) {
-    // An expired certificate must not replace the one of a generation that is serving.
-    boolean previousServing = !discoveryTimeout.isZero();
-    TlsContextsFactory.create(config, previousServing, network.controlExecutor())
+    TlsContextsFactory.create(config, servingTls, network.controlExecutor())
         .addListener(
             (Future<TlsContexts> future) -> {
               if (continueOrFail(future)) {

@@ -95,13 +95,13 @@ public final class GenerationManager {
   /**
    * Starts initializing a generation.
    *
-   * @param previousServing whether another generation is serving meanwhile
+   * @param serving the generation that is serving meanwhile, if any
    */
-  void prepare(int generation, int attempt, boolean previousServing) {
+  void prepare(int generation, int attempt, Optional<Generation> serving) {
     var cluster = new GenerationFactory.ClusterResources(metrics, logLimiter, connectionCount);
     var factory =
         GenerationFactory.start(
-            generation, config(generation), cluster, previousServing, listenerManager, network);
+            generation, config(generation), cluster, serving, listenerManager, network);
     initializing.put(generation, factory);
     factory
         .future()

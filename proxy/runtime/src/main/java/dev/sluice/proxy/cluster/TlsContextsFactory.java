@@ -3,6 +3,7 @@ package dev.sluice.proxy.cluster;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.net.TlsContexts;
+import dev.sluice.proxy.tls.CertificateInfo;
 import dev.sluice.proxy.tls.ServerTlsContext;
 import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.tls.TlsMaterialException;
@@ -12,6 +13,7 @@ import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Loads a generation's keys and certificates on a separate thread, because file access blocks. */
@@ -25,11 +27,11 @@ final class TlsContextsFactory {
   /**
    * Starts loading.
    *
-   * @param rejectExpired whether an expired gateway certificate is an error
+   * @param serving the contexts of the generation that is serving, if any
    * @return a future on the control thread that may fail with {@link InitializationException}
    */
   static Future<TlsContexts> create(
-      VirtualClusterConfig config, boolean rejectExpired, EventExecutor controlExecutor) {
+      VirtualClusterConfig config, Optional<TlsContexts> serving, EventExecutor controlExecutor) {
     boolean plaintext =
         config.upstreamTls().isEmpty()
             && config.gateways().stream().allMatch(gateway -> gateway.tls().isEmpty());
@@ -37,12 +39,12 @@ final class TlsContextsFactory {
       return controlExecutor.newSucceededFuture(TlsContexts.PLAINTEXT);
     }
     Promise<TlsContexts> promise = controlExecutor.newPromise();
-    Thread.ofVirtual().name("tls-loader").start(() -> load(config, rejectExpired, promise));
+    Thread.ofVirtual().name("tls-loader").start(() -> load(config, serving, promise));
     return promise;
   }
 
   private static void load(
-      VirtualClusterConfig config, boolean rejectExpired, Promise<TlsContexts> promise) {
+      VirtualClusterConfig config, Optional<TlsContexts> serving, Promise<TlsContexts> promise) {
     var location = "targetCluster";
     try {
       @Nullable SslContext upstreamContext = null;
@@ -54,8 +56,11 @@ final class TlsContextsFactory {
         location = "gateway " + gateway.name();
         if (gateway.tls().isPresent()) {
           var context = SslContextLoader.forServer(gateway.tls().get());
+          // A reload must not introduce an expired certificate, but it may keep one.
           var expiry = context.certificate().notAfter();
-          if (rejectExpired && expiry.isBefore(Instant.now())) {
+          if (expiry.isBefore(Instant.now())
+              && serving.isPresent()
+              && !isInUse(context.certificate(), gateway.name(), serving.get())) {
             promise.setFailure(
                 new InitializationException(
                     ERROR_CODE, location + ": the certificate expired at " + expiry));
@@ -70,5 +75,16 @@ final class TlsContextsFactory {
     } catch (RuntimeException e) {
       promise.setFailure(e);
     }
+  }
+
+  /**
+   * Returns whether the gateway presents the certificate or, if it is new, another gateway does.
+   */
+  private static boolean isInUse(CertificateInfo certificate, String gateway, TlsContexts serving) {
+    var current = serving.gatewayContexts().get(gateway);
+    return current != null
+        ? current.certificate().equals(certificate)
+        : serving.gatewayContexts().values().stream()
+            .anyMatch(other -> other.certificate().equals(certificate));
   }
 }

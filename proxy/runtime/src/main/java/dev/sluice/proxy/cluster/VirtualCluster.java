@@ -26,6 +26,7 @@ import io.netty.util.concurrent.Future;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -226,7 +227,12 @@ public final class VirtualCluster {
   private void execute(LifecycleAction action) {
     switch (action) {
       case LifecycleAction.PrepareGeneration(int generation, int attempt) ->
-          generations.prepare(generation, attempt, state() instanceof VirtualClusterState.Serving);
+          generations.prepare(
+              generation,
+              attempt,
+              state() instanceof VirtualClusterState.Serving serving
+                  ? Optional.of(generations.get(serving.generation()))
+                  : Optional.empty());
       // In both cases, the generation already holds all its resources.
       case LifecycleAction.InstallGeneration(int generation) -> reportPrepared(generation);
       case LifecycleAction.RestoreGeneration(int generation) -> reportPrepared(generation);

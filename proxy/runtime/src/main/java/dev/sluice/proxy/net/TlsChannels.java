@@ -10,6 +10,8 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
+import javax.crypto.BadPaddingException;
+import javax.crypto.ShortBufferException;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -80,7 +82,20 @@ public final class TlsChannels {
           "received non-TLS data instead of a TLS handshake; the peer may be using plaintext";
       case ClosedChannelException _ ->
           "the connection closed during the TLS handshake; the peer may be using plaintext";
-      default -> "the TLS handshake failed: " + failure.getMessage();
+      default -> "the TLS handshake failed: " + handshakeFailureReason(failure);
     };
+  }
+
+  private static String handshakeFailureReason(Throwable failure) {
+    var message = String.valueOf(failure.getMessage());
+    var cause = failure.getCause();
+    if (cause instanceof ShortBufferException || cause instanceof BadPaddingException) {
+      // With TLS 1.3, OpenSSL rejects a certificate with an unencrypted alert, which the JDK tries
+      // to decrypt.
+      return "cannot decrypt the peer's reply, which usually means that it rejected the proxy's certificate; check the peer's trusted CAs and the certificate's hostnames and expiry";
+    }
+    return cause == null || cause.getMessage() == null || message.contains(cause.getMessage())
+        ? message
+        : message + ": " + cause.getMessage();
   }
 }

@@ -55,6 +55,11 @@ public final class SslContextLoader {
     return new SslContextLoader(config).buildClientContext().context();
   }
 
+  /** Loads the certificate that belongs to a private key. */
+  public static X509Certificate loadCertificate(PrivateKeyConfig key) throws TlsMaterialException {
+    return loadKeyAndChain(key).chain().getFirst();
+  }
+
   /** Checks that {@link #forServer} succeeds for the configuration. */
   public static void validateServer(TlsConfig config) throws TlsMaterialException {
     var _ = forServer(config);

@@ -29,12 +29,15 @@ import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
 import java.io.IOException;
 import java.net.ServerSocket;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.Certificate;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.BeforeAll;
@@ -251,6 +254,45 @@ class ProxyTlsTest {
       try (var socket = tls.connect(proxy.bootstrap())) {
         assertThat(peerCertificate(socket)).isEqualTo(firstCertificate.chain().getFirst());
       }
+    }
+  }
+
+  @Test
+  void shouldReloadWhenExpiredCertificateIsUnchanged() throws Exception {
+    var expired = TestCertificateAuthority.create("other").issueExpired("expired");
+    try (var broker = StubBroker.echo();
+        var proxy = startWithGatewayTls(broker, tls.serverConfig(expired))) {
+      var config = withGatewayTls(proxy, tls.mutualTlsServerConfig(expired, ClientAuth.REQUESTED));
+
+      var submission = ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).submit(config));
+
+      assertThat(ProxyOperations.awaitPrepared(proxy, submission.generation()).lastFailure())
+          .isEmpty();
+    }
+  }
+
+  @Test
+  void shouldExplainUnencryptedAlertFromOpenSslClient() throws Exception {
+    var engine = SSLContext.getDefault().createSSLEngine();
+    engine.setUseClientMode(true);
+    var hello = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());
+    engine.wrap(ByteBuffer.allocate(0), hello);
+    byte[] unknownCaAlert = {21, 3, 3, 0, 2, 2, 48};
+    try (var broker = StubBroker.echo();
+        var proxy = startWithGatewayTls(broker, tls.serverConfig(firstCertificate));
+        var client = proxy.connect()) {
+      client.write(Arrays.copyOf(hello.array(), hello.position()));
+      assertThat(client.read()).isNotNegative();
+      client.write(unknownCaAlert);
+      client.readToEnd();
+      client.disconnect();
+
+      proxy.awaitDisconnect(DisconnectCause.TLS_FAILED);
+      // Newer JDKs read the alert.
+      assertThat(proxy.log().connectionWarnings())
+          .singleElement()
+          .asString()
+          .containsAnyOf("rejected the proxy's certificate", "unknown_ca");
     }
   }
 
