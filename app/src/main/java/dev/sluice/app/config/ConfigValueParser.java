@@ -1,6 +1,7 @@
 package dev.sluice.app.config;
 
 import dev.sluice.protocol.Endpoint;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -56,6 +57,15 @@ public final class ConfigValueParser {
     var port = (int) groupValue(matcher, 3);
     var host = matcher.group(1) == null ? matcher.group(2) : matcher.group(1);
     return port < 1 || port > 65_535 ? Optional.empty() : Optional.of(new Endpoint(host, port));
+  }
+
+  /** Parses an IP address literal, or returns empty for a host name. */
+  public static Optional<InetAddress> parseIpAddress(String text) {
+    try {
+      return Optional.of(InetAddress.ofLiteral(text));
+    } catch (IllegalArgumentException _) {
+      return Optional.empty();
+    }
   }
 
   private static long groupValue(Matcher matcher, int group) {

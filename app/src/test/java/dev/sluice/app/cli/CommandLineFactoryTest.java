@@ -4,15 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.localcluster.IssuedCertificate;
+import dev.sluice.localcluster.TestCertificateAuthority;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -149,6 +153,94 @@ class CommandLineFactoryTest {
 
     assertThat(run("reload", "-c", file)).isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString()).contains("Configuration file " + file + " is empty");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"localhost:9190", "ftp://a", "http://a:70000", "http://u:secret@a b"})
+  void shouldReportUsageErrorForMalformedManagementUrl(String url) {
+    assertThat(run("status", "--management-url", url)).isEqualTo(ExitStatus.USAGE_ERROR);
+    assertThat(run("roll", "status", "--management-url", url)).isEqualTo(ExitStatus.USAGE_ERROR);
+    assertThat(err.toString()).contains("must be an HTTP or HTTPS URL").doesNotContain("secret");
+  }
+
+  @Test
+  void shouldPointToOtherCommandForWrongKindOfConfig() throws IOException {
+    assertThat(run("validate", "-c", writeConfig("platform: { process: {} }")))
+        .isEqualTo(ExitStatus.FAILURE);
+    assertThat(out.toString()).contains("sluice roll plan", "not valid, 1 error");
+    assertThat(run("roll", "plan", "-c", writeConfig(VALID_CONFIG))).isEqualTo(ExitStatus.FAILURE);
+    assertThat(err.toString()).contains("sluice validate").doesNotContain("unknown key");
+  }
+
+  @Test
+  void shouldReportMissingConfigFile() {
+    assertThat(run("proxy", "-c", directory.resolve("missing").toString()))
+        .isEqualTo(ExitStatus.FAILURE);
+    assertThat(err.toString()).contains("file does not exist", "Cannot load the configuration");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "localhost:9192, 0.0.0.0:9192, 1, cannot advertise a wildcard address",
+    "localhost:9192, [::]:9192, 1, cannot advertise a wildcard address",
+    "kafka-0:9092, localhost:9192, 1, points to this proxy",
+    "kafka-0:9092, 127.0.0.1:9195, 1, points to this proxy",
+    "kafka-0:9092, 127.0.0.1:9196, 0, 1 virtual cluster",
+    "kafka-0:9092, kafka-0:9192, 0, 1 virtual cluster",
+    "localhost:9192, kafka-0:9092, 0, points to this proxy",
+    "\"kafka-0:9092\", [a], 1, must be a string of comma-separated"
+  })
+  void shouldValidateAddresses(String from, String to, int status, String message)
+      throws IOException {
+    assertThat(run("validate", "-c", writeConfig(VALID_CONFIG.replace(from, to))))
+        .isEqualTo(status);
+    assertThat(out.toString()).contains(message);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "port, K.example, b$(nodeId).example, dns:*.example,",
+    "port, [::1], 127.0.0.1, ip:::1 ip:127.0.0.1,",
+    "port, 127.0.0.1, 127.0.0.1, dns:127.0.0.1, 127.0.0.1",
+    "port, k, b$(nodeId), dns:b0 dns:b1, k or b2",
+    "sniHost, k.example, b$(nodeId).example, dns:*.example,",
+    "sniHost, k, b$(nodeId), dns:k dns:b7,",
+    "sniHost, k.example, b$(nodeId).k.example, dns:*.example, b$(nodeId).k.example"
+  })
+  void shouldWarnAboutHostsThatCertificateDoesNotCover(
+      String routing, String bootstrap, String brokers, String names, @Nullable String uncovered)
+      throws IOException {
+    var config =
+        VALID_CONFIG
+            .replace("portIdentifies", routing + "Identifies")
+            .replace(
+                "\"localhost:9192\"",
+                "'%s:9192', advertisedBrokerAddressPattern: '%s'".formatted(bootstrap, brokers));
+
+    validateWithCertificate(
+        config, TestCertificateAuthority.create("ca").issue("proxy", names.split(" ", -1)));
+
+    if (uncovered == null) {
+      assertThat(out.toString()).doesNotContain("warning");
+    } else {
+      assertThat(out.toString()).contains("does not cover " + uncovered + " (", "1 warning");
+    }
+  }
+
+  @Test
+  void shouldWarnAboutExpiredGatewayCertificate() throws IOException {
+    validateWithCertificate(
+        VALID_CONFIG, TestCertificateAuthority.create("ca").issueExpired("proxy"));
+
+    assertThat(out.toString()).contains("gateways[0].tls: the certificate expired at");
+  }
+
+  private void validateWithCertificate(String config, IssuedCertificate certificate)
+      throws IOException {
+    certificate.writeCertificateChain(directory.resolve("a.crt"));
+    certificate.writePrivateKey(directory.resolve("a.key"));
+    var tls = "        tls: { key: { certificateFile: a.crt, privateKeyFile: a.key } }\n";
+    assertThat(run("validate", "-c", writeConfig(config + tls))).isEqualTo(ExitStatus.SUCCESS);
   }
 
   private int run(String... arguments) {

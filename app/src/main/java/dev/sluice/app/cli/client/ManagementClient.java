@@ -133,14 +133,14 @@ public final class ManagementClient implements AutoCloseable {
   }
 
   private HttpRequest.Builder newRequest(String path) {
+    var builder = HttpRequest.newBuilder(baseUrl.resolve(path)).timeout(REQUEST_TIMEOUT);
     try {
-      var builder = HttpRequest.newBuilder(baseUrl.resolve(path)).timeout(REQUEST_TIMEOUT);
       token.ifPresent(t -> builder.header("Authorization", "Bearer " + t));
       return builder;
-    } catch (IllegalArgumentException e) {
+    } catch (IllegalArgumentException _) {
+      // The exception is dropped because it quotes the token.
       throw new CommandFailedException(
-          "Invalid --management-url '" + baseUrl + "'. Use a URL such as http://127.0.0.1:9190.",
-          e);
+          "The token contains characters that are not valid in an HTTP header. Check --token-file.");
     }
   }
 

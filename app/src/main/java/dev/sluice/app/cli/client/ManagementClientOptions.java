@@ -14,6 +14,7 @@ public final class ManagementClientOptions {
 
   @Option(
       names = "--management-url",
+      converter = ManagementUrlConverter.class,
       paramLabel = "URL",
       defaultValue = "${env:SLUICE_MANAGEMENT_URL:-http://127.0.0.1:9190}",
       description = {

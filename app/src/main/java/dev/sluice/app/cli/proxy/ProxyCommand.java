@@ -55,7 +55,7 @@ public final class ProxyCommand implements Callable<Integer> {
       case Accepted(var config, _) -> config;
       case Rejected(_) ->
           throw new CommandFailedException(
-              "Invalid configuration. Fix the errors above in " + configOption.file() + ".");
+              "Cannot load the configuration from " + configOption.file() + ".");
     };
   }
 

@@ -56,8 +56,7 @@ final class RollConfigAndApprovalOptions {
       case Accepted(var config, _) ->
           config.withConfigApprovals(new ConfigApprovals(overwriteKeys, destructiveKeys));
       case Rejected(_) ->
-          throw new CommandFailedException(
-              "Invalid configuration in " + file + ". Fix the errors above.");
+          throw new CommandFailedException("Cannot load the configuration from " + file + ".");
     };
   }
 }

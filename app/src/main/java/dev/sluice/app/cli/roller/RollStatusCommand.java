@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.cli.client.ManagementClient;
+import dev.sluice.app.cli.client.ManagementUrlConverter;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.console.AppendingRenderer;
 import dev.sluice.app.console.CommandFailedException;
@@ -62,6 +63,7 @@ public final class RollStatusCommand implements Callable<Integer> {
   static final class Source {
     @Option(
         names = "--management-url",
+        converter = ManagementUrlConverter.class,
         paramLabel = "URL",
         description = "Management URL of a running roll. See 'roll run --management-port'.")
     private java.net.@Nullable URI url;
@@ -115,8 +117,7 @@ public final class RollStatusCommand implements Callable<Integer> {
         switch (result) {
           case Accepted(var accepted, _) -> accepted;
           case Rejected(_) ->
-              throw new CommandFailedException(
-                  "Invalid configuration in " + file + ". Fix the errors above.");
+              throw new CommandFailedException("Cannot load the configuration from " + file + ".");
         };
     var entries = new ArrayList<JsonNode>();
     try (var session = RollSession.open(config)) {

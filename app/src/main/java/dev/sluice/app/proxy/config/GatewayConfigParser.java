@@ -7,6 +7,8 @@ import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
 import dev.sluice.proxy.config.SniHostPattern;
+import java.net.InetAddress;
+import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -47,7 +49,22 @@ final class GatewayConfigParser {
         gateway.has(SNI_KEY)
             ? parseSniGateway(name.get(), owner)
             : parsePortGateway(name.get(), owner);
+    tlsConfig
+        .flatMap(CertificateChecker::load)
+        .ifPresent(
+            checker -> {
+              checker.checkValidity(gateway, Instant.now());
+              config.ifPresent(parsed -> checker.checkHosts(gateway, parsed));
+            });
     return config.map(parsed -> parsed.withTls(tlsConfig));
+  }
+
+  private static void rejectWildcardAddress(ConfigTreeNode section, String key, String host) {
+    if (ConfigValueParser.parseIpAddress(host).filter(InetAddress::isAnyLocalAddress).isPresent()) {
+      section.error(
+          key,
+          "cannot advertise a wildcard address; use a host that clients can connect to, and set bindAddress to choose where the proxy listens");
+    }
   }
 
   private ProxyProtocol proxyProtocol() {
@@ -76,6 +93,11 @@ final class GatewayConfigParser {
             section.getString("advertisedBrokerAddressPattern").orElse(bootstrap.get().host()),
             Optional.empty(),
             proxyProtocol());
+    var advertisedKey =
+        section.has("advertisedBrokerAddressPattern")
+            ? "advertisedBrokerAddressPattern"
+            : "bootstrapAddress";
+    rejectWildcardAddress(section, advertisedKey, config.advertisedBrokerAddressPattern());
     ports.claimAll(section, config, owner);
     return Optional.of(config);
   }
@@ -105,6 +127,7 @@ final class GatewayConfigParser {
             host,
             Optional.empty(),
             proxyProtocol());
+    rejectWildcardAddress(section, "bootstrapAddress", bootstrap.get().host());
     ports.claimShared(section, config, SniHostPattern.of(config), owner);
     return Optional.of(config);
   }

@@ -4,6 +4,7 @@ import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.lifecycle.Readiness.Policy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Optional;
 
 /** Parses the {@code management} section. */
@@ -17,6 +18,8 @@ final class ManagementConfigParser {
     if (tls.isPresent() && !section.child("tls").has("key")) {
       section.error("tls", "a server certificate and private key are required; set tls.key");
     }
+    tls.flatMap(CertificateChecker::load)
+        .ifPresent(checker -> checker.checkValidity(section, Instant.now()));
     var readiness =
         section
             .getString("readiness")

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PortConflictDetector {
 
-  private static final int MAX_PORT = 65_535;
+  static final int MAX_PORT = 65_535;
 
   /**
    * One use of an address.

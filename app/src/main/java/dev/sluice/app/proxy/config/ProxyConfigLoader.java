@@ -69,6 +69,14 @@ public final class ProxyConfigLoader {
     if (document.root().isMissingNode()) {
       return new Result.Rejected(document.issues().sorted());
     }
+    if (document.root().has("platform") && !document.root().has("virtualClusters")) {
+      document
+          .issues()
+          .error(
+              "",
+              "this is a roll configuration, not a proxy configuration; check it with 'sluice roll plan -c FILE'");
+      return new Result.Rejected(document.issues().sorted());
+    }
     schema.validate(document);
     var config = parse(document, directory);
     var issues = document.issues().sorted();

@@ -37,12 +37,16 @@ final class VirtualClusterConfigParser {
   List<VirtualClusterConfig> parse(ConfigTreeNode root) {
     var names = new DuplicateNameDetector("virtual cluster", true);
     var configs = new ArrayList<VirtualClusterConfig>();
-    for (var section : root.children("virtualClusters")) {
+    var sections = root.children("virtualClusters");
+    for (var section : sections) {
       var name = section.getString("name");
       name.ifPresent(n -> names.add(section, n));
       var config = parse(section, name.orElse(section.path()));
       FilterConflictDetector.check(section, config, configs);
       configs.add(config);
+    }
+    for (int i = 0; i < configs.size(); i++) {
+      TargetLoopDetector.check(sections.get(i), configs.get(i), configs);
     }
     return configs;
   }

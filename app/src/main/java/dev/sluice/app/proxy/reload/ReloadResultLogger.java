@@ -15,15 +15,21 @@ final class ReloadResultLogger {
 
   static void log(ReloadResult result) {
     switch (result.disposition()) {
-      case Disposition.Completed(var report, _) ->
-          (result.succeeded() ? LOG.atInfo() : LOG.atWarn())
+      case Disposition.Completed(var report, var warnings) -> {
+        for (var warning : warnings) {
+          LOG.atWarn()
               .addKeyValue("reload", result.number())
-              .addKeyValue("trigger", result.trigger())
-              .addKeyValue("source", result.source())
-              .addKeyValue("outcome", result.outcome())
-              .addKeyValue("durationMs", result.duration().toMillis())
-              .addKeyValue("unchanged", countUnchanged(report))
-              .log(result.succeeded() ? "Reload completed" : "Reload did not apply all changes");
+              .log("{}", warning.format(result.source()));
+        }
+        (result.succeeded() ? LOG.atInfo() : LOG.atWarn())
+            .addKeyValue("reload", result.number())
+            .addKeyValue("trigger", result.trigger())
+            .addKeyValue("source", result.source())
+            .addKeyValue("outcome", result.outcome())
+            .addKeyValue("durationMs", result.duration().toMillis())
+            .addKeyValue("unchanged", countUnchanged(report))
+            .log(result.succeeded() ? "Reload completed" : "Reload did not apply all changes");
+      }
       case Disposition.Invalid(var issues) -> {
         for (var issue : issues) {
           if (issue.severity() == Severity.ERROR) {

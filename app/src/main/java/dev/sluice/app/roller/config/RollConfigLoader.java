@@ -60,6 +60,14 @@ public final class RollConfigLoader {
     if (document.root().isMissingNode()) {
       return new Result.Rejected(document.issues().sorted());
     }
+    if (document.root().has("virtualClusters") && !document.root().has("platform")) {
+      document
+          .issues()
+          .error(
+              "",
+              "this is a proxy configuration, not a roll configuration; check it with 'sluice validate -c FILE'");
+      return new Result.Rejected(document.issues().sorted());
+    }
     schema.validate(document);
     var config =
         new RollConfigParser(ConfigTreeNode.root(document), directory, environment).parse();

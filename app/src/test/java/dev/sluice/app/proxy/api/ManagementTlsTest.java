@@ -85,6 +85,17 @@ class ManagementTlsTest {
   }
 
   @Test
+  void shouldWarnAboutExpiredCertificateOnReload() throws IOException {
+    installCertificate(firstCert);
+    start(Optional.of(tls("")));
+    installCertificate(TestCertificateAuthority.create("old").issueExpired("expired"));
+
+    assertThat(runCommand("reload", "--dry-run", "--ca", writeCaFile(rootCa)))
+        .isEqualTo(ExitStatus.SUCCESS);
+    assertThat(out.toString()).contains("warning: management.tls: the certificate expired at");
+  }
+
+  @Test
   void shouldTrustConfiguredCa() throws IOException {
     start(firstCert, "");
 

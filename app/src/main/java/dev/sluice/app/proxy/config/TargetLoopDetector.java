@@ -1,0 +1,63 @@
+package dev.sluice.app.proxy.config;
+
+import dev.sluice.app.config.ConfigTreeNode;
+import dev.sluice.app.config.ConfigValueParser;
+import dev.sluice.lifecycle.reload.BindAddress;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Optional;
+
+/** Detects target clusters that point back at a gateway of this proxy, without resolving names. */
+final class TargetLoopDetector {
+
+  private TargetLoopDetector() {}
+
+  /**
+   * Reports a certain loop as an error. Other matches are warnings, because virtual clusters can be
+   * chained, and an advertised name can resolve differently for the proxy than for its clients.
+   */
+  static void check(
+      ConfigTreeNode section, VirtualClusterConfig cluster, List<VirtualClusterConfig> all) {
+    var key = section.has("target") ? "target" : "targetCluster";
+    for (var server : cluster.bootstrapServers()) {
+      for (var owner : all) {
+        for (var gateway : owner.gateways()) {
+          if (!usesPort(gateway, server.port())) {
+            continue;
+          }
+          boolean local = listensOn(gateway, server.host());
+          var message =
+              "bootstrapServers points to this proxy (virtual cluster %s, gateway %s); use the addresses of the Kafka brokers"
+                  .formatted(owner.name(), gateway.name());
+          if (local && owner.name().equals(cluster.name())) {
+            section.error(key, message);
+          } else if (local || server.host().equalsIgnoreCase(gateway.bootstrapAddress().host())) {
+            section.warning(key, message);
+          }
+        }
+      }
+    }
+  }
+
+  private static boolean usesPort(GatewayConfig gateway, int port) {
+    long nodeCount =
+        gateway.nodeIdRanges().stream()
+            .mapToLong(range -> range.end() - (long) range.start() + 1)
+            .sum();
+    return port == gateway.bootstrapAddress().port()
+        || (port >= gateway.nodeStartPort() && port < gateway.nodeStartPort() + nodeCount);
+  }
+
+  private static boolean listensOn(GatewayConfig gateway, String host) {
+    int port = gateway.bootstrapAddress().port();
+    var bound = BindAddress.of(gateway.bindAddress(), port);
+    var target = BindAddress.of(Optional.of(host), port);
+    return bound.equals(target)
+        || (bound.isWildcard()
+            && ConfigValueParser.parseIpAddress(target.address())
+                .filter(InetAddress::isLoopbackAddress)
+                .isPresent());
+  }
+}
