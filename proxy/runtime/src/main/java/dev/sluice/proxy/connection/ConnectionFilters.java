@@ -63,7 +63,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   private final Listener listener;
 
   /** Invocations that await a response, by request position. */
-  private final Map<Long, FilterChainInvocation> invocations = new HashMap<>();
+  private @Nullable Map<Long, FilterChainInvocation> invocations;
 
   /** The position of the request being buffered or filtered, or {@link #NONE}. */
   private long pendingPosition = NONE;
@@ -165,6 +165,9 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
                     () -> request.withBody(result.body()).encode(allocator),
                     frame -> {
                       if (!acksZero && interceptsResponse(apiKey, version)) {
+                        if (invocations == null) {
+                          invocations = new HashMap<>();
+                        }
                         invocations.put(position, invocation);
                       }
                       callback.onForward(frame);
@@ -192,7 +195,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
     short apiKey = inFlight.apiKey(position);
     short version = inFlight.version(position);
     var bytes = toUnpooled(frame);
-    var existing = invocations.remove(position);
+    var existing = invocations == null ? null : invocations.remove(position);
     var invocation =
         existing != null
             ? existing
@@ -335,7 +338,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
       chain().executor().remove(responseTask);
       responseTask = null;
     }
-    invocations.clear();
+    invocations = null;
     filteringRequest = false;
     reads.setFilteringResponse(false);
   }

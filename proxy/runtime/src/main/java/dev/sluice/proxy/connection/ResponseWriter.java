@@ -14,7 +14,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.ReferenceCountUtil;
-import java.util.SortedMap;
+import java.util.Collections;
+import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -67,7 +68,7 @@ final class ResponseWriter {
   private final SocketChannel clientChannel;
 
   /** The queue of local responses by request position. Bounded by the in-flight requests. */
-  private final SortedMap<Long, LocalResponse> localResponses = new TreeMap<>();
+  private Map<Long, LocalResponse> localResponses = Collections.emptyMap();
 
   ResponseWriter(
       ConnectionState state,
@@ -281,6 +282,9 @@ final class ResponseWriter {
   }
 
   private LocalResponse localResponse(long position) {
+    if (localResponses.isEmpty()) {
+      localResponses = new TreeMap<>(); // Most connections never need one.
+    }
     return localResponses.computeIfAbsent(position, _ -> new LocalResponse());
   }
 

@@ -33,7 +33,7 @@ final class ServerBootstrapFactory {
         .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
         .childOption(ChannelOption.SO_KEEPALIVE, true)
         .childOption(ChannelOption.TCP_NODELAY, true)
-        .childOption(ChannelOption.RECVBUF_ALLOCATOR, SocketDefaults.newRecvAllocator())
+        .childOption(ChannelOption.RECVBUF_ALLOCATOR, SocketDefaults.recvAllocator())
         .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, SocketDefaults.waterMark())
         .handler(
             new ChannelInitializer<ServerSocketChannel>() {

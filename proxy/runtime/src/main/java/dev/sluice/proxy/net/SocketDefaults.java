@@ -14,10 +14,14 @@ public final class SocketDefaults {
   private static final WriteBufferWaterMark WATER_MARK =
       new WriteBufferWaterMark(256 * 1024, 1024 * 1024);
 
+  /** Shared, because each channel keeps its own state in a handle. */
+  private static final AdaptiveRecvByteBufAllocator RECV_ALLOCATOR =
+      new AdaptiveRecvByteBufAllocator(1024, INITIAL_READ_BYTES, MAX_READ_BYTES);
+
   private SocketDefaults() {}
 
-  public static AdaptiveRecvByteBufAllocator newRecvAllocator() {
-    return new AdaptiveRecvByteBufAllocator(1024, INITIAL_READ_BYTES, MAX_READ_BYTES);
+  public static AdaptiveRecvByteBufAllocator recvAllocator() {
+    return RECV_ALLOCATOR;
   }
 
   public static WriteBufferWaterMark waterMark() {

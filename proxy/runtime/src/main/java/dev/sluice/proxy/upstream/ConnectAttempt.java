@@ -125,7 +125,7 @@ final class ConnectAttempt {
         .option(ChannelOption.ALLOW_HALF_CLOSURE, true)
         .option(ChannelOption.SO_KEEPALIVE, true)
         .option(ChannelOption.TCP_NODELAY, true)
-        .option(ChannelOption.RECVBUF_ALLOCATOR, SocketDefaults.newRecvAllocator())
+        .option(ChannelOption.RECVBUF_ALLOCATOR, SocketDefaults.recvAllocator())
         .option(ChannelOption.WRITE_BUFFER_WATER_MARK, SocketDefaults.waterMark())
         .handler(NO_OP_INITIALIZER)
         .connect(candidate.address())
