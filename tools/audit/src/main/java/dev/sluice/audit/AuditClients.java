@@ -25,7 +25,7 @@ public final class AuditClients {
   private final AuditTopics topics;
   private final List<ProducerLedger> producerTopics = new ArrayList<>();
   private final List<ConsumerLedger> consumers = new ArrayList<>();
-  private final List<UnstartedClient> pendingClients = new ArrayList<>();
+  private final List<ClientDefinition> pendingClients = new ArrayList<>();
   private final List<String> skipped = new ArrayList<>();
   private final List<String> createdTopics = new ArrayList<>();
 
@@ -55,7 +55,7 @@ public final class AuditClients {
   }
 
   /** Returns the clients in start order, with each producer before its consumers. */
-  List<UnstartedClient> pendingClients() {
+  List<ClientDefinition> pendingClients() {
     return pendingClients;
   }
 
@@ -88,13 +88,13 @@ public final class AuditClients {
     if (source.isEmpty()) {
       ProducerLedger producerTopic = addProducerTopic(name);
       pendingClients.add(
-          new UnstartedClient(producerTopic, () -> factory.createProducer(client, producerTopic)));
+          new ClientDefinition(producerTopic, () -> factory.createProducer(client, producerTopic)));
       return;
     }
     ProducerLedger producerTopic = findProducerTopic(source.get().clientName());
     var ledger = ConsumerLedger.of(name, producerTopic, client.role(), client.ordered());
     consumers.add(ledger);
-    pendingClients.add(new UnstartedClient(ledger, () -> factory.createConsumer(client, ledger)));
+    pendingClients.add(new ClientDefinition(ledger, () -> factory.createConsumer(client, ledger)));
   }
 
   private void addExternalClient(ExternalClientType clientType) {
@@ -117,9 +117,10 @@ public final class AuditClients {
         pendingClient(ledger, launcher.get(), startCommand("consumer", ledger, producerTopic)));
   }
 
-  private static UnstartedClient pendingClient(
+  private static ClientDefinition pendingClient(
       ClientLedger ledger, Path launcher, ExternalClientProtocol.StartCommand startCommand) {
-    return new UnstartedClient(ledger, () -> ExternalClient.launch(ledger, launcher, startCommand));
+    return new ClientDefinition(
+        ledger, () -> ExternalClient.launch(ledger, launcher, startCommand));
   }
 
   private ExternalClientProtocol.StartCommand startCommand(

@@ -12,7 +12,7 @@ final class RunningClients {
 
   private final List<AuditedClient> clients = new ArrayList<>();
 
-  void start(UnstartedClient pendingClient) {
+  void start(ClientDefinition pendingClient) {
     var client = pendingClient.factory().get();
     clients.add(client);
     client.start();

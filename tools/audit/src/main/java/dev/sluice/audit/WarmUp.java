@@ -33,7 +33,7 @@ public final class WarmUp {
   /** The divisor of the full rate in each step. */
   private static final List<Integer> RATE_DIVISORS = List.of(4, 2, 1);
 
-  private final List<UnstartedClient> pendingClients;
+  private final List<ClientDefinition> pendingClients;
   private final RunningClients runningClients;
   private final int fullRate;
   private final Timeouts timeouts;
@@ -47,7 +47,7 @@ public final class WarmUp {
    * @param progressListener receives a message for each step
    */
   WarmUp(
-      List<UnstartedClient> pendingClients,
+      List<ClientDefinition> pendingClients,
       RunningClients runningClients,
       LoadProfile load,
       Timeouts timeouts,
@@ -90,7 +90,7 @@ public final class WarmUp {
 
   private void startClients() throws InterruptedException {
     int started = 0;
-    for (UnstartedClient pendingClient : pendingClients) {
+    for (ClientDefinition pendingClient : pendingClients) {
       runningClients.start(pendingClient);
       boolean progressed =
           await(timeouts.clientStart(), () -> pendingClient.ledger().incidents().hasProgressed());
@@ -149,7 +149,7 @@ public final class WarmUp {
 
   private List<String> clientNames(Predicate<ClientLedger> filter) {
     return pendingClients.stream()
-        .map(UnstartedClient::ledger)
+        .map(ClientDefinition::ledger)
         .filter(filter)
         .map(ClientLedger::client)
         .toList();

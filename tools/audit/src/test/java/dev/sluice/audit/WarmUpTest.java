@@ -109,23 +109,23 @@ class WarmUpTest {
             "100 records/s per producer: stable");
   }
 
-  private List<String> warmUp(Duration timeout, UnstartedClient... pendingClients)
+  private List<String> warmUp(Duration timeout, ClientDefinition... pendingClients)
       throws InterruptedException {
     return warmUp(new WarmUp.Timeouts(timeout, timeout, STABLE_PERIOD, timeout), pendingClients);
   }
 
-  private List<String> warmUp(WarmUp.Timeouts timeouts, UnstartedClient... pendingClients)
+  private List<String> warmUp(WarmUp.Timeouts timeouts, ClientDefinition... pendingClients)
       throws InterruptedException {
     return new WarmUp(List.of(pendingClients), new RunningClients(), LOAD, timeouts, events::add)
         .run();
   }
 
-  private UnstartedClient pendingClient(String name, boolean acknowledges) {
+  private ClientDefinition pendingClient(String name, boolean acknowledges) {
     return pendingClient(name, acknowledges ? LOAD.recordsPerSecond() : NO_CAPACITY);
   }
 
-  private UnstartedClient pendingClient(String name, int maxRate) {
+  private ClientDefinition pendingClient(String name, int maxRate) {
     var producerTopic = ProducerLedger.of("topic", name);
-    return new UnstartedClient(producerTopic, () -> new FakeProducer(producerTopic, maxRate));
+    return new ClientDefinition(producerTopic, () -> new FakeProducer(producerTopic, maxRate));
   }
 }

@@ -5,4 +5,4 @@ import dev.sluice.audit.ledger.ClientLedger;
 import java.util.function.Supplier;
 
 /** A client that has not been created yet, with its ledger. */
-record UnstartedClient(ClientLedger ledger, Supplier<AuditedClient> factory) {}
+record ClientDefinition(ClientLedger ledger, Supplier<AuditedClient> factory) {}

@@ -43,9 +43,9 @@ import org.slf4j.LoggerFactory;
  * Runs one reload: holds the state machine's state and executes its actions. Use only on the
  * control thread unless noted otherwise.
  */
-final class ReloadOperation {
+final class RunningReload {
 
-  private static final Logger LOG = LoggerFactory.getLogger(ReloadOperation.class);
+  private static final Logger LOG = LoggerFactory.getLogger(RunningReload.class);
 
   /** The interval from the first action on a virtual cluster to its outcome. */
   private static final class Timing {
@@ -71,7 +71,7 @@ final class ReloadOperation {
    *
    * @param onComplete called once, on the control thread
    */
-  ReloadOperation(
+  RunningReload(
       VirtualClusterManager clusterManager,
       ProxyContext network,
       ReloadRequest request,
