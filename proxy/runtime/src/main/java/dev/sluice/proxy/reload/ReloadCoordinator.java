@@ -40,7 +40,7 @@ public final class ReloadCoordinator implements ReloadHooks {
   private ReloadQueue queue = ReloadQueue.EMPTY;
   private long lastReloadId;
 
-  private volatile @Nullable RunningReload activeReload;
+  private volatile @Nullable ReloadExecution activeReload;
 
   public ReloadCoordinator(VirtualClusterManager clusterManager, ProxyContext network) {
     this.clusterManager = clusterManager;
@@ -113,7 +113,7 @@ public final class ReloadCoordinator implements ReloadHooks {
     var queued = Objects.requireNonNull(queuedReloads.remove(reloadId));
     var plan = plan(queued.request());
     var operation =
-        new RunningReload(
+        new ReloadExecution(
             clusterManager,
             network,
             queued.request(),

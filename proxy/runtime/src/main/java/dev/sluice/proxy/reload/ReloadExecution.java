@@ -43,9 +43,9 @@ import org.slf4j.LoggerFactory;
  * Runs one reload: holds the state machine's state and executes its actions. Use only on the
  * control thread unless noted otherwise.
  */
-final class RunningReload {
+final class ReloadExecution {
 
-  private static final Logger LOG = LoggerFactory.getLogger(RunningReload.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ReloadExecution.class);
 
   /** The interval from the first action on a virtual cluster to its outcome. */
   private static final class Timing {
@@ -71,7 +71,7 @@ final class RunningReload {
    *
    * @param onComplete called once, on the control thread
    */
-  RunningReload(
+  ReloadExecution(
       VirtualClusterManager clusterManager,
       ProxyContext network,
       ReloadRequest request,
