@@ -36,6 +36,78 @@ class ParityDocsTest {
   private static final String INTEGRATION_TEST_DIR =
       "tests/integration/src/test/java/dev/sluice/integration/";
 
+  private static final String NUMBERED_ITEMS =
+      """
+      P01 several brokers need a restart
+      P02 several controllers need a restart
+      P03 controllers and brokers need a restart
+      P04 a restarted broker does not become ready
+      P05 a broker is unready before the roll
+      P06 a roll resumes with a broker still unready
+      P07 the active controller is unready
+      P08 the active controller is an unready combined node
+      P09 node IDs have gaps
+      P10 a broker cannot be observed
+      P11 a combined node cannot be observed
+      P12 a controller cannot be observed
+      P13 the active controller cannot be determined
+      P14 a quorum request fails temporarily
+      P15 closing the brokers' Admin client fails
+      P16 closing the controllers' Admin client fails
+      P17 a broker is blocked temporarily
+      P18 a combined node is blocked temporarily
+      P19 a controller is blocked until other voters catch up
+      P20 a broker stays blocked
+      P21 a combined node stays blocked
+      P22 the majority depends on the active controller
+      P23 a node that needs a restart has an unreadable config
+      P24 a variant of P23
+      P25 a variant of P23
+      P26 a config is unreadable and no restart is pending
+      P27 a dynamic config changes
+      P28 config updates have different scopes
+      P29 a broker overrides a config
+      P30 a dynamic update has no effect
+      P31 the controllers report no leader
+      P32 no majority of voters is caught up
+      P33 the active controller waits for a blocked node
+      P34 a broker is in log recovery
+      P35 a controller is in log recovery
+      P36 a combined node is in log recovery
+      P37 a node stays unready after its restart
+      P38 the agent of an unready node is unreachable
+      P39 the readiness of one node is unknown
+      P40 the cluster has controllers, combined nodes and brokers
+      P41 nodes with different roles are unready
+      P42 an up-to-date node cannot start
+      P43 an outdated node cannot start
+      A1 a partition is below min ISR
+      A2 a partition has no spare replica
+      A3 a partition is above min ISR
+      A4 the replication factor equals min ISR
+      A5 an under-replicated partition has no spare replica
+      A6 min ISR exceeds the replication factor
+      A7 a broker is the last in-sync replica
+      A8 a topic uses the default min ISR
+      A9 partitions cannot be described
+      A10 a variant of A9
+      A11 a variant of A9
+      Q1 leader of three voters, followers caught up
+      Q2 leader of four voters, followers caught up
+      Q3 leader of three voters, a follower lags
+      Q4 leader of four voters, a follower lags
+      Q5 the voter to restart lags
+      Q6 another voter lags
+      Q7 all catch-up timestamps are unknown
+      Q8 the quorum cannot be described
+      Q9 the quorum has one voter
+      Q10 two voters, the other is caught up
+      Q11 two voters, the other lags
+      Q12 one catch-up timestamp is unknown
+      Q13 the quorum has no leader
+      Q14 the fetch timeout determines who is caught up
+      """;
+
   /** Behaviors that involve pods and are tested in other modules. */
   private static final List<PodRow> POD_ROWS =
       List.of(
@@ -149,8 +221,7 @@ class ParityDocsTest {
     lines.addAll(
         """
         This page maps behaviors of Strimzi's `KafkaRoller` to the Sluice tests that cover them, and
-        notes where Sluice intentionally differs. The IDs are Sluice's own. Where a row has only an ID,
-        the test name describes the scenario.
+        notes where Sluice intentionally differs. The IDs are Sluice's own.
 
         | ID | Area |
         | --- | --- |
@@ -176,7 +247,7 @@ class ParityDocsTest {
             (item, test) -> {
               String difference = test.getAnnotation(StrimziParity.class).difference();
               String name = test.getDeclaringClass().getSimpleName() + "." + test.getName();
-              lines.add(renderRow(item, difference, name));
+              lines.add(renderRow(describe(item), difference, name));
             });
     lines.add("");
     lines.add("## Kubernetes");
@@ -185,6 +256,16 @@ class ParityDocsTest {
     lines.add("| --- | --- | --- |");
     POD_ROWS.forEach(row -> lines.add(renderRow(row.behavior(), row.difference(), row.test())));
     return lines;
+  }
+
+  private static String describe(String item) {
+    return item.contains(" ")
+        ? item
+        : NUMBERED_ITEMS
+            .lines()
+            .filter(line -> line.startsWith(item + " "))
+            .findFirst()
+            .orElseThrow(() -> new AssertionError("No description for " + item));
   }
 
   private static String renderRow(String behavior, String difference, String test) {
