@@ -103,6 +103,9 @@ final class NodeClassifier {
   }
 
   private NodeState classifyNotRunning(PlatformStatus platform) {
+    if (platform.since().equals(PlatformStatus.UNKNOWN_SINCE)) {
+      return new NodeState.NotRunning(reasonOrDefault(platform.reason()), platform.since());
+    }
     return switch (platform.processState()) {
       case CANNOT_START ->
           new NodeState.NotRunning(reasonOrDefault(platform.reason()), platform.since());
@@ -201,6 +204,7 @@ final class NodeClassifier {
     }
     Instant since =
         nodeHistory.pendingRestart().isPresent()
+                && !nodeHistory.isReplacing(Optional.of(platform.since()))
             ? nodeHistory.healthySince().orElse(now)
             : platform.since();
     return hasElapsed(since, timeouts.minReadyTime())

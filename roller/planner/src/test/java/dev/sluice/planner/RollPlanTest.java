@@ -13,6 +13,7 @@ import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollPlan.Step;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.PlatformStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -121,5 +122,37 @@ class RollPlanTest {
     assertThat(Planner.recheck(action, cluster.notReady(0).snapshot(), RollHistory.EMPTY, PARALLEL))
         .extracting(BlockedNode::message)
         .containsExactly("node 0 changed state after the decision to restart brokers");
+  }
+
+  @Test
+  void shouldReportOldProcessAsReadyWhenRestartHasNoEffect() {
+    MockCluster cluster = MockCluster.create().brokers(0, 1).allOutdated();
+    RollHistory history =
+        RollHistory.EMPTY.after(
+            Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT));
+
+    RollDecision decision =
+        Planner.decide(
+            cluster.advanceTime(Duration.ofSeconds(1)).snapshot(), history, RollPolicy.DEFAULT);
+
+    assertThat(decision.nodes().getFirst().isReady()).isTrue();
+    assertThat(decision.message())
+        .isEqualTo("waiting: restart in progress: node 0 has not stopped yet");
+    assertThat(history.after(decision).forNode(0).progress())
+        .isEqualTo(history.forNode(0).progress());
+  }
+
+  @Test
+  void shouldOmitTimesWhenStopTimeIsUnknown() {
+    MockCluster cluster = MockCluster.create().brokers(0).notRunning("", 0);
+    cluster.now = PlatformStatus.UNKNOWN_SINCE;
+    cluster.startedNow(0).advanceTime(Duration.ofDays(1));
+
+    assertThat(
+            Planner.assess(cluster.snapshot(), RollHistory.EMPTY, PARALLEL)
+                .getFirst()
+                .state()
+                .message())
+        .isEqualTo("not running: no reason reported");
   }
 }

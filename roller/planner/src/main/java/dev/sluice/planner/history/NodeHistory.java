@@ -79,8 +79,11 @@ public record NodeHistory(
         };
     Optional<RestartProgress> newProgress =
         RestartProgress.after(next.progress, node.state(), time);
-    if (node.state() instanceof NodeState.Ready && next.pendingRestart.isEmpty()) {
+    if (node.isReady() && next.pendingRestart.isEmpty()) {
       newProgress = Optional.empty();
+    } else if (node.isReady() && next.isReplacing(node.processStartedAt())) {
+      // If the old process counted as progress, the new one could never get further.
+      newProgress = next.progress;
     }
     Optional<Instant> newHealthySince =
         node.state() instanceof NodeState.CatchingUp catchingUp
@@ -122,6 +125,13 @@ public record NodeHistory(
                 restart.reasons().contains(reason)
                     && !restart.processStartedAt().equals(Optional.of(platform.since())))
         .orElseGet(() -> lastRestartReasons.contains(reason));
+  }
+
+  /** Returns whether a pending restart has yet to replace the process with this start time. */
+  public boolean isReplacing(Optional<Instant> processStartedAt) {
+    return pendingRestart
+        .filter(restart -> restart.processStartedAt().equals(processStartedAt))
+        .isPresent();
   }
 
   Optional<Duration> averageRestartTime() {

@@ -1,5 +1,6 @@
 package dev.sluice.planner.model;
 
+import dev.sluice.planner.snapshot.PlatformStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -43,7 +44,9 @@ public sealed interface NodeState {
   record NotRunning(String reason, Instant since) implements NodeState {
     @Override
     public String message() {
-      return "not running (since " + since + "): " + reason;
+      return since.equals(PlatformStatus.UNKNOWN_SINCE)
+          ? "not running: " + reason
+          : "not running (since " + since + "): " + reason;
     }
   }
 

@@ -24,7 +24,13 @@ public sealed interface WaitReason {
     public String message() {
       return "restart in progress: "
           + nodes.stream()
-              .map(node -> "node " + node.nodeId() + " is " + node.state().message())
+              .map(
+                  node ->
+                      "node "
+                          + node.nodeId()
+                          + (node.isReady()
+                              ? " has not stopped yet"
+                              : " is " + node.state().message()))
               .collect(Collectors.joining("; "));
     }
   }

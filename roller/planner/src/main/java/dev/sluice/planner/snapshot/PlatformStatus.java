@@ -28,6 +28,9 @@ public record PlatformStatus(
     List<RestartRequest> restartRequests,
     Optional<String> forbiddenReason) {
 
+  /** The value of {@code since} for a process that is not running, if the platform has no time. */
+  public static final Instant UNKNOWN_SINCE = Instant.EPOCH;
+
   public PlatformStatus {
     Objects.requireNonNull(processState, "processState");
     Objects.requireNonNull(since, "since");
