@@ -5,6 +5,7 @@
   <conversionRule conversionWord="escapedKvp" class="dev.sluice.app.logging.EscapedKeyValueConverter"/>
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
+    <filter class="dev.sluice.app.logging.AdminConnectionWarningFilter"/>
     <encoder>
       <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0} - %msg%escapedKvp%n</pattern>
     </encoder>

@@ -50,15 +50,17 @@ final class RollComponentsFactory {
     this.kubernetes = kubernetes;
   }
 
+  RollStore createStore() {
+    return kubernetes
+        .<RollStore>map(cluster -> new KubernetesRollStore(cluster, clusterId))
+        .orElseGet(() -> new FileRollStore(config.stateDir(), clusterId));
+  }
+
   RollRunner createRunner(AdminClients adminClients) throws IOException, InterruptedException {
-    var store =
-        kubernetes
-            .<RollStore>map(cluster -> new KubernetesRollStore(cluster, clusterId))
-            .orElseGet(() -> new FileRollStore(config.stateDir(), clusterId));
     var platformListeners = kubernetes.map(KubernetesRollContext::eventPublisher).stream().toList();
     return new RollRunner(
         () -> createContext(adminClients),
-        store,
+        createStore(),
         platformListeners,
         config.policy(),
         config.loop());

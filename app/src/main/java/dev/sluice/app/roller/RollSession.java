@@ -1,5 +1,6 @@
 package dev.sluice.app.roller;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.kubernetes.KubernetesRollContext;
@@ -7,9 +8,13 @@ import dev.sluice.roller.cluster.AdminClients;
 import dev.sluice.roller.cluster.RollRunner;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.security.auth.login.LoginException;
 
 /** Builds a {@link RollRunner} from a configuration and owns its Kafka and Kubernetes clients. */
 public final class RollSession implements AutoCloseable {
@@ -39,11 +44,7 @@ public final class RollSession implements AutoCloseable {
     var kubernetes = maybeOpenKubernetes(config);
     try {
       var clusterId = adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
-      if (!CLUSTER_ID.matcher(clusterId).matches()) {
-        throw new IOException(
-            "Unsupported cluster ID '%s': it is used as a directory name and must consist of 1 to 64 letters, digits, '-' or '_'."
-                .formatted(clusterId));
-      }
+      checkClusterId(clusterId);
       var runner =
           new RollComponentsFactory(config, clusterId, kubernetes).createRunner(adminClients);
       return new RollSession(adminClients, kubernetes, runner);
@@ -64,6 +65,26 @@ public final class RollSession implements AutoCloseable {
     }
   }
 
+  /** Passes a cluster's journal entries to the consumer without contacting Kafka. */
+  public static void readJournal(RollConfig config, String clusterId, Consumer<JsonNode> consumer)
+      throws IOException {
+    checkClusterId(clusterId);
+    var kubernetes = maybeOpenKubernetes(config);
+    try {
+      new RollComponentsFactory(config, clusterId, kubernetes).createStore().readJournal(consumer);
+    } finally {
+      kubernetes.ifPresent(KubernetesRollContext::close);
+    }
+  }
+
+  private static void checkClusterId(String clusterId) throws IOException {
+    if (!CLUSTER_ID.matcher(clusterId).matches()) {
+      throw new IOException(
+          "Unsupported cluster ID '%s': it is used as a directory name and must consist of 1 to 64 letters, digits, '-' or '_'."
+              .formatted(clusterId));
+    }
+  }
+
   /** Converts client creation failures, such as unresolvable host names, to {@code IOException}. */
   private static AdminClients openAdminClients(RollConfig.AdminConfig adminConfig)
       throws IOException {
@@ -74,9 +95,27 @@ public final class RollSession implements AutoCloseable {
           adminConfig.properties(),
           adminConfig.controllerProperties());
     } catch (RuntimeException e) {
-      var cause = e.getCause() == null ? e : e.getCause();
-      throw new IOException("Cannot create the Kafka Admin client: " + cause.getMessage(), e);
+      // The cause is omitted because --debug would print it, and it can quote a password.
+      throw new IOException("Cannot create the Kafka Admin client: " + describeClientFailure(e));
     }
+  }
+
+  /** Skips Kafka's generic wrappers, and replaces JAAS errors because they quote the config. */
+  private static String describeClientFailure(Throwable failure) {
+    var causes = Stream.iterate(failure, Objects::nonNull, Throwable::getCause).toList();
+    if (causes.stream()
+        .flatMap(cause -> Stream.of(cause.getStackTrace()))
+        .anyMatch(frame -> frame.getClassName().endsWith(".JaasContext"))) {
+      return "sasl.jaas.config is missing or invalid. Check the quotes and the final semicolon: <login module class> required username=\"...\" password=\"...\";";
+    }
+    if (causes.stream().anyMatch(LoginException.class::isInstance)) {
+      return "the JAAS login failed. Check the login module class and its options in sasl.jaas.config.";
+    }
+    return causes.stream()
+        .map(cause -> Objects.toString(cause.getMessage(), cause.getClass().getName()))
+        .filter(message -> !message.startsWith("Failed to create new "))
+        .findFirst()
+        .orElseGet(failure::toString);
   }
 
   private static Optional<KubernetesRollContext> maybeOpenKubernetes(RollConfig config) {

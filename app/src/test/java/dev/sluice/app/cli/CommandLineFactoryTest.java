@@ -65,6 +65,32 @@ class CommandLineFactoryTest {
         .contains(file + ":1:22: platform.process: missing required key 'dir'");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"Module required password=a hunter2;", "Module hunter2;", "hunter2 required;"})
+  void shouldNameInvalidJaasConfigWithoutQuotingIt(String jaasConfig) throws IOException {
+    assertThat(run("roll", "plan", "--debug", "-c", writeRollConfig(jaasConfig)))
+        .isEqualTo(ExitStatus.FAILURE);
+    assertThat(err.toString())
+        .contains("Cannot create the Kafka Admin client", "sasl.jaas.config")
+        .doesNotContain("hunter2");
+  }
+
+  @Test
+  void shouldShowJournalWithoutKafka() throws IOException {
+    var file = writeRollConfig("invalid");
+    writeJournal("first");
+    assertThat(run("roll", "status", "-c", file)).isEqualTo(ExitStatus.SUCCESS);
+    assertThat(out.toString()).contains("Check that first is the ID", "roll requested: first");
+
+    writeJournal("second");
+    assertThat(run("roll", "status", "-c", file)).isEqualTo(ExitStatus.FAILURE);
+    assertThat(err.toString()).contains("--cluster-id", "first, second");
+    assertThat(run("roll", "status", "-c", file, "--cluster-id", "second"))
+        .isEqualTo(ExitStatus.SUCCESS);
+    assertThat(out.toString()).contains("roll requested: second");
+  }
+
   @Test
   void shouldRequireRollSubcommand() {
     assertThat(run("roll")).isEqualTo(ExitStatus.USAGE_ERROR);
@@ -255,5 +281,23 @@ class CommandLineFactoryTest {
 
   private String writeConfig(String text) throws IOException {
     return Files.writeString(directory.resolve("proxy.yaml"), text).toString();
+  }
+
+  private String writeRollConfig(String jaasConfig) throws IOException {
+    return writeConfig(
+        """
+        platform: { process: { dir: kafka } }
+        stateDir: '%s'
+        kafka:
+          bootstrapServers: "127.0.0.1:1"
+          properties: { security.protocol: SASL_PLAINTEXT, sasl.mechanism: PLAIN, sasl.jaas.config: '%s' }
+        """
+            .formatted(directory, jaasConfig));
+  }
+
+  private void writeJournal(String clusterId) throws IOException {
+    Files.writeString(
+        Files.createDirectory(directory.resolve(clusterId)).resolve("journal.jsonl"),
+        "{\"kind\":\"asked\",\"reason\":\"" + clusterId + "\"}");
   }
 }

@@ -4,7 +4,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.planner.history.ManagedConfigs;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Consumer;
 
 /** Keeps the lock and the journal in local files, so it excludes only rollers on this host. */
@@ -19,6 +21,19 @@ public final class FileRollStore implements RollStore {
     this.clusterId = clusterId;
     this.clusterDir = stateDir.resolve(clusterId);
     this.journalFile = clusterDir.resolve("journal.jsonl");
+  }
+
+  /** Returns the sorted IDs of the clusters that have a journal in {@code stateDir}. */
+  public static List<String> listClusterIds(Path stateDir) throws IOException {
+    if (!Files.isDirectory(stateDir)) {
+      return List.of();
+    }
+    try (var dirs = Files.list(stateDir)) {
+      return dirs.map(dir -> dir.getFileName().toString())
+          .filter(id -> Files.exists(new FileRollStore(stateDir, id).journalFile))
+          .sorted()
+          .toList();
+    }
   }
 
   @Override

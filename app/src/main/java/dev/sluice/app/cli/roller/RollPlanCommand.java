@@ -64,7 +64,10 @@ public final class RollPlanCommand implements Callable<Integer> {
     var plan = runner.plan(options);
     if (output.format() == OutputOption.Format.table) {
       terminal.out().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
-      RollTable.format(plan).forEach(terminal.out()::println);
+      RollTable.format(plan, options.nodeIds()).forEach(terminal.out()::println);
+      if (plan.nextDecision() instanceof RollDecision.Done && options.reason().isEmpty()) {
+        terminal.out().println("To restart nodes that have no detected changes, pass --reason.");
+      }
     } else {
       terminal.out().println(output.serialize(Json.toTree(RollPlanJson.of(plan))));
     }

@@ -129,7 +129,7 @@ public final class RollRunCommand implements Callable<Integer> {
     if (metricsFile != null) {
       listeners.add(new MetricsFileWriter(metricsFile, registry::scrape));
     }
-    listeners.add(new RollProgressPrinter(terminal));
+    listeners.add(new RollProgressPrinter(terminal, options.nodeIds()));
     terminal.err().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
     var server = maybeStartServer(tracker, registry);
     server.ifPresent(listeners::add);
@@ -174,7 +174,8 @@ public final class RollRunCommand implements Callable<Integer> {
     if (output.format() == OutputOption.Format.table) {
       current.ifPresent(
           status -> {
-            RollTable.format(status.decision().nodes()).forEach(terminal.out()::println);
+            RollTable.format(status.decision().nodes(), requestOptions.nodeIds())
+                .forEach(terminal.out()::println);
             RollTable.formatConfigChanges(status.decision().nodes())
                 .forEach(terminal.out()::println);
             RollTable.format(status.report()).forEach(terminal.out()::println);

@@ -17,9 +17,11 @@ import dev.sluice.app.console.TokenFileOption;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.RollSession;
 import dev.sluice.app.roller.api.RollJson;
+import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfigLoader;
 import dev.sluice.app.roller.config.RollConfigLoader.Result.Accepted;
 import dev.sluice.app.roller.config.RollConfigLoader.Result.Rejected;
+import dev.sluice.roller.FileRollStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -58,6 +60,12 @@ public final class RollStatusCommand implements Callable<Integer> {
 
   @Option(names = "--watch", description = "Print every change until interrupted with Ctrl-C.")
   private boolean watch;
+
+  @Option(
+      names = "--cluster-id",
+      paramLabel = "ID",
+      description = "With --config, read the journal of this cluster without contacting Kafka.")
+  private @Nullable String clusterId;
 
   /** Selects either a running roll or the journal as the source of the status. */
   static final class Source {
@@ -120,9 +128,13 @@ public final class RollStatusCommand implements Callable<Integer> {
               throw new CommandFailedException("Cannot load the configuration from " + file + ".");
         };
     var entries = new ArrayList<JsonNode>();
-    try (var session = RollSession.open(config)) {
-      var runner = session.runner();
-      runner.readJournal(
+    try {
+      if (clusterId == null) {
+        clusterId = discoverClusterId(config);
+      }
+      RollSession.readJournal(
+          config,
+          clusterId,
           entry -> {
             if (entry.path("kind").asText().equals("asked")) {
               entries.clear();
@@ -135,6 +147,32 @@ public final class RollStatusCommand implements Callable<Integer> {
     var node = JsonNodeFactory.instance.objectNode();
     entries.forEach(node.putArray("journal")::add);
     return node;
+  }
+
+  /** Asks Kafka for the cluster ID, and falls back to the only local journal. */
+  private String discoverClusterId(RollConfig config) throws IOException, InterruptedException {
+    try (var session = RollSession.open(config)) {
+      return session.runner().clusterId();
+    } catch (IOException e) {
+      terminal.err().println(e.getMessage());
+      List<String> ids =
+          config.platform() instanceof RollConfig.PlatformConfig.Kubernetes
+              ? List.of()
+              : FileRollStore.listClusterIds(config.stateDir());
+      // Clusters share stateDir, and a script would miss the warning below.
+      if (ids.size() != 1 || watch || output.format() != OutputOption.Format.table) {
+        throw new IOException(
+            "To read the journal without Kafka, pass --cluster-id."
+                + (ids.isEmpty() ? "" : " Clusters with a journal: " + String.join(", ", ids)),
+            e);
+      }
+      terminal
+          .out()
+          .println(
+              "Showing the only journal in %s. Check that %s is the ID of this cluster."
+                  .formatted(config.stateDir(), ids.getFirst()));
+      return ids.getFirst();
+    }
   }
 
   private static JsonNode withoutField(JsonNode entry, String key) {

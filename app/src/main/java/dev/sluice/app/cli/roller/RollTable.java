@@ -1,16 +1,24 @@
 package dev.sluice.app.cli.roller;
 
 import dev.sluice.app.console.TableFormatter;
+import dev.sluice.planner.model.BlockReason;
+import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.PartitionIsrStatus;
 import dev.sluice.planner.model.PlannerMessageFormat;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.model.WaitReason;
 import dev.sluice.roller.RollReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Formats node states, roll plans and roll reports as tables. */
 public final class RollTable {
@@ -25,7 +33,8 @@ public final class RollTable {
     return FRACTIONAL_SECONDS.matcher(line).replaceAll("$1Z");
   }
 
-  static List<String> format(List<NodeAssessment> nodes) {
+  /** Formats the nodes. An empty selection stands for all nodes. */
+  static List<String> format(List<NodeAssessment> nodes, Set<Integer> selectedIds) {
     var rows = new ArrayList<List<String>>();
     rows.add(List.of("NODE", "ROLES", "STATE", "ACTION"));
     for (var node : nodes) {
@@ -36,9 +45,49 @@ public final class RollTable {
                   .map(role -> role.name().toLowerCase(Locale.ROOT))
                   .collect(Collectors.joining(",")),
               truncateTimestamps(node.state().message()),
-              truncateTimestamps(node.requiredAction().message())));
+              truncateTimestamps(formatAction(node, selectedIds))));
     }
     return TableFormatter.format(rows);
+  }
+
+  private static String formatAction(NodeAssessment node, Set<Integer> selectedIds) {
+    var action = node.requiredAction();
+    if (selectedIds.isEmpty() || selectedIds.contains(node.nodeId())) {
+      return action.message();
+    }
+    return action instanceof RequiredAction.None
+        ? "not selected"
+        : "not selected (" + action.message() + ")";
+  }
+
+  /** Formats a blocked node, with each example partition on its own line. */
+  static List<String> format(BlockedNode node) {
+    var lines =
+        switch (node.reason()) {
+          case BlockReason.InsufficientIsr(var examples, int count) ->
+              formatPartitions(node, "is needed to maintain min ISR for", examples, count);
+          case BlockReason.EligibleLeaderReplica(var examples, int count) ->
+              formatPartitions(
+                  node,
+                  "is an eligible leader replica and may hold the only complete log of",
+                  examples,
+                  count);
+          default -> Stream.of("  blocked: " + node.message());
+        };
+    return lines.map(RollTable::truncateTimestamps).toList();
+  }
+
+  private static Stream<String> formatPartitions(
+      BlockedNode node, String reason, List<PartitionIsrStatus> examples, int count) {
+    var heading =
+        "  blocked: node %d %s %s%s:"
+            .formatted(
+                node.nodeId(),
+                reason,
+                PlannerMessageFormat.count(count, "partition"),
+                count > examples.size() ? ", including" : "");
+    return Stream.concat(
+        Stream.of(heading), examples.stream().map(partition -> "    " + partition.message()));
   }
 
   /** Formats the config changes and drift of all nodes; empty if there are none. */
@@ -70,11 +119,21 @@ public final class RollTable {
     return lines;
   }
 
-  static List<String> format(RollPlan plan) {
-    var lines = new ArrayList<>(format(plan.nextDecision().nodes()));
+  static List<String> format(RollPlan plan, Set<Integer> selectedIds) {
+    var lines = new ArrayList<>(format(plan.nextDecision().nodes(), selectedIds));
     lines.addAll(formatConfigChanges(plan.nextDecision().nodes()));
     lines.add("");
-    lines.add(truncateTimestamps("Next: " + plan.nextDecision().message()));
+    switch (plan.nextDecision()) {
+      case RollDecision.Done _ -> lines.add("Next: nothing to do");
+      case RollDecision.Wait(_, _, WaitReason.AllBlocked(var blockedNow)) -> {
+        lines.add("Next: wait, because all remaining actions are blocked");
+        // The plan omits blocks that it expects to clear, so list those as well.
+        blockedNow.stream()
+            .filter(node -> !plan.blocked().contains(node))
+            .forEach(node -> lines.addAll(format(node)));
+      }
+      default -> lines.add(truncateTimestamps("Next: " + plan.nextDecision().message()));
+    }
     if (!plan.steps().isEmpty()) {
       lines.add("");
     }
@@ -91,7 +150,7 @@ public final class RollTable {
                   PlannerMessageFormat.duration(step.estimatedDuration())));
       step.conflicts().forEach(constraint -> lines.add("     " + constraint.message()));
     }
-    plan.blocked().forEach(blocked -> lines.add("  blocked: " + blocked.message()));
+    plan.blocked().forEach(blocked -> lines.addAll(format(blocked)));
     if (!plan.steps().isEmpty()) {
       lines.add(
           "%s, about %s"

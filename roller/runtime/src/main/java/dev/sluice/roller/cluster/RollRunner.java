@@ -1,6 +1,5 @@
 package dev.sluice.roller.cluster;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.history.ManagedConfigs;
 import dev.sluice.planner.history.RollHistory;
@@ -26,7 +25,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -80,11 +78,6 @@ public final class RollRunner {
   /** Returns the platform's display name. */
   public String platformName() {
     return context.platform().name();
-  }
-
-  /** Passes all journal entries to the consumer, oldest first. */
-  public void readJournal(Consumer<JsonNode> consumer) throws IOException {
-    store.readJournal(consumer);
   }
 
   /** Computes the plan without changing the cluster. */

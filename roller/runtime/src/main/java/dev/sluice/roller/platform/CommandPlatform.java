@@ -87,9 +87,7 @@ public final class CommandPlatform implements Platform {
 
   @Override
   public String name() {
-    return "managed by commands ("
-        + commands.status().arguments().getFirst()
-        + (commands.revision().isPresent() ? ")" : "; revisions are not compared)");
+    return "restarted with platform.command.restart";
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.sluice.roller.platform;
 
+import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import java.io.IOException;
 import java.time.Instant;
@@ -49,7 +50,7 @@ record StatusCommandOutput(ProcessState processState, Instant since, boolean rea
     }
     return new StatusCommandOutput(
         processState,
-        since.orElse(Instant.EPOCH),
+        since.orElse(PlatformStatus.UNKNOWN_SINCE),
         running && !fields.getOrDefault("ready", "true").equals("false"),
         fields.getOrDefault("reason", fields.getOrDefault("Result", "")));
   }

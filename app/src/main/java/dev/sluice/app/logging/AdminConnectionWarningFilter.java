@@ -1,0 +1,25 @@
+package dev.sluice.app.logging;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.filter.Filter;
+import ch.qos.logback.core.spi.FilterReply;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Hides the warning that an Admin client logs for every failed connection attempt, unless debug
+ * logging is on. Sluice reports the failed request instead. Raising the logger's level would also
+ * hide the producer and consumer events that the audit counts.
+ */
+public final class AdminConnectionWarningFilter extends Filter<ILoggingEvent> {
+  @Override
+  public FilterReply decide(ILoggingEvent event) {
+    return event.getLevel().equals(Level.WARN)
+            && event.getLoggerName().equals("org.apache.kafka.clients.NetworkClient")
+            && event.getMessage().startsWith("[AdminClient ")
+            && !LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME).isDebugEnabled()
+        ? FilterReply.DENY
+        : FilterReply.NEUTRAL;
+  }
+}

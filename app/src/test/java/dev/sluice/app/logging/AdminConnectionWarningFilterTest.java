@@ -1,0 +1,22 @@
+package dev.sluice.app.logging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.core.spi.FilterReply;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class AdminConnectionWarningFilterTest {
+  @ParameterizedTest
+  @CsvSource({"AdminClient,WARN,DENY", "AdminClient,ERROR,NEUTRAL", "Producer,WARN,NEUTRAL"})
+  void shouldHideOnlyAdminWarnings(String client, String level, FilterReply expected) {
+    var event = new LoggingEvent();
+    event.setLoggerName("org.apache.kafka.clients.NetworkClient");
+    event.setLevel(Level.toLevel(level));
+    event.setMessage("[" + client + " clientId=a] Connection to node 1 failed");
+
+    assertThat(new AdminConnectionWarningFilter().decide(event)).isEqualTo(expected);
+  }
+}
