@@ -50,7 +50,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Proxy {{ $labels.instance }} is down or unreachable"
-          description: "Check the end of the proxy log. With `serve: none`, the proxy exits when any virtual cluster fails."
+          description: "Check the end of the proxy log. By default, the proxy exits when any virtual cluster fails. Set proxy.onVirtualClusterFailure.serve to remaining to keep serving the others."
           runbook: docs/troubleshooting.md#the-proxy-exits-or-does-not-start
 
       - alert: SluiceDrainForceClosedConnections
@@ -132,8 +132,8 @@ groups:
           description: "Slow clients can exhaust buffer memory. Raise -XX:MaxDirectMemorySize in JAVA_OPTS, or lower limits.maxConnections."
           runbook: docs/troubleshooting.md#clients-are-disconnected
 
-      - alert: SluiceEscalationLost
-        expr: sum by (instance, outcome) (increase(sluice_escalations_total{outcome=~"failed|dropped"}[15m])) > 0
+      - alert: SluiceFailureWebhookNotDelivered
+        expr: sum by (instance, outcome) (increase(sluice_failure_webhooks_total{outcome=~"failed|dropped"}[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "A webhook notification about a failed virtual cluster was not delivered"

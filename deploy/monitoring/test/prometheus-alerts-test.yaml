@@ -86,7 +86,7 @@ tests:
           - exp_labels: { severity: critical, job: sluice, instance: "a:9190" }
             exp_annotations:
               summary: "Proxy a:9190 is down or unreachable"
-              description: "Check the end of the proxy log. With `serve: none`, the proxy exits when any virtual cluster fails."
+              description: "Check the end of the proxy log. By default, the proxy exits when any virtual cluster fails. Set proxy.onVirtualClusterFailure.serve to remaining to keep serving the others."
               runbook: docs/troubleshooting.md#the-proxy-exits-or-does-not-start
 
   - name: buffer memory is exhausted on one proxy and only pooled on another
@@ -193,8 +193,8 @@ tests:
     interval: 1m
     input_series:
       - { series: 'sluice_accept_pauses_total{instance="a:9190"}', values: "0 1x10" }
-      - { series: 'sluice_escalations_total{instance="a:9190",outcome="failed"}', values: "0 1x10" }
-      - { series: 'sluice_escalations_total{instance="a:9190",outcome="delivered"}', values: "0 1x10" }
+      - { series: 'sluice_failure_webhooks_total{instance="a:9190",outcome="failed"}', values: "0 1x10" }
+      - { series: 'sluice_failure_webhooks_total{instance="a:9190",outcome="delivered"}', values: "0 1x10" }
     alert_rule_test:
       - alertname: SluiceCannotAccept
         eval_time: 2m
@@ -204,7 +204,7 @@ tests:
               summary: "a:9190 could not accept connections because it ran out of file descriptors or memory"
               runbook: docs/troubleshooting.md#new-connections-hang
       - { alertname: SluiceCannotAccept, eval_time: 9m, exp_alerts: [] }
-      - alertname: SluiceEscalationLost
+      - alertname: SluiceFailureWebhookNotDelivered
         eval_time: 2m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", outcome: failed }

@@ -7,7 +7,7 @@ import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.config.ReloadConfig;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.ProxyConfig;
@@ -25,7 +25,7 @@ public final class TestReloaders {
     var config =
         new ProxyServerConfig(
             ManagementConfig.DEFAULT,
-            new ProxyConfig(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of()),
+            new ProxyConfig(NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of()),
             Optional.empty(),
             ReloadConfig.DEFAULT);
     var configFile = new ReloadableConfigFile(loader, Optional.empty());

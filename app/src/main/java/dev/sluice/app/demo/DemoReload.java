@@ -1,6 +1,7 @@
 package dev.sluice.app.demo;
 
 import dev.sluice.app.cli.proxy.ReloadTable;
+import dev.sluice.app.console.Plurals;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.ReloadJson;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
@@ -45,8 +46,8 @@ final class DemoReload {
     return new DemoStep.Result(
         succeeded,
         succeeded
-            ? "%d of %d connections switched to the new configuration; the proxy closed none"
-                .formatted(switched, initialConnections)
+            ? "%d of %s switched to the new configuration; the proxy closed none"
+                .formatted(switched, Plurals.count(initialConnections, "connection"))
             : "Some connections were not switched in place: " + response);
   }
 

@@ -4,9 +4,9 @@ import dev.sluice.app.proxy.PortInUseException;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.config.ReloadConfig;
-import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.lifecycle.FailurePolicy.Serve;
 import dev.sluice.lifecycle.Readiness;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.GatewayConfig;
@@ -90,7 +90,7 @@ public record Playground(int basePort, int managementPort) {
         IntStream.range(0, CLUSTER_NAMES.size())
             .mapToObj(clusterIndex -> virtualCluster(clusterIndex, servers))
             .toList();
-    var policy = new FailurePolicy(Serve.REMAINING, Optional.empty());
+    var policy = new VirtualClusterFailurePolicy(Serve.REMAINING, Optional.empty());
     return new ProxyServerConfig(
         new ManagementConfig(
             LOOPBACK,

@@ -106,7 +106,7 @@ const upcomingSteps = (steps, restarting) => steps.filter(({ targets }) => !Obje
 
 function renderProgress(nodes) {
   const readyCount = nodes.filter(({ requiredAction, state }) => requiredAction === NO_ACTION && state === "ready").length;
-  const label = `${readyCount} of ${nodes.length} nodes are ready and up to date`;
+  const label = `${readyCount} of ${nodes.length} ${nodes.length === 1 ? "node is" : "nodes are"} ready and up to date`;
   return element(
     "label",
     { class: "progress" },

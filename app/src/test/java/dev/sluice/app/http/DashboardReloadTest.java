@@ -63,7 +63,7 @@ class DashboardReloadTest {
       browser.awaitText("#reload-body strong", "failed");
     }
     assertThat(browser.text("#reload-body tbody"))
-        .contains("previous_retained", "" + (fixture.basePort() + 4));
+        .contains("kept_old_config", "" + (fixture.basePort() + 4));
     assertThat(generation()).as("generation after the failed reload").isEqualTo("2");
     browser.awaitText("#reload-body summary", "applied");
     browser.click("#reload-body summary");

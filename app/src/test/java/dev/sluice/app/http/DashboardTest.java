@@ -8,9 +8,9 @@ import dev.sluice.app.TestReloaders;
 import dev.sluice.app.proxy.api.ManagementConnector;
 import dev.sluice.app.proxy.api.ManagementServer;
 import dev.sluice.app.proxy.config.ManagementConfig;
-import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.lifecycle.FailurePolicy.Serve;
 import dev.sluice.lifecycle.Readiness;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.config.GatewayConfig;
@@ -174,7 +174,7 @@ class DashboardTest {
         Proxy.start(
             new ProxyConfig(
                 NetworkConfig.DEFAULT,
-                new FailurePolicy(Serve.REMAINING, Optional.empty()),
+                new VirtualClusterFailurePolicy(Serve.REMAINING, Optional.empty()),
                 clusters),
             registry,
             Clock.systemUTC(),

@@ -61,6 +61,7 @@ class MetricsScrapeTest {
   private static final Set<String> TESTED_ELSEWHERE =
       Set.of(
           "sluice_drain_rejected_requests_total",
+          "sluice_drain_not_forwarded_requests_total",
           "sluice_drain_early_responses_total",
           "sluice_gateway_certificate_expiration_timestamp_seconds",
           "sluice_management_certificate_expiration_timestamp_seconds");

@@ -7,8 +7,8 @@ import static dev.sluice.lifecycle.TransitionResults.rejected;
 import static dev.sluice.lifecycle.TransitionResults.rejectedInState;
 import static dev.sluice.lifecycle.TransitionResults.staleEvent;
 
-import dev.sluice.lifecycle.LifecycleEvent.BarrierOpened;
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
+import dev.sluice.lifecycle.LifecycleEvent.ConnectionsAllowed;
 import dev.sluice.lifecycle.LifecycleEvent.DeadlinePassed;
 import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
@@ -71,7 +71,7 @@ final class DrainingTransitions {
       case SwitchRequested _, ReloadCancelled _ -> onReloadCommand(state);
       case RetryRequested _ ->
           rejectedInState(state, "Cannot retry a virtual cluster that is draining.");
-      case BarrierOpened _ -> ignored(Code.NO_CHANGE, "The startup barrier is already open.");
+      case ConnectionsAllowed _ -> ignored(Code.NO_CHANGE, "Connections are already allowed.");
       case Quiesced _, DeadlinePassed _, Prepared _, PrepareFailed _, RetryDue _ -> staleEvent();
     };
   }

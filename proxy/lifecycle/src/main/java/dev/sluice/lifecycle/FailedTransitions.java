@@ -7,8 +7,8 @@ import static dev.sluice.lifecycle.TransitionResults.staleEvent;
 import static dev.sluice.lifecycle.TransitionResults.staleGeneration;
 import static dev.sluice.lifecycle.TransitionResults.updated;
 
-import dev.sluice.lifecycle.LifecycleEvent.BarrierOpened;
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
+import dev.sluice.lifecycle.LifecycleEvent.ConnectionsAllowed;
 import dev.sluice.lifecycle.LifecycleEvent.DeadlinePassed;
 import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
@@ -50,7 +50,7 @@ final class FailedTransitions {
           stop(state, StopReason.REMOVED, reason(Code.REMOVED, "Removed from the configuration."));
       case ShutdownRequested _ ->
           stop(state, StopReason.SHUT_DOWN, reason(Code.SHUTDOWN, "The proxy is shutting down."));
-      case BarrierOpened _ -> onBarrierOpened(state);
+      case ConnectionsAllowed _ -> onConnectionsAllowed(state);
       case DrainRequested _ -> invalidState("Cannot drain a virtual cluster that has failed.");
       case SwitchRequested _, ReloadCancelled _ ->
           invalidState(
@@ -96,12 +96,13 @@ final class FailedTransitions {
         reason);
   }
 
-  private static TransitionResult onBarrierOpened(Failed state) {
+  private static TransitionResult onConnectionsAllowed(Failed state) {
     return state.barrier() == Barrier.OPEN
-        ? ignored(Code.NO_CHANGE, "The startup barrier is already open.")
+        ? ignored(Code.NO_CHANGE, "Connections are already allowed.")
         : updated(
             new Failed(state.failure(), state.retryDecision(), Barrier.OPEN),
-            reason(Code.BARRIER_OPENED, "Will accept connections as soon as a retry succeeds."));
+            reason(
+                Code.CONNECTIONS_ALLOWED, "Will accept connections as soon as a retry succeeds."));
   }
 
   private static List<LifecycleAction> cancelRetryActions(Failed state) {

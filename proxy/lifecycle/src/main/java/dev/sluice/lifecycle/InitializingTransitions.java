@@ -10,8 +10,8 @@ import static dev.sluice.lifecycle.TransitionResults.staleGeneration;
 import static dev.sluice.lifecycle.TransitionResults.transitioned;
 import static dev.sluice.lifecycle.TransitionResults.updated;
 
-import dev.sluice.lifecycle.LifecycleEvent.BarrierOpened;
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
+import dev.sluice.lifecycle.LifecycleEvent.ConnectionsAllowed;
 import dev.sluice.lifecycle.LifecycleEvent.DeadlinePassed;
 import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
@@ -47,7 +47,7 @@ final class InitializingTransitions {
       case ConfigurationAccepted(int generation) -> onConfigurationAccepted(state, generation);
       case Prepared completion -> onPrepared(state, completion);
       case PrepareFailed completion -> onPrepareFailed(state, completion);
-      case BarrierOpened _ -> onBarrierOpened(state);
+      case ConnectionsAllowed _ -> onConnectionsAllowed(state);
       case SwitchRequested _, ReloadCancelled _ ->
           invalidState(
               "An initializing virtual cluster has no pending generation to switch to or cancel.");
@@ -102,8 +102,8 @@ final class InitializingTransitions {
           updated(
               new Initializing(state.generation(), state.attempt(), state.setup(), Barrier.REACHED),
               reason(
-                  Code.PREPARED_AWAITING_OTHERS,
-                  "Waiting for the other virtual clusters to initialize before accepting connections."));
+                  Code.PREPARED_NOT_SERVING,
+                  "Initialized. Will accept connections when the startup or reload completes."));
       case Fresh _ ->
           transitioned(serving, reason(Code.PREPARED, "Initialization completed."), admit);
       case AfterDrain afterDrain ->
@@ -170,19 +170,19 @@ final class InitializingTransitions {
     };
   }
 
-  private static TransitionResult onBarrierOpened(Initializing state) {
+  private static TransitionResult onConnectionsAllowed(Initializing state) {
     return switch (state.barrier()) {
-      case OPEN -> ignored(Code.NO_CHANGE, "The startup barrier is already open.");
+      case OPEN -> ignored(Code.NO_CHANGE, "Connections are already allowed.");
       case CLOSED ->
           updated(
               new Initializing(state.generation(), state.attempt(), state.setup(), Barrier.OPEN),
               reason(
-                  Code.BARRIER_OPENED,
+                  Code.CONNECTIONS_ALLOWED,
                   "Will accept connections as soon as initialization completes."));
       case REACHED ->
           transitioned(
               new Serving(state.generation(), GenerationChange.NONE),
-              reason(Code.BARRIER_OPENED, "All virtual clusters are initialized."),
+              reason(Code.CONNECTIONS_ALLOWED, "Initialization completed."),
               new LifecycleAction.AdmitClients(state.generation()));
     };
   }

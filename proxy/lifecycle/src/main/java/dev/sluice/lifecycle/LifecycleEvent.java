@@ -26,8 +26,8 @@ public sealed interface LifecycleEvent {
   record PrepareFailed(InitializationFailure failure, RetryDecision retryDecision)
       implements LifecycleEvent {}
 
-  /** The startup barrier opened because all clusters are prepared. */
-  record BarrierOpened() implements LifecycleEvent {}
+  /** The startup connections allowed because all clusters are prepared. */
+  record ConnectionsAllowed() implements LifecycleEvent {}
 
   /**
    * The reload is committed and the prepared generation should take over.

@@ -10,8 +10,8 @@ import static dev.sluice.lifecycle.TransitionResults.staleGeneration;
 import static dev.sluice.lifecycle.TransitionResults.transitioned;
 import static dev.sluice.lifecycle.TransitionResults.updated;
 
-import dev.sluice.lifecycle.LifecycleEvent.BarrierOpened;
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
+import dev.sluice.lifecycle.LifecycleEvent.ConnectionsAllowed;
 import dev.sluice.lifecycle.LifecycleEvent.DeadlinePassed;
 import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
@@ -64,7 +64,7 @@ final class ServingTransitions {
               reason(Code.SHUTDOWN, "The proxy is shutting down."));
       case RetryRequested _ ->
           rejectedInState(state, "Cannot retry a virtual cluster that is already serving.");
-      case BarrierOpened _ -> ignored(Code.NO_CHANGE, "The startup barrier is already open.");
+      case ConnectionsAllowed _ -> ignored(Code.NO_CHANGE, "Connections are already allowed.");
       case RetryDue _ -> staleEvent();
     };
   }
@@ -178,7 +178,7 @@ final class ServingTransitions {
     return updated(
         new Serving(state.generation(), GenerationChange.NONE),
         reason(
-            Code.PREVIOUS_DRAINED,
+            Code.OLD_CONNECTIONS_DRAINED,
             "Switch from generation " + previous + " to " + state.generation() + " completed."),
         new LifecycleAction.ReleaseGeneration(previous));
   }
@@ -191,7 +191,7 @@ final class ServingTransitions {
     return updated(
         new Serving(state.generation(), GenerationChange.NONE),
         reason(
-            Code.PREVIOUS_FORCE_CLOSED,
+            Code.OLD_CONNECTIONS_FORCE_CLOSED,
             "Drain of generation "
                 + previous
                 + " timed out; its remaining connections were force-closed."),

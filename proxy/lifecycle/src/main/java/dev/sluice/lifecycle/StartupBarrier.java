@@ -1,6 +1,6 @@
 package dev.sluice.lifecycle;
 
-import dev.sluice.lifecycle.FailurePolicy.Serve;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.Draining;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
@@ -24,7 +24,8 @@ public final class StartupBarrier {
 
   /**
    * Returns whether all clusters that are not stopped are prepared. Call this after each
-   * transition, and send {@link LifecycleEvent.BarrierOpened} to all clusters once it returns true.
+   * transition, and send {@link LifecycleEvent.ConnectionsAllowed} to all clusters once it returns
+   * true.
    */
   public static boolean canOpen(Collection<VirtualClusterState> states) {
     return states.stream().allMatch(StartupBarrier::hasReachedBarrier);

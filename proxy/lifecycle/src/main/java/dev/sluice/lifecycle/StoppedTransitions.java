@@ -4,8 +4,8 @@ import static dev.sluice.lifecycle.TransitionResults.ignored;
 import static dev.sluice.lifecycle.TransitionResults.rejected;
 import static dev.sluice.lifecycle.TransitionResults.staleEvent;
 
-import dev.sluice.lifecycle.LifecycleEvent.BarrierOpened;
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
+import dev.sluice.lifecycle.LifecycleEvent.ConnectionsAllowed;
 import dev.sluice.lifecycle.LifecycleEvent.DeadlinePassed;
 import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
@@ -35,7 +35,7 @@ final class StoppedTransitions {
                   + "). Start it, or change its configuration and reload.");
       case DrainRequested _, RemovalRequested _, ShutdownRequested _ ->
           ignored(Code.NO_CHANGE, "Already stopped.");
-      case BarrierOpened _,
+      case ConnectionsAllowed _,
           SwitchRequested _,
           ReloadCancelled _,
           Prepared _,

@@ -12,8 +12,8 @@ import dev.sluice.lifecycle.LifecycleAction.CancelRetry;
 import dev.sluice.lifecycle.LifecycleAction.PrepareGeneration;
 import dev.sluice.lifecycle.LifecycleAction.ReleaseAll;
 import dev.sluice.lifecycle.LifecycleAction.ScheduleRetry;
-import dev.sluice.lifecycle.LifecycleEvent.BarrierOpened;
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
+import dev.sluice.lifecycle.LifecycleEvent.ConnectionsAllowed;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.lifecycle.LifecycleEvent.Prepared;
 import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
@@ -45,7 +45,7 @@ class InitializationTransitionsTest {
   @Test
   void shouldServeWhenBarrierOpens() {
     tester
-        .when("initializing (prepared)", new BarrierOpened())
+        .when("initializing (prepared)", new ConnectionsAllowed())
         .assertState(new Serving(2, GenerationChange.NONE))
         .assertActions(new AdmitClients(2));
   }

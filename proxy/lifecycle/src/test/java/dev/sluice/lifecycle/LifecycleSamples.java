@@ -88,7 +88,7 @@ public final class LifecycleSamples {
     events.put("prepare failed (2)", new LifecycleEvent.PrepareFailed(failure(2), RETRY_LATER));
     events.put("prepare failed (2, last)", new LifecycleEvent.PrepareFailed(failure(2), EXHAUSTED));
     events.put("prepare failed (3)", new LifecycleEvent.PrepareFailed(failure(3), RETRY_LATER));
-    events.put("barrier opened", new LifecycleEvent.BarrierOpened());
+    events.put("connections allowed", new LifecycleEvent.ConnectionsAllowed());
     events.put("switch requested (in place)", switchRequested(SwitchMode.IN_PLACE));
     events.put("switch requested (handover)", switchRequested(SwitchMode.HANDOVER));
     events.put("switch requested (drain)", switchRequested(SwitchMode.DRAIN));

@@ -5,8 +5,8 @@ import static dev.sluice.lifecycle.LifecycleSamples.LATER;
 import static dev.sluice.lifecycle.LifecycleSamples.NOW;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.FailurePolicy.Serve;
 import dev.sluice.lifecycle.Readiness.Policy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;

@@ -2,7 +2,7 @@ package dev.sluice.proxy;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.LimitsConfig;
@@ -38,7 +38,7 @@ final class ForkedProxyMain {
     var network = TestLimits.idleTimeouts(Duration.ofHours(1), Duration.ofHours(1)).network();
     var proxy =
         Proxy.start(
-            new ProxyConfig(network, FailurePolicy.DEFAULT, List.of(cluster)),
+            new ProxyConfig(network, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster)),
             new SimpleMeterRegistry(),
             Clock.systemUTC(),
             (_, _, result) -> System.out.println(result));

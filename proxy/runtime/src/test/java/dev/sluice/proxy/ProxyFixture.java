@@ -3,7 +3,7 @@ package dev.sluice.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
@@ -95,7 +95,7 @@ public final class ProxyFixture implements AutoCloseable {
     var fixture =
         start(
             NetworkConfig.DEFAULT,
-            FailurePolicy.DEFAULT,
+            VirtualClusterFailurePolicy.DEFAULT,
             List.of(ScriptedFilter.addTo(cluster, filters)));
     fixture.awaitState(NAME, VirtualClusterState.Serving.class);
     return fixture;
@@ -109,7 +109,7 @@ public final class ProxyFixture implements AutoCloseable {
     var fixture =
         start(
             options.network,
-            FailurePolicy.DEFAULT,
+            VirtualClusterFailurePolicy.DEFAULT,
             List.of(
                 clusterConfig(
                     NAME,
@@ -122,13 +122,15 @@ public final class ProxyFixture implements AutoCloseable {
   }
 
   public static ProxyFixture start(
-      NetworkConfig network, FailurePolicy policy, List<VirtualClusterConfig> clusters) {
+      NetworkConfig network,
+      VirtualClusterFailurePolicy policy,
+      List<VirtualClusterConfig> clusters) {
     return start(network, policy, clusters, (_, _, _) -> {});
   }
 
   public static ProxyFixture start(
       NetworkConfig network,
-      FailurePolicy policy,
+      VirtualClusterFailurePolicy policy,
       List<VirtualClusterConfig> clusters,
       LifecycleListener listener) {
     return new ProxyFixture(new ProxyConfig(network, policy, clusters), listener);
@@ -139,7 +141,8 @@ public final class ProxyFixture implements AutoCloseable {
     var cluster = clusterConfig(NAME, broker.endpoint(), FreePorts.allocateRange(NODES + 1));
     var fixture =
         new ProxyFixture(
-            new ProxyConfig(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, true, List.of(cluster)),
+            new ProxyConfig(
+                NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, true, List.of(cluster)),
             (_, _, _) -> {});
     fixture.awaitState(NAME, VirtualClusterState.Serving.class);
     return fixture;
@@ -151,7 +154,7 @@ public final class ProxyFixture implements AutoCloseable {
     var fixture =
         start(
             NetworkConfig.DEFAULT,
-            FailurePolicy.DEFAULT,
+            VirtualClusterFailurePolicy.DEFAULT,
             List.of(
                 new VirtualClusterConfig(
                     cluster.name(),

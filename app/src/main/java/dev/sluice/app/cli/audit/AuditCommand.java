@@ -168,7 +168,7 @@ public final class AuditCommand implements Callable<Integer> {
       terminal
           .err()
           .printf(
-              "%s: %d records sent, %d requests cancelled, %d exceptions%n",
+              "%s: records sent %d, requests cancelled %d, exceptions %d%n",
               phase.label(),
               audit.sentCount(),
               audit.incidentCount(AuditMetric.CANCELLED),

@@ -85,7 +85,7 @@ public final class ManagementClient implements AutoCloseable {
   }
 
   /** Sends a GET request and returns empty on 404. */
-  Optional<JsonNode> find(String path) throws InterruptedException {
+  public Optional<JsonNode> find(String path) throws InterruptedException {
     var response = send(newRequest(path).GET().build());
     return response.statusCode() == NOT_FOUND
         ? Optional.empty()

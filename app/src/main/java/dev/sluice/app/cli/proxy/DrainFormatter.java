@@ -1,11 +1,13 @@
 package dev.sluice.app.cli.proxy;
 
+import dev.sluice.app.console.Plurals;
 import dev.sluice.app.proxy.api.DrainJson;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Formats the progress and results of drains and handovers. */
@@ -19,13 +21,18 @@ final class DrainFormatter {
   static String formatProgress(VirtualClusterJson cluster) {
     var drain = cluster.drain();
     return drain != null && drain.initialConnections() != null
-        ? formatRemaining(drain) + ", " + cluster.requestsInFlight() + " requests in flight"
+        ? formatRemaining(drain)
+            + ", "
+            + Plurals.count(cluster.requestsInFlight(), "request")
+            + " in flight"
         : cluster.state();
   }
 
   static String formatRemaining(DrainJson drain) {
-    return "%d of %d connections remaining"
-        .formatted(drain.remainingConnections(), drain.initialConnections());
+    return "%d of %s remaining"
+        .formatted(
+            drain.remainingConnections(),
+            Plurals.count(Objects.requireNonNull(drain.initialConnections()), "connection"));
   }
 
   /** Formats a drain report. Returns no lines if the report is missing. */
@@ -35,17 +42,28 @@ final class DrainFormatter {
       return lines;
     }
     lines.add(
-        "  %s connections in %ss%s"
+        "  %s in %ss%s"
             .formatted(
-                report.connections(),
+                Plurals.count(report.connections(), "connection"),
                 String.format(Locale.ROOT, "%.1f", report.durationMs() / MILLIS_PER_SECOND),
                 formatCounts(": ", report.totals().outcomes())));
     lines.add(
-        "  requests: completed early %s, rejected %s, unanswered %s"
+        "  requests: completed early %s, rejected %s, not forwarded %s, unanswered %s"
             .formatted(
                 report.totals().earlyResponses(),
                 formatTotal(report.totals().rejected()),
+                formatTotal(report.totals().notForwarded()),
                 formatTotal(report.totals().unanswered())));
+    if (report.totals().outcomes().containsKey("closed_unread")) {
+      lines.add(
+          "  closed_unread: closed without reading further requests, so those never reached Kafka.");
+    }
+    if (!report.totals().notForwarded().isEmpty()) {
+      lines.add("  not forwarded: never sent to Kafka; clients can safely resend them.");
+    }
+    if (!report.totals().unanswered().isEmpty()) {
+      lines.add("  unanswered: the client got no response, but Kafka may have processed them.");
+    }
     return lines;
   }
 

@@ -1,6 +1,7 @@
 package dev.sluice.app.cli.proxy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.app.console.Plurals;
 import dev.sluice.app.console.TableFormatter;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.ReloadJson;
@@ -40,15 +41,45 @@ public final class ReloadTable {
     return lines;
   }
 
+  /** Formats a warning with the causes of a failed reload. Returns no lines for other reloads. */
+  static List<String> formatFailure(ReloadJson result) {
+    if (List.of("applied", "unchanged", "superseded").contains(result.outcome())) {
+      return List.of();
+    }
+    var lines = new ArrayList<String>();
+    lines.add(
+        "Warning: The last reload, from %s at %s, %s:"
+            .formatted(
+                result.source(),
+                result.at(),
+                result.outcome().equals("partially_applied")
+                    ? "was only partially applied"
+                    : "failed"));
+    result.formatIssues().forEach(issue -> lines.add("  " + issue));
+    result
+        .sections()
+        .forEach(section -> lines.add("  Changing " + section + " requires a proxy restart."));
+    if (result.virtualClusters() != null) {
+      result.virtualClusters().stream()
+          .filter(ReloadTable::hasFailed)
+          .forEach(cluster -> lines.add("  " + cluster.name() + ": " + cluster.message()));
+    }
+    return lines;
+  }
+
+  private static boolean hasFailed(ReloadJson.Cluster cluster) {
+    return cluster.succeeded() != null && !cluster.succeeded();
+  }
+
   private static List<String> row(ReloadJson.Cluster cluster) {
-    boolean failed = cluster.succeeded() != null && !cluster.succeeded();
+
     return List.of(
         cluster.name(),
         cluster.change(),
         cell(cluster.outcome()),
         cluster.modes().isEmpty() ? cell(cluster.mode()) : String.join(" or ", cluster.modes()),
         cluster.durationMs() == null ? EMPTY_CELL : cluster.durationMs() + "ms",
-        failed ? cell(cluster.message()) : cluster.reason());
+        hasFailed(cluster) ? cell(cluster.message()) : cluster.reason());
   }
 
   private static String cell(@Nullable String value) {
@@ -61,8 +92,8 @@ public final class ReloadTable {
         + ": "
         + affected
         + " of "
-        + total
-        + " virtual clusters affected, "
+        + Plurals.count(total, "virtual cluster")
+        + " affected, "
         + result.durationMs()
         + "ms, from "
         + result.source()

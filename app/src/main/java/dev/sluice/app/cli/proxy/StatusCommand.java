@@ -1,6 +1,7 @@
 package dev.sluice.app.cli.proxy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.cli.client.ManagementClientOptions;
 import dev.sluice.app.cli.client.PathEncoder;
@@ -11,6 +12,7 @@ import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TerminalRenderer;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.ProxyJson;
+import dev.sluice.app.proxy.api.ReloadJson;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.time.Clock;
 import java.time.Duration;
@@ -38,6 +40,7 @@ import picocli.CommandLine.Parameters;
 public final class StatusCommand implements Callable<Integer> {
 
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+  private static final String LAST_RELOAD = "lastReload";
 
   private final Terminal terminal;
   @Mixin private final ManagementClientOptions management = new ManagementClientOptions();
@@ -81,13 +84,27 @@ public final class StatusCommand implements Callable<Integer> {
   }
 
   private JsonNode fetchStatus(ManagementClient client) throws InterruptedException {
-    return client.get(
-        Optional.ofNullable(name)
-            .map(n -> "/api/v1/virtual-clusters/" + PathEncoder.encode(n))
-            .orElse("/api/v1/virtual-clusters"));
+    var status =
+        client.get(
+            Optional.ofNullable(name)
+                .map(n -> "/api/v1/virtual-clusters/" + PathEncoder.encode(n))
+                .orElse("/api/v1/virtual-clusters"));
+    if (status instanceof ObjectNode fields) {
+      client.find("/api/v1/reloads/last").ifPresent(reload -> fields.set(LAST_RELOAD, reload));
+    }
+    return status;
   }
 
   private List<String> format(JsonNode status) {
+    var lines = new ArrayList<>(formatClusters(status));
+    if (status.has(LAST_RELOAD)) {
+      lines.addAll(
+          ReloadTable.formatFailure(Json.fromTree(status.get(LAST_RELOAD), ReloadJson.class)));
+    }
+    return lines;
+  }
+
+  private List<String> formatClusters(JsonNode status) {
     if (name != null) {
       var cluster = Json.fromTree(status, VirtualClusterJson.class);
       return formatTable(List.of(cluster), TlsStatusFormatter.format(cluster));
@@ -108,6 +125,6 @@ public final class StatusCommand implements Callable<Integer> {
         + config.source()
         + " since "
         + config.since()
-        + (config.complete() ? "" : " (partially applied; see GET /api/v1/reloads/last)");
+        + (config.complete() ? "" : " (partially applied)");
   }
 }

@@ -77,24 +77,26 @@ public record DrainJson(
   public record Totals(
       Map<String, Integer> outcomes,
       Map<String, Integer> rejected,
+      Map<String, Integer> notForwarded,
       Map<String, Integer> unanswered,
       int acksZeroRequestsLost,
       int throttledResponses,
       int earlyResponses,
-      int lateResponsesDropped,
-      int reconnectTimeouts) {
+      int brokerResponsesDiscarded,
+      int reconnectWaitsExpired) {
     static Totals of(QuiesceReport report) {
       var outcomes = new LinkedHashMap<String, Integer>();
       report.outcomes().forEach((outcome, count) -> outcomes.put(outcome.label(), count));
       return new Totals(
           outcomes,
           report.rejected(),
+          report.notForwarded(),
           report.unanswered(),
           report.acksZeroRequestsLost(),
           report.throttledResponses(),
           report.earlyResponses(),
-          report.lateResponsesDropped(),
-          report.reconnectTimeouts());
+          report.brokerResponsesDiscarded(),
+          report.reconnectWaitsExpired());
     }
   }
 

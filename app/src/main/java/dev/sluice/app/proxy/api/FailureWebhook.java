@@ -51,7 +51,7 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
 
   private static final MetricDefinition DELIVERIES =
       MetricDefinition.counter(
-          "sluice.escalations",
+          "sluice.failure.webhooks",
           "Number of webhook notifications about failed virtual clusters, by delivery outcome.",
           "Detect missed notifications: `failed` and `dropped` ones were not delivered.",
           Label.of("outcome", "The delivery outcome", OUTCOMES.stream()));
@@ -81,7 +81,7 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
     this.registry = registry;
     // Register at zero, because Prometheus does not count a series' first sample as an increase.
     OUTCOMES.forEach(outcome -> DELIVERIES.newCounter(outcome).register(registry));
-    this.sender = Thread.ofVirtual().name("sluice-escalation").unstarted(this::sendLoop);
+    this.sender = Thread.ofVirtual().name("sluice-failure-webhook").unstarted(this::sendLoop);
   }
 
   /** Starts the sender thread. */

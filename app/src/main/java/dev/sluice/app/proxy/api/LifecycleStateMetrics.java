@@ -50,7 +50,7 @@ public final class LifecycleStateMetrics implements LifecycleListener {
   private static final MetricDefinition GENERATION =
       MetricDefinition.gauge(
           "sluice.virtual.cluster.generation",
-          "Generation of the virtual cluster. Increases with each configuration change or restart.",
+          "Generation of the virtual cluster. Increases with each configuration change or restart, and resets to 1 when a stopped virtual cluster is started.",
           "Check whether and when a reload was applied.",
           ProxyMetricDefinitions.CLUSTER_LABEL);
   private static final MetricDefinition TRANSITIONS =

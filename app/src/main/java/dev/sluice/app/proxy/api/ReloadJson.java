@@ -110,6 +110,7 @@ public record ReloadJson(
       var counts = new LinkedHashMap<String, Integer>();
       counts.put("before", drain.connections());
       counts.putAll(totals.outcomes());
+      counts.put("not_forwarded", totals.notForwarded().values().stream().reduce(0, Integer::sum));
       counts.put("unanswered", totals.unanswered().values().stream().reduce(0, Integer::sum));
       return counts;
     }

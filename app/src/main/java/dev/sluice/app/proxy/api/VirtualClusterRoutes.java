@@ -45,19 +45,19 @@ final class VirtualClusterRoutes {
    * @param clusterPath the path template of a virtual cluster, containing {@code {name}}
    */
   void register(RoutesConfig routes, String clusterPath) {
-    routes.post(clusterPath + "/retry", ctx -> execute(ctx, proxy::retry, "failed"));
-    routes.post(clusterPath + "/drain", ctx -> execute(ctx, proxy::drain, "serving"));
-    routes.post(clusterPath + "/start", ctx -> execute(ctx, proxy::start, "stopped"));
+    routes.post(clusterPath + "/retry", ctx -> execute(ctx, proxy::retry));
+    routes.post(clusterPath + "/drain", ctx -> execute(ctx, proxy::drain));
+    routes.post(clusterPath + "/start", ctx -> execute(ctx, proxy::start));
     routes.post(clusterPath + "/restart", this::restart);
   }
 
   private void restart(Context ctx) {
     var mode =
         CLOSE_CONNECTIONS.isSet(ctx) ? RestartMode.CLOSE_CONNECTIONS : RestartMode.KEEP_CONNECTIONS;
-    execute(ctx, name -> proxy.restart(name, mode), "serving");
+    execute(ctx, name -> proxy.restart(name, mode));
   }
 
-  private void execute(Context ctx, Operation operation, String requiredState) {
+  private void execute(Context ctx, Operation operation) {
     var name = ctx.pathParam("name");
     var result = await(operation.submit(name).orElseThrow(() -> notFound(name)));
     if (result.reason().code() == TransitionReason.Code.PREPARE_FAILED_NEXT_GENERATION) {
@@ -69,26 +69,12 @@ final class VirtualClusterRoutes {
     }
     switch (result) {
       case TransitionResult.Rejected rejected ->
-          throw conflict(name, requiredState, rejected.reason().message());
+          throw new ProblemException(409, "Conflict", name + ": " + rejected.reason().message());
       case TransitionResult.Transitioned _,
           TransitionResult.Updated _,
           TransitionResult.Ignored _ ->
           ManagementRoutes.respond(ctx, VirtualClusterJson.of(requireCluster(name)));
     }
-  }
-
-  private ProblemException conflict(String name, String requiredState, String reason) {
-    return new ProblemException(
-        409,
-        "Conflict",
-        "This operation requires a "
-            + requiredState
-            + " virtual cluster; "
-            + name
-            + " is "
-            + requireCluster(name).lifecycle().state().kind().label()
-            + ". "
-            + reason);
   }
 
   /** Returns the status of a virtual cluster, or fails with 404. */

@@ -3,9 +3,9 @@ package dev.sluice.app.proxy.config;
 import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.app.proxy.config.FailureWebhookConfig.Argument;
 import dev.sluice.lifecycle.DurationFormat;
-import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.lifecycle.FailurePolicy.Retry;
-import dev.sluice.lifecycle.FailurePolicy.Serve;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Retry;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.time.Duration;
@@ -27,7 +27,7 @@ final class FailurePolicyConfigParser {
 
   private FailurePolicyConfigParser() {}
 
-  static FailurePolicy parsePolicy(ConfigTreeNode root) {
+  static VirtualClusterFailurePolicy parsePolicy(ConfigTreeNode root) {
     var section = section(root);
     var serve =
         section
@@ -35,7 +35,7 @@ final class FailurePolicyConfigParser {
             .filter("remaining"::equals)
             .map(_ -> Serve.REMAINING)
             .orElse(Serve.NONE);
-    return new FailurePolicy(
+    return new VirtualClusterFailurePolicy(
         serve,
         section.has("retry") ? Optional.of(parseRetry(section.child("retry"))) : Optional.empty());
   }

@@ -41,7 +41,7 @@ public final class ReloadMetrics implements ReloadListener {
                   "switched",
                   "started",
                   "removed",
-                  "previous_retained",
+                  "kept_old_config",
                   "rolled_back",
                   "add_failed",
                   "failed",

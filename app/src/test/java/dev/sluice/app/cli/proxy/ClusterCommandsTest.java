@@ -3,6 +3,7 @@ package dev.sluice.app.cli.proxy;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.sluice.app.cli.CommandLineFactory;
 import dev.sluice.app.console.ExitStatus;
@@ -26,6 +27,8 @@ import java.util.concurrent.ArrayBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the virtual cluster commands against a management API with scripted responses. */
 class ClusterCommandsTest {
@@ -45,15 +48,16 @@ class ClusterCommandsTest {
   @BeforeEach
   void setUp() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    server.createContext(
-        "/api/v1/virtual-clusters/orders",
-        exchange -> {
-          var body = responses.remove().getBytes(StandardCharsets.UTF_8);
-          exchange.sendResponseHeaders(200, body.length);
-          exchange.getResponseBody().write(body);
-          exchange.close();
-        });
+    server.createContext("/api/v1/virtual-clusters/orders", this::respond);
+    server.createContext("/api/v1/reloads/last", this::respond);
     server.start();
+  }
+
+  private void respond(HttpExchange exchange) throws IOException {
+    var body = responses.remove().getBytes(StandardCharsets.UTF_8);
+    exchange.sendResponseHeaders(200, body.length);
+    exchange.getResponseBody().write(body);
+    exchange.close();
   }
 
   @AfterEach
@@ -97,8 +101,11 @@ class ClusterCommandsTest {
     assertThat(out.toString().lines())
         .containsExactly(
             "orders is stopped: Completed.",
-            "  3 connections in 0.3s: 2 quiesced, 1 forced",
-            "  requests: completed early 4, rejected 0, unanswered 2 (2 FETCH)");
+            "  3 connections in 0.3s: 2 closed_unread, 1 forced",
+            "  requests: completed early 4, rejected 0, not forwarded 1 (1 PRODUCE), unanswered 2 (2 FETCH)",
+            "  closed_unread: closed without reading further requests, so those never reached Kafka.",
+            "  not forwarded: never sent to Kafka; clients can safely resend them.",
+            "  unanswered: the client got no response, but Kafka may have processed them.");
     assertThat(responses).isEmpty();
   }
 
@@ -142,6 +149,49 @@ class ClusterCommandsTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          invalid | "issues":[{"severity":"error","path":"a","message":"unknown key"}] | unknown key
+          restart_required | "sections":["network"] | Changing network requires a proxy restart.
+          failed | "virtualClusters":[{"name":"a","succeeded":false,"message":"No port."}] | a: No port.
+          """)
+  void shouldShowFailedReloadInStatus(String outcome, String fields, String cause) {
+    assertThat(statusAfterReload(outcome, fields))
+        .contains(
+            "Warning: The last reload, from proxy.yaml at 2026-01-02T00:00:00Z, failed:", cause);
+  }
+
+  @Test
+  void shouldNotWarnInStatusAfterSuccessfulReload() {
+    assertThat(statusAfterReload("applied", "\"virtualClusters\":[]")).doesNotContain("reload");
+  }
+
+  private String statusAfterReload(String outcome, String fields) {
+    responses.add(
+        withFields(
+            cluster("serving", "Up."), "\"name\":\"orders\",\"since\":\"2026-01-01T00:00:00Z\""));
+    responses.add(
+        "{\"outcome\":\"%s\",\"source\":\"proxy.yaml\",\"at\":\"2026-01-02T00:00:00Z\",%s}"
+            .formatted(outcome, fields));
+    assertThat(run("status")).isEqualTo(ExitStatus.SUCCESS);
+    return out.toString();
+  }
+
+  @Test
+  void shouldUseSingularInDrainProgress() {
+    var draining =
+        withFields(
+            cluster("draining", "Draining."),
+            "\"requestsInFlight\":1,\"drain\":{\"initialConnections\":1,\"remainingConnections\":1}");
+    responses.addAll(List.of(cluster("serving", "Up."), draining, withDrainReport("stopped")));
+
+    assertThat(run("drain")).isEqualTo(ExitStatus.SUCCESS);
+    assertThat(err.toString()).contains("1 of 1 connection remaining, 1 request in flight");
+  }
+
   @Test
   void shouldPrintFinalStatusAsJson() {
     responses.addAll(
@@ -151,24 +201,32 @@ class ClusterCommandsTest {
     assertThat(out.toString()).startsWith("{").contains("\"durationMs\" : 310");
   }
 
-  /** Responds to one request and returns the connection, still open. */
+  /** Responds to the requests of the status command and returns the connection, still open. */
   private static Socket acceptAndRespond(ServerSocket listener) {
     try {
       var socket = listener.accept();
       socket.setSoTimeout(SOCKET_TIMEOUT_MS);
       var lines = new BufferedReader(new InputStreamReader(socket.getInputStream(), US_ASCII));
-      while (!lines.readLine().isEmpty()) {
-        // Skip the request headers.
-      }
+      skipRequest(lines);
       var body =
           withFields(
               cluster("serving", "Accepting connections."),
               "\"name\":\"orders\",\"since\":\"2026-01-01T00:00:00Z\"");
       var head = "HTTP/1.1 200 OK\r\nContent-Length: " + body.length() + "\r\n\r\n";
       socket.getOutputStream().write((head + body).getBytes(US_ASCII));
+      skipRequest(lines);
+      socket
+          .getOutputStream()
+          .write("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n".getBytes(US_ASCII));
       return socket;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  private static void skipRequest(BufferedReader lines) throws IOException {
+    while (!lines.readLine().isEmpty()) {
+      // A GET request ends after its headers.
     }
   }
 
@@ -194,8 +252,8 @@ class ClusterCommandsTest {
     return withFields(
         cluster(state, "Completed."),
         """
-        "lastDrain":{"connections":3,"durationMs":310,"outcomes":{"quiesced":2,"forced":1},
-        "earlyResponses":4,"rejected":{},"unanswered":{"FETCH":2}}""");
+        "lastDrain":{"connections":3,"durationMs":310,"outcomes":{"closed_unread":2,"forced":1},
+        "earlyResponses":4,"rejected":{},"notForwarded":{"PRODUCE":1},"unanswered":{"FETCH":2}}""");
   }
 
   private static String withFields(String cluster, String fields) {

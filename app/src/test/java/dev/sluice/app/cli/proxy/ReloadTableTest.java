@@ -18,14 +18,14 @@ class ReloadTableTest {
                  {"name":"audit","change":"unchanged","reason":"Unchanged."},
                  {"name":"orders","change":"changed","reason":"Changed limits.","outcome":"switched",
                   "succeeded":true,"mode":"in_place","message":"-","durationMs":12},
-                 {"name":"payments","change":"changed","reason":"Changed gateways.","outcome":"previous_retained",
+                 {"name":"payments","change":"changed","reason":"Changed gateways.","outcome":"kept_old_config",
                   "succeeded":false,"message":"Port 9192 is in use.","durationMs":3}]}
                 """))
         .isEqualTo(
             """
-            VIRTUAL CLUSTER  CHANGE   OUTCOME            MODE      DURATION  REASON
-            orders           changed  switched           in_place  12ms      Changed limits.
-            payments         changed  previous_retained  -         3ms       Port 9192 is in use.
+            VIRTUAL CLUSTER  CHANGE   OUTCOME          MODE      DURATION  REASON
+            orders           changed  switched         in_place  12ms      Changed limits.
+            payments         changed  kept_old_config  -         3ms       Port 9192 is in use.
             Reload partially_applied: 2 of 3 virtual clusters affected, 412ms, from proxy.yaml.""");
   }
 

@@ -121,6 +121,6 @@ class FailureWebhookTest {
   }
 
   private double count(String outcome) {
-    return registry.counter("sluice.escalations", "outcome", outcome).count();
+    return registry.counter("sluice.failure.webhooks", "outcome", outcome).count();
   }
 }

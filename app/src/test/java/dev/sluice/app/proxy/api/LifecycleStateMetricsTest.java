@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.app.LoopbackPorts;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.Proxy;
@@ -33,7 +33,9 @@ class LifecycleStateMetricsTest {
     var registry = new SimpleMeterRegistry();
     var metrics = new LifecycleStateMetrics(registry);
     var orders = orders(LoopbackPorts.consecutive(2));
-    var config = new ProxyConfig(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(orders));
+    var config =
+        new ProxyConfig(
+            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(orders));
     var proxy = Proxy.start(config, registry, Clock.systemUTC(), metrics);
     try {
       metrics.bindTo(proxy, Clock.systemUTC());

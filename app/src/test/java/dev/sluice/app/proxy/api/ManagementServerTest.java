@@ -14,9 +14,9 @@ import dev.sluice.filter.FilterFactory;
 import dev.sluice.filter.FilterFactoryContext;
 import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
-import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.lifecycle.FailurePolicy.Serve;
 import dev.sluice.lifecycle.Readiness;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.Proxy;
@@ -80,7 +80,7 @@ class ManagementServerTest {
         Proxy.start(
             new ProxyConfig(
                 NetworkConfig.DEFAULT,
-                new FailurePolicy(Serve.REMAINING, Optional.empty()),
+                new VirtualClusterFailurePolicy(Serve.REMAINING, Optional.empty()),
                 List.of(cluster("orders", basePort), cluster("payments", basePort + 2))),
             registry,
             Clock.systemUTC(),
@@ -184,7 +184,9 @@ class ManagementServerTest {
       assertThat(response.statusCode()).as(operation).isEqualTo(409);
       assertThat(response.headers().firstValue("Content-Type"))
           .contains("application/problem+json");
-      assertThat(json(response).at("/detail").asText()).startsWith("This operation requires a ");
+      assertThat(json(response).at("/detail").asText())
+          .matches(
+              operation.replace("/", ": Cannot ") + " a virtual cluster that (is|has) [a-z]+[.]");
     }
   }
 
@@ -291,7 +293,8 @@ class ManagementServerTest {
     var response = post("/api/v1/virtual-clusters/orders/retry");
 
     assertThat(response.statusCode()).isEqualTo(409);
-    assertThat(json(response).at("/detail").asText()).contains("orders is serving");
+    assertThat(json(response).at("/detail").asText())
+        .isEqualTo("orders: Cannot retry a virtual cluster that is already serving.");
   }
 
   @Test

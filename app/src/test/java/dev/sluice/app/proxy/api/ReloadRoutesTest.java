@@ -199,7 +199,7 @@ class ReloadRoutesTest {
       assertThat(result.at("/outcome").asText()).isEqualTo("failed");
       assertThat(result.at("/detail").asText())
           .contains("failed for these virtual clusters: orders.");
-      assertThat(result.at("/virtualClusters/0/outcome").asText()).isEqualTo("previous_retained");
+      assertThat(result.at("/virtualClusters/0/outcome").asText()).isEqualTo("kept_old_config");
       assertThat(result.at("/virtualClusters/0/message").asText()).contains("" + (basePort + 4));
       assertThat(states()).isEqualTo("serving serving");
       assertThat(generation("orders")).isEqualTo(1);

@@ -7,10 +7,10 @@ import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.FailureWebhookConfig.Argument;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
-import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.lifecycle.FailurePolicy.Retry;
-import dev.sluice.lifecycle.FailurePolicy.Serve;
 import dev.sluice.lifecycle.Readiness.Policy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Retry;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.GatewayConfig;
@@ -51,7 +51,7 @@ class ProxyConfigLoaderTest {
 
     assertThat(config.management()).isEqualTo(ManagementConfig.DEFAULT);
     assertThat(config.proxy().network()).isEqualTo(NetworkConfig.DEFAULT);
-    assertThat(config.proxy().onFailure()).isEqualTo(FailurePolicy.DEFAULT);
+    assertThat(config.proxy().onFailure()).isEqualTo(VirtualClusterFailurePolicy.DEFAULT);
     assertThat(config.escalation()).isEmpty();
     assertThat(config.proxy().virtualClusters())
         .containsExactly(
@@ -129,7 +129,7 @@ class ProxyConfigLoaderTest {
                 true));
     assertThat(config.proxy().onFailure())
         .isEqualTo(
-            new FailurePolicy(
+            new VirtualClusterFailurePolicy(
                 Serve.REMAINING,
                 Optional.of(
                     new Retry(Retry.UNLIMITED, Duration.ofMillis(500), Duration.ofSeconds(90)))));

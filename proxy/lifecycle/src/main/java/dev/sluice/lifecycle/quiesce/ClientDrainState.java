@@ -7,14 +7,14 @@ import java.util.SortedSet;
  * The progress of quiescing one client's connections node by node.
  *
  * @param remainingNodes the nodes whose connections have not started quiescing, in order
- * @param reconnectTimeouts how often the drain moved on before the client had reconnected
+ * @param reconnectWaitsExpired how often the drain moved on before the client had reconnected
  */
 public record ClientDrainState(
     ConnectionDrainKey.ClientKey client,
     List<NodeConnections> remainingNodes,
     Progress progress,
     DrainOrderTimeouts pacing,
-    int reconnectTimeouts) {
+    int reconnectWaitsExpired) {
 
   public ClientDrainState {
     remainingNodes = List.copyOf(remainingNodes);

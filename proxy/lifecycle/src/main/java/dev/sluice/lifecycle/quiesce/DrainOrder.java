@@ -102,7 +102,7 @@ public final class DrainOrder {
                       state.remainingNodes(),
                       state.progress(),
                       state.pacing().withQuiesceAllDeadline(quiesceAllDeadline),
-                      state.reconnectTimeouts())
+                      state.reconnectWaitsExpired())
                   : state,
               now);
     };
@@ -163,8 +163,8 @@ public final class DrainOrder {
     var remainingNodes = state.remainingNodes();
     int timeouts =
         remainingNodes.isEmpty()
-            ? state.reconnectTimeouts()
-            : state.reconnectTimeouts() + newTimeouts;
+            ? state.reconnectWaitsExpired()
+            : state.reconnectWaitsExpired() + newTimeouts;
     long remainingNanos = state.quiesceAllDeadline() - now;
     if (remainingNodes.size() <= 1 || remainingNanos <= 0) {
       var toQuiesce =
@@ -207,7 +207,7 @@ public final class DrainOrder {
             ? new Progress.NotStarted(now + state.pacing().reconnectWaitNanos())
             : state.progress();
     return new ClientDrainState(
-        state.client(), nodes, progress, state.pacing(), state.reconnectTimeouts());
+        state.client(), nodes, progress, state.pacing(), state.reconnectWaitsExpired());
   }
 
   private static ClientDrainState withoutConnection(ClientDrainState state, long connectionId) {
@@ -226,7 +226,7 @@ public final class DrainOrder {
       progress = new Progress.Closing(nodeId, stillOpen, reconnected, deadline);
     }
     return new ClientDrainState(
-        state.client(), remainingNodes, progress, state.pacing(), state.reconnectTimeouts());
+        state.client(), remainingNodes, progress, state.pacing(), state.reconnectWaitsExpired());
   }
 
   private static ClientDrainState onReconnected(ClientDrainState state, int reconnectedNodeId) {
@@ -253,7 +253,7 @@ public final class DrainOrder {
         state.remainingNodes(),
         progress,
         state.pacing(),
-        state.reconnectTimeouts());
+        state.reconnectWaitsExpired());
   }
 
   /** Returns the window for client starts, at most a tenth of the available time. */

@@ -5,8 +5,10 @@ package dev.sluice.lifecycle.quiesce;
  *
  * @param readAt when its first byte was read, in nanoseconds
  * @param respondAt when the local response is due; only meaningful while the request is held
+ * @param forwarded whether the broker may have received the request, whatever its current stage
  */
-public record PendingRequest(RequestSummary request, Stage stage, long readAt, long respondAt) {
+public record PendingRequest(
+    RequestSummary request, Stage stage, long readAt, long respondAt, boolean forwarded) {
 
   /** The processing stage of a request. */
   public enum Stage {
@@ -24,11 +26,11 @@ public record PendingRequest(RequestSummary request, Stage stage, long readAt, l
 
   /** Creates an entry for a request that was in flight when quiescing started. */
   public static PendingRequest of(RequestSummary request, Stage stage, long readAt) {
-    return new PendingRequest(request, stage, readAt, readAt);
+    return new PendingRequest(request, stage, readAt, readAt, true);
   }
 
   PendingRequest withStage(Stage next) {
-    return new PendingRequest(request, next, readAt, respondAt);
+    return new PendingRequest(request, next, readAt, respondAt, forwarded);
   }
 
   /** Returns whether the broker may delay the response past the deadline. */

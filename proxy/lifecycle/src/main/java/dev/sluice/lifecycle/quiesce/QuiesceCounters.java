@@ -23,8 +23,8 @@ final class QuiesceCounters {
     add(counts(0, 1, 0, 0, 0));
   }
 
-  void recordLateResponseDropped() {
-    report = withLateResponseDropped(report);
+  void recordBrokerResponseDiscarded() {
+    report = withBrokerResponseDiscarded(report);
   }
 
   void recordAcksZeroLost(int count) {
@@ -37,11 +37,15 @@ final class QuiesceCounters {
   }
 
   void recordRejected(RequestSummary request) {
-    add(byApi(singleCount(request), new TreeMap<>()));
+    add(byApi(singleCount(request), new TreeMap<>(), new TreeMap<>()));
   }
 
   void recordUnanswered(RequestSummary request) {
-    add(byApi(new TreeMap<>(), singleCount(request)));
+    add(byApi(new TreeMap<>(), new TreeMap<>(), singleCount(request)));
+  }
+
+  void recordNotForwarded(RequestSummary request) {
+    add(byApi(new TreeMap<>(), singleCount(request), new TreeMap<>()));
   }
 
   boolean hasRejected() {
@@ -56,10 +60,21 @@ final class QuiesceCounters {
     var outcomes = new TreeMap<QuiesceOutcome, Integer>();
     outcome.ifPresent(value -> outcomes.put(value, 1));
     return report.plus(
-        new QuiesceReport(outcomes, 0, 0, 0, new TreeMap<>(), new TreeMap<>(), 0, 0, 0, duration));
+        new QuiesceReport(
+            outcomes,
+            0,
+            0,
+            0,
+            new TreeMap<>(),
+            new TreeMap<>(),
+            new TreeMap<>(),
+            0,
+            0,
+            0,
+            duration));
   }
 
-  static QuiesceReport withLateResponseDropped(QuiesceReport report) {
+  static QuiesceReport withBrokerResponseDiscarded(QuiesceReport report) {
     return report.plus(counts(0, 0, 1, 0, 0));
   }
 
@@ -80,6 +95,7 @@ final class QuiesceCounters {
         late,
         new TreeMap<>(),
         new TreeMap<>(),
+        new TreeMap<>(),
         acksZeroLost,
         partial,
         0,
@@ -87,8 +103,10 @@ final class QuiesceCounters {
   }
 
   private static QuiesceReport byApi(
-      SortedMap<String, Integer> rejected, SortedMap<String, Integer> unanswered) {
+      SortedMap<String, Integer> rejected,
+      SortedMap<String, Integer> notForwarded,
+      SortedMap<String, Integer> unanswered) {
     return new QuiesceReport(
-        new TreeMap<>(), 0, 0, 0, rejected, unanswered, 0, 0, 0, Duration.ZERO);
+        new TreeMap<>(), 0, 0, 0, rejected, notForwarded, unanswered, 0, 0, 0, Duration.ZERO);
   }
 }

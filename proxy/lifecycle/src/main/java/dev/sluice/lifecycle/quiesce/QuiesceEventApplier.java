@@ -82,7 +82,7 @@ final class QuiesceEventApplier {
           forward(builder, request);
       case HALF_CLOSED, CLOSED -> {
         builder.addAction(QuiesceReason.CLOSING, new QuiesceAction.Discard());
-        builder.counters.recordUnanswered(request);
+        builder.counters.recordNotForwarded(request);
       }
     }
     if (violatesThrottle && builder.phase == QuiescePhase.THROTTLED) {
@@ -173,7 +173,7 @@ final class QuiesceEventApplier {
     if (entry.isEmpty()) {
       if (builder.earlyResponses.removeIf(
           pending -> pending.request().sequence() == response.sequence())) {
-        builder.counters.recordLateResponseDropped();
+        builder.counters.recordBrokerResponseDiscarded();
       }
       builder.addAction(
           QuiesceReason.EVENT_RECORDED, new QuiesceAction.DropResponse(response.sequence()));

@@ -6,10 +6,24 @@ import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
 import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
 import dev.sluice.lifecycle.quiesce.RequestSummary.LateRequestPolicy;
 
-/** Applies phase changes, due local responses and close conditions after each event. */
+/**
+ * Decides, after each event, the next step in closing a client connection or switching it to a new
+ * generation.
+ *
+ * <p>Closing a connection fails any request that the client has just sent. The proxy therefore sets
+ * {@code throttle_time_ms} in a response, which makes the client pause (KIP-219), and half-closes
+ * the connection (sends EOF but keeps reading) during that pause. To switch a connection instead,
+ * it stops reading and waits for the outstanding responses.
+ *
+ * <p>Two deadlines apply. When the grace period ends, the proxy starts to reject new requests. At
+ * the drain deadline, it closes the connection even if requests are in flight.
+ *
+ * <p>A local response is one that the proxy creates itself: an empty fetch response or a retriable
+ * error. It is an early response if the request is still waiting at the broker.
+ */
 final class QuiescePhaseRules {
 
-  /** Keeps a window for closing between the wait for in-transit requests and the close margin. */
+  /** How late the timer may fire and still close the connection within the same throttle period. */
   private static final long LEEWAY_NANOS = QuiesceLimits.QUIET_PERIOD.toNanos() / 2;
 
   private QuiescePhaseRules() {}
@@ -55,9 +69,10 @@ final class QuiescePhaseRules {
   }
 
   /**
-   * Returns whether a switch would disrupt a pending group request or a share consumer. Closing a
-   * share consumer's upstream connection releases its acquired records; if that connection is kept,
-   * a gap between requests is enough.
+   * Returns whether the switch must wait. A group request such as JoinGroup can wait at the broker
+   * for a whole rebalance, which is too long to stop reading. A share consumer loses its acquired
+   * records if its broker connection is replaced; if that connection is kept, it only needs to have
+   * no request in flight.
    */
   private static boolean mustDeferSwitch(QuiesceResultBuilder builder) {
     boolean shareConsumer =
@@ -73,8 +88,10 @@ final class QuiescePhaseRules {
   }
 
   /**
-   * Returns whether a deferred switch turns into a close. On a retained upstream connection, an
-   * outstanding response would block the client's later requests.
+   * Returns whether to close a connection that is still waiting to switch when the grace period
+   * ends. The alternative is to answer its group request locally and then switch. That does not
+   * help a share consumer, or a client that keeps its broker connection, where later requests would
+   * queue behind the group request.
    */
   private static boolean mustCloseAfterGrace(QuiesceResultBuilder builder) {
     return builder.client.shareConsumer()
@@ -112,7 +129,10 @@ final class QuiescePhaseRules {
     }
   }
 
-  /** Resumes a request that was deferred behind held requests. */
+  /**
+   * Resumes reading once no request is waiting for a local response. Reading was paused so that the
+   * next request would not overtake those requests.
+   */
   private static void maybeResumeReading(QuiesceResultBuilder builder) {
     if (!(builder.deferred instanceof DeferredRequest.None)
         && !builder.hasRequestIn(Stage.HELD)
@@ -123,8 +143,8 @@ final class QuiescePhaseRules {
   }
 
   /**
-   * Returns whether an early response is due for the request being read. It is sent on the next
-   * timer event so that the runtime can register the request first.
+   * Returns whether the request that is being read already needs an early response. The connection
+   * has not registered the request yet, so a zero-delay timer sends the response.
    */
   static boolean needsImmediateTimer(QuiesceResultBuilder builder, PendingRequest head) {
     return builder.isBeingRead(head)
@@ -146,7 +166,10 @@ final class QuiescePhaseRules {
     };
   }
 
-  /** Returns when a fetch must complete. The limit is short while reads are suspended. */
+  /**
+   * Returns when the proxy stops waiting for the broker and answers a fetch itself. It waits only
+   * briefly while reads are suspended, because the client's other requests are blocked.
+   */
   static long fetchDeadline(QuiesceResultBuilder builder) {
     return builder.isIn(QuiescePhase.AWAITING_IN_FLIGHT, QuiescePhase.READ_SUSPENDED)
         ? builder.phaseSince() + QuiesceLimits.SUSPENDED_FETCH_TIMEOUT.toNanos()
@@ -181,7 +204,7 @@ final class QuiescePhaseRules {
       return;
     }
     if (builder.clientInputClosed) {
-      builder.recordUnanswered();
+      builder.recordInFlightLost();
       builder.close(QuiesceOutcome.CLIENT_CLOSED, QuiesceReason.CLIENT_CLOSED);
     } else if (builder.upstreamClosed) {
       builder.halfClose(QuiesceOutcome.UPSTREAM_LOST, QuiesceReason.UPSTREAM_LOST);
@@ -210,7 +233,10 @@ final class QuiescePhaseRules {
         && builder.isPast(throttleWaitDeadline(builder));
   }
 
-  /** Returns when to stop waiting for a response that supports throttling. */
+  /**
+   * Returns when to give up on pausing the client, which requires a response that has a {@code
+   * throttle_time_ms} field.
+   */
   static long throttleWaitDeadline(QuiesceResultBuilder builder) {
     return builder.phaseSince() + idleTimeoutNanos(builder);
   }
@@ -260,8 +286,9 @@ final class QuiescePhaseRules {
   }
 
   /**
-   * Returns whether the client has sent nothing since it saw the throttle. Only such clients are
-   * waited for after the grace period.
+   * Returns whether the client has paused as asked, and enough of the pause remains to close the
+   * connection. After the grace period, other clients are closed as soon as they have no request in
+   * flight.
    */
   static boolean isHonoringThrottle(QuiesceResultBuilder builder) {
     return builder.throttle instanceof ThrottleState.Active(long since, long until)
@@ -270,10 +297,12 @@ final class QuiescePhaseRules {
   }
 
   /**
-   * Returns when the quiet period has elapsed and in-transit requests must have arrived.
+   * Returns the earliest time to half-close a throttled connection. The client must have been
+   * silent for {@link QuiesceLimits#QUIET_PERIOD}, and requests that it sent before it saw the
+   * throttle must have had time to arrive.
    *
-   * <p>A busy client sees both the throttle and the EOF late, so waiting until the middle of the
-   * throttle period gives it equal time for each.
+   * <p>The client must notice the throttle before the close, and the close before its pause ends.
+   * Closing halfway through the pause leaves a slow client equal time for both.
    */
   static long earliestCloseAt(QuiesceResultBuilder builder) {
     long quietAt = builder.lastReadAt + QuiesceLimits.QUIET_PERIOD.toNanos();

@@ -165,7 +165,7 @@ final class QuiesceResultBuilder {
   }
 
   void addInFlight(RequestSummary request, Stage stage, long respondAt) {
-    inFlight.add(new PendingRequest(request, stage, now, respondAt));
+    inFlight.add(new PendingRequest(request, stage, now, respondAt, stage == Stage.FORWARDED));
   }
 
   void setStage(PendingRequest entry, Stage next) {
@@ -183,7 +183,7 @@ final class QuiesceResultBuilder {
 
   /** Shuts down output once all possible responses have been written. */
   void halfClose(QuiesceOutcome outcome, QuiesceReason reason) {
-    recordUnanswered();
+    recordInFlightLost();
     if (!atFrameBoundary && acksZeroCount == 0) {
       counters.recordPartialRequest();
     }
@@ -194,10 +194,10 @@ final class QuiesceResultBuilder {
 
   /** Records all in-flight, deferred and partial requests as lost. */
   void recordLosses() {
-    recordUnanswered();
+    recordInFlightLost();
     counters.recordAcksZeroLost(acksZeroCount);
     switch (deferred) {
-      case DeferredRequest.Regular regular -> counters.recordUnanswered(regular.request());
+      case DeferredRequest.Regular regular -> counters.recordNotForwarded(regular.request());
       case DeferredRequest.AcksZero _ -> counters.recordAcksZeroLost(1);
       case DeferredRequest.None _ -> {}
     }
@@ -248,9 +248,15 @@ final class QuiesceResultBuilder {
     }
   }
 
-  /** Counts all in-flight requests as unanswered and removes them. */
-  void recordUnanswered() {
-    inFlight.forEach(pending -> counters.recordUnanswered(pending.request()));
+  /** Counts all in-flight requests as unanswered or not forwarded, and removes them. */
+  void recordInFlightLost() {
+    for (var pending : inFlight) {
+      if (pending.forwarded()) {
+        counters.recordUnanswered(pending.request());
+      } else {
+        counters.recordNotForwarded(pending.request());
+      }
+    }
     inFlight.clear();
   }
 

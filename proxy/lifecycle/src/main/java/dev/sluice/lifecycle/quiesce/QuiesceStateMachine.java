@@ -76,7 +76,7 @@ public final class QuiesceStateMachine {
     if (state instanceof Switched(_, var report)
         && remaining.removeIf(pending -> pending.request().sequence() == response.sequence())) {
       return QuiesceResult.of(
-          new Switched(remaining, QuiesceCounters.withLateResponseDropped(report)),
+          new Switched(remaining, QuiesceCounters.withBrokerResponseDiscarded(report)),
           QuiesceReason.EVENT_RECORDED,
           new QuiesceAction.DropResponse(response.sequence()));
     }

@@ -13,7 +13,7 @@ public sealed interface ClusterOutcome {
   record Removed() implements ClusterOutcome {}
 
   /** The new generation could not be prepared, and the previous one kept serving. */
-  record PreviousRetained(String cause) implements ClusterOutcome {}
+  record KeptOldConfig(String cause) implements ClusterOutcome {}
 
   /**
    * The new generation could not be installed after the drain, and the previous one was restored.
@@ -39,7 +39,7 @@ public sealed interface ClusterOutcome {
   default boolean succeeded() {
     return switch (this) {
       case Switched _, Started _, Removed _ -> true;
-      case PreviousRetained _,
+      case KeptOldConfig _,
           RolledBack _,
           AddFailed _,
           Failed _,
@@ -56,7 +56,7 @@ public sealed interface ClusterOutcome {
       case Switched _ -> "switched";
       case Started _ -> "started";
       case Removed _ -> "removed";
-      case PreviousRetained _ -> "previous_retained";
+      case KeptOldConfig _ -> "kept_old_config";
       case RolledBack _ -> "rolled_back";
       case AddFailed _ -> "add_failed";
       case Failed _ -> "failed";
@@ -73,7 +73,7 @@ public sealed interface ClusterOutcome {
           "Switched " + describeMode(decision) + " because " + decision.message() + ".";
       case Started _ -> "Started.";
       case Removed _ -> "Drained and removed.";
-      case PreviousRetained(var cause) -> cause;
+      case KeptOldConfig(var cause) -> cause;
       case RolledBack(var decision, var cause) ->
           "Drained because " + decision.message() + ", then rolled back: " + cause;
       case AddFailed(var cause) -> "Not added: " + cause;

@@ -156,7 +156,7 @@ public final class ReloadStateMachine {
       case ReloadEvent.BarrierReached _ -> onPrepared(change, Optional.empty());
       case ReloadEvent.Activated _ -> complete(change, new ClusterOutcome.Started());
       case ReloadEvent.PrepareFailed(_, var cause) ->
-          fail(change, new ClusterOutcome.PreviousRetained(cause));
+          fail(change, new ClusterOutcome.KeptOldConfig(cause));
       case ReloadEvent.Failed(_, var cause) -> onInitializationFailed(change, cause);
       case ReloadEvent.Rejected(_, var reason) -> fail(change, new ClusterOutcome.Rejected(reason));
       case ReloadEvent.Stopped _ -> fail(change, new ClusterOutcome.Aborted());

@@ -45,7 +45,7 @@ class DrainOrderTest {
     assertThat(result.toQuiesce()).isEmpty();
     advancePastSettleTime(120);
     assertThat(result.toQuiesce()).containsExactly(13L);
-    assertThat(result.state().reconnectTimeouts()).isZero();
+    assertThat(result.state().reconnectWaitsExpired()).isZero();
   }
 
   @Test
@@ -76,7 +76,7 @@ class DrainOrderTest {
     assertThat(result.toQuiesce()).isEmpty();
     handle(new TimerExpired(250 * NANOS_PER_MS));
     assertThat(result.toQuiesce()).containsExactly(13L);
-    assertThat(result.state().reconnectTimeouts()).isEqualTo(1);
+    assertThat(result.state().reconnectWaitsExpired()).isEqualTo(1);
   }
 
   @Test

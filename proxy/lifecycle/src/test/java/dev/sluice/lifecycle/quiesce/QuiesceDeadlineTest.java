@@ -76,7 +76,8 @@ class QuiesceDeadlineTest {
         .assertActions(new QuiesceAction.Discard(), new QuiesceAction.StopReading());
     driver.at(8_001).respond(1).assertActions(new QuiesceAction.ShutdownOutput());
     driver.at(8_002).handle(new QuiesceEvent.ClientInputClosed(driver.now()));
-    assertThat(driver.report().unanswered()).isEqualTo(Map.of("ORDINARY-2", 1));
+    assertThat(driver.report().unanswered()).isEmpty();
+    assertThat(driver.report().notForwarded()).isEqualTo(Map.of("ORDINARY-2", 1));
   }
 
   @Test

@@ -76,13 +76,13 @@ class QuiesceOptionsAndReportTest {
     var first = report(QuiesceOutcome.QUIESCED, Map.of("Produce", 2), Duration.ofMillis(110));
     var second =
         report(QuiesceOutcome.FORCED, Map.of("Produce", 1, "Fetch", 1), Duration.ofSeconds(10));
-    var sum = first.plus(second).plus(QuiesceReport.EMPTY).plusReconnectTimeouts(3);
+    var sum = first.plus(second).plus(QuiesceReport.EMPTY).plusReconnectWaitsExpired(3);
     assertThat(sum.outcomes())
         .isEqualTo(Map.of(QuiesceOutcome.QUIESCED, 1, QuiesceOutcome.FORCED, 1));
     assertThat(sum.unanswered()).isEqualTo(Map.of("Fetch", 1, "Produce", 3));
-    assertThat(sum.lostRequests()).isEqualTo(4 + 2);
+    assertThat(sum.lostRequests()).isEqualTo(6 + 4 + 2);
     assertThat(sum.throttledResponses()).isEqualTo(2);
-    assertThat(sum.reconnectTimeouts()).isEqualTo(3);
+    assertThat(sum.reconnectWaitsExpired()).isEqualTo(3);
     assertThat(sum.maxDuration()).isEqualTo(Duration.ofSeconds(10));
   }
 
@@ -94,6 +94,7 @@ class QuiesceOptionsAndReportTest {
         0,
         0,
         new TreeMap<>(),
+        new TreeMap<>(Map.of("Metadata", 3)),
         new TreeMap<>(unanswered),
         1,
         0,

@@ -75,7 +75,7 @@ class QuiesceSwitchTest {
     driver.at(1).handle(new QuiesceEvent.SwitchCompleted(driver.now(), false));
     driver.at(400).receiveResponse(1).assertActions(new QuiesceAction.DropResponse(1));
     driver.at(401).receiveResponse(2).assertActions(forwardResponse(2));
-    assertThat(driver.report().lateResponsesDropped()).isEqualTo(1);
+    assertThat(driver.report().brokerResponsesDiscarded()).isEqualTo(1);
   }
 
   @Test

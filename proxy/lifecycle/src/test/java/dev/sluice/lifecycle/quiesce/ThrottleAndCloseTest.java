@@ -360,7 +360,7 @@ class ThrottleAndCloseTest {
     driver.fireTimerAt(50).assertActions(SHUTDOWN_OUTPUT);
     driver.at(51).handle(new QuiesceEvent.ClientInputClosed(driver.now())).assertActions(CLOSE);
     assertThat(driver.report().earlyResponses()).isEqualTo(1);
-    assertThat(driver.report().lateResponsesDropped()).isEqualTo(1);
+    assertThat(driver.report().brokerResponsesDiscarded()).isEqualTo(1);
   }
 
   @Test
@@ -451,7 +451,8 @@ class ThrottleAndCloseTest {
         .handle(new QuiesceEvent.ClientInputClosed(driver.now()))
         .assertActions(CLOSE)
         .assertPhase(QuiescePhase.CLOSED);
-    assertThat(driver.report().unanswered()).isEqualTo(Map.of("ORDINARY-1", 1));
+    assertThat(driver.report().unanswered()).isEmpty();
+    assertThat(driver.report().notForwarded()).isEqualTo(Map.of("ORDINARY-1", 1));
     assertThat(driver.report().count(QuiesceOutcome.QUIESCED)).isEqualTo(1);
     assertThat(driver.report().maxDuration()).isEqualTo(Duration.ofMillis(2));
   }

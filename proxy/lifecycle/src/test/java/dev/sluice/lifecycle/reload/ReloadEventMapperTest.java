@@ -104,7 +104,7 @@ class ReloadEventMapperTest {
   @Test
   void shouldReportBarrierReachedThenActivated() {
     state = new Initializing(4, 1, new Setup.Fresh(), Barrier.CLOSED);
-    handle(PREPARED, new LifecycleEvent.BarrierOpened());
+    handle(PREPARED, new LifecycleEvent.ConnectionsAllowed());
 
     assertThat(reloadEvents)
         .containsExactly(new ReloadEvent.BarrierReached("a"), new ReloadEvent.Activated("a"));

@@ -173,7 +173,7 @@ class ReloadStateMachineTest {
     assertThat(result.actions()).isEmpty();
 
     handle(new Prepared("b", UpstreamClusterMatch.SAME));
-    assertThat(outcome("a")).isEqualTo(new ClusterOutcome.PreviousRetained(CAUSE));
+    assertThat(outcome("a")).isEqualTo(new ClusterOutcome.KeptOldConfig(CAUSE));
     assertThat(result.actions()).hasSize(1);
   }
 

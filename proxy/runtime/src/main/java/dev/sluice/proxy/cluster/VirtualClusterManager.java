@@ -1,11 +1,11 @@
 package dev.sluice.proxy.cluster;
 
 import dev.sluice.lifecycle.DurationFormat;
-import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.LifecycleEvent;
 import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.StartupBarrier;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
@@ -126,7 +126,7 @@ public final class VirtualClusterManager {
   /** Opens a virtual cluster's barrier, unless the startup barrier is still closed. */
   public TransitionResult admit(VirtualCluster cluster) {
     return barrierOpened
-        ? cluster.handle(new LifecycleEvent.BarrierOpened())
+        ? cluster.handle(new LifecycleEvent.ConnectionsAllowed())
         : new TransitionResult.Ignored(cluster.lifecycle().reason());
   }
 
@@ -255,7 +255,7 @@ public final class VirtualClusterManager {
   }
 
   private void afterTransition(
-      VirtualClusterLifecycle after, FailurePolicy.FailureOutcome decision) {
+      VirtualClusterLifecycle after, VirtualClusterFailurePolicy.FailureOutcome decision) {
     if (after.state() instanceof Stopped(_, var stopReason, _)
         && stopReason == StopReason.REMOVED) {
       cluster(after.name())
@@ -273,7 +273,7 @@ public final class VirtualClusterManager {
       var reason =
           "Virtual cluster "
               + after.name()
-              + " has failed and the failure policy is 'serve: none': ";
+              + " has failed, which stops the proxy because proxy.onVirtualClusterFailure.serve is 'none' (use 'remaining' to keep it running): ";
       shutdown(new ShutdownResult(true, reason + decision.cause()));
     }
     maybeCompleteStartupOrShutdown();
@@ -287,7 +287,7 @@ public final class VirtualClusterManager {
       }
     } else if (!barrierOpened && StartupBarrier.canOpen(states)) {
       barrierOpened = true;
-      clusters.values().forEach(cluster -> cluster.handle(new LifecycleEvent.BarrierOpened()));
+      clusters.values().forEach(cluster -> cluster.handle(new LifecycleEvent.ConnectionsAllowed()));
     }
   }
 

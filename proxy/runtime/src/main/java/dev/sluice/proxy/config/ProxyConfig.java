@@ -1,6 +1,6 @@
 package dev.sluice.proxy.config;
 
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import java.util.List;
 
 /**
@@ -15,7 +15,7 @@ import java.util.List;
  */
 public record ProxyConfig(
     NetworkConfig network,
-    FailurePolicy onFailure,
+    VirtualClusterFailurePolicy onFailure,
     boolean closePortsFirst,
     List<VirtualClusterConfig> virtualClusters) {
 
@@ -25,7 +25,9 @@ public record ProxyConfig(
 
   /** Creates a configuration that closes ports after draining on shutdown. */
   public ProxyConfig(
-      NetworkConfig network, FailurePolicy onFailure, List<VirtualClusterConfig> virtualClusters) {
+      NetworkConfig network,
+      VirtualClusterFailurePolicy onFailure,
+      List<VirtualClusterConfig> virtualClusters) {
     this(network, onFailure, false, virtualClusters);
   }
 }

@@ -6,8 +6,8 @@ import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.connection.ConnectionCloseState.Action;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
+import dev.sluice.proxy.net.ChannelUtils;
 import dev.sluice.proxy.net.GracefulChannelCloser;
-import dev.sluice.proxy.net.TlsChannels;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.io.IOException;
@@ -115,10 +115,10 @@ final class ConnectionCloser {
     }
     if (failure instanceof OutOfMemoryError error) {
       onOutOfMemory(error);
-    } else if (TlsChannels.isDisconnect(failure)) {
+    } else if (ChannelUtils.isDisconnect(failure)) {
       recordCause(DisconnectCause.CLIENT_CLOSED);
     } else {
-      close(DisconnectCause.TLS_FAILED, TlsChannels.describe(failure));
+      close(DisconnectCause.TLS_FAILED, ChannelUtils.describe(failure));
     }
   }
 
@@ -132,7 +132,7 @@ final class ConnectionCloser {
     } finally { // Close even if logging throws.
       recordCause(DisconnectCause.FAILED);
       if (failure instanceof IOException) {
-        TlsChannels.forceClose(clientChannel);
+        ChannelUtils.forceClose(clientChannel);
       } else {
         close(DisconnectCause.FAILED, null);
       }
@@ -266,7 +266,7 @@ final class ConnectionCloser {
       close(DisconnectCause.FORCED, null);
       broker.closeWithShortTimeout();
     } finally {
-      TlsChannels.forceClose(clientChannel);
+      ChannelUtils.forceClose(clientChannel);
     }
   }
 

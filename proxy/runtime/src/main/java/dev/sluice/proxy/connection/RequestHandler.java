@@ -6,7 +6,7 @@ import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.metrics.DisconnectCause;
-import dev.sluice.proxy.net.TlsChannels;
+import dev.sluice.proxy.net.ChannelUtils;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -120,7 +120,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    if (TlsChannels.isEndOfInput(event)) {
+    if (ChannelUtils.isEndOfInput(event)) {
       listener.onClientInputClosed();
     } else if (event instanceof SslHandshakeCompletionEvent handshake && !handshake.isSuccess()) {
       listener.onHandshakeFailure(handshake.cause());
@@ -134,7 +134,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
-    listener.onClientError(TlsChannels.unwrap(failure));
+    listener.onClientError(ChannelUtils.unwrap(failure));
   }
 
   boolean hasBufferedChunks() {

@@ -171,11 +171,12 @@ public final class DrainManager {
         .addKeyValue("connections", totals.outcomes())
         .addKeyValue("throttledResponses", totals.throttledResponses())
         .addKeyValue("earlyResponses", totals.earlyResponses())
-        .addKeyValue("lateResponsesDropped", totals.lateResponsesDropped())
+        .addKeyValue("brokerResponsesDiscarded", totals.brokerResponsesDiscarded())
         .addKeyValue("rejected", totals.rejected())
+        .addKeyValue("notForwarded", totals.notForwarded())
         .addKeyValue("unanswered", totals.unanswered())
         .addKeyValue("acksZeroRequestsLost", totals.acksZeroRequestsLost())
-        .addKeyValue("reconnectTimeouts", totals.reconnectTimeouts())
+        .addKeyValue("reconnectWaitsExpired", totals.reconnectWaitsExpired())
         .log(
             "{} virtual cluster {} in {}",
             report.mode() == SwitchMode.DRAIN ? "Drained" : "Retired the previous configuration of",

@@ -210,6 +210,6 @@ public final class DrainOperation
         startedAt,
         Duration.between(startedAt, now),
         initialConnections,
-        totals.plusReconnectTimeouts(scheduler.reconnectTimeouts()));
+        totals.plusReconnectWaitsExpired(scheduler.reconnectWaitsExpired()));
   }
 }

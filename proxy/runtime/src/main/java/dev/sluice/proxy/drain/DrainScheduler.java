@@ -138,8 +138,8 @@ final class DrainScheduler {
   }
 
   /** Returns how often a client did not reconnect before its next node was drained. */
-  int reconnectTimeouts() {
-    return clientStates.values().stream().mapToInt(ClientDrainState::reconnectTimeouts).sum();
+  int reconnectWaitsExpired() {
+    return clientStates.values().stream().mapToInt(ClientDrainState::reconnectWaitsExpired).sum();
   }
 
   void stop() {

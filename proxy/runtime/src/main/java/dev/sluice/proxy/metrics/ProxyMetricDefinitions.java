@@ -145,7 +145,7 @@ public final class ProxyMetricDefinitions {
       MetricDefinition.counter(
           "sluice.drain.connections",
           "Connections drained or switched to a new configuration, by outcome.",
-          "After a drain, restart or reload. `force_closed` and `closed_unread` are visible to clients.",
+          "After a drain, restart or reload. `force_closed` and `closed_unread` (closed without reading further requests) are visible to clients.",
           CLUSTER_LABEL,
           OUTCOME_LABEL);
   static final MetricDefinition DRAIN_REJECTED_REQUESTS =
@@ -155,10 +155,17 @@ public final class ProxyMetricDefinitions {
           "A drain was slow. Shows which requests clients kept sending.",
           CLUSTER_LABEL,
           API_LABEL);
+  static final MetricDefinition DRAIN_NOT_FORWARDED_REQUESTS =
+      MetricDefinition.counter(
+          "sluice.drain.not.forwarded.requests",
+          "Requests that were neither sent to Kafka nor answered because a drain closed their connection.",
+          "After a drain. Clients see a disconnect and can resend these requests without causing duplicates.",
+          CLUSTER_LABEL,
+          API_LABEL);
   static final MetricDefinition DRAIN_UNANSWERED_REQUESTS =
       MetricDefinition.counter(
           "sluice.drain.unanswered.requests",
-          "Requests in flight on connections that were force-closed when a drain timed out.",
+          "Requests forwarded to Kafka whose connection closed during a drain before the response was delivered.",
           "After a drain. Each request may have caused an application error.",
           CLUSTER_LABEL,
           API_LABEL);
@@ -199,6 +206,7 @@ public final class ProxyMetricDefinitions {
           LATENCY,
           DRAIN_CONNECTIONS,
           DRAIN_REJECTED_REQUESTS,
+          DRAIN_NOT_FORWARDED_REQUESTS,
           DRAIN_UNANSWERED_REQUESTS,
           DRAIN_EARLY_RESPONSES,
           DRAIN_DURATION,

@@ -155,6 +155,11 @@ public final class VirtualClusterMetrics {
             (api, count) ->
                 counter(ProxyMetricDefinitions.DRAIN_REJECTED_REQUESTS, api).increment(count));
     report
+        .notForwarded()
+        .forEach(
+            (api, count) ->
+                counter(ProxyMetricDefinitions.DRAIN_NOT_FORWARDED_REQUESTS, api).increment(count));
+    report
         .unanswered()
         .forEach(
             (api, count) ->

@@ -61,8 +61,9 @@ public final class GracefulChannelCloser {
     }
     closing = true;
     shutdownOutput();
-    if (inputClosed && TlsChannels.isHandshaking(channel)) {
-      TlsChannels.forceClose(channel); // The handshake can never complete, so the flush would hang.
+    if (inputClosed && ChannelUtils.isHandshaking(channel)) {
+      ChannelUtils.forceClose(
+          channel); // The handshake can never complete, so the flush would hang.
     }
     maybeClose();
   }
@@ -79,8 +80,8 @@ public final class GracefulChannelCloser {
     inputClosed = true;
     if (closing && flushed) {
       channel.close();
-    } else if (closing && TlsChannels.isHandshaking(channel)) {
-      TlsChannels.forceClose(channel);
+    } else if (closing && ChannelUtils.isHandshaking(channel)) {
+      ChannelUtils.forceClose(channel);
     }
   }
 
@@ -103,7 +104,7 @@ public final class GracefulChannelCloser {
 
   /** Sends close_notify if TLS is in use, followed by a TCP FIN. */
   private void sendEof() {
-    var sslHandler = TlsChannels.sslHandler(channel);
+    var sslHandler = ChannelUtils.sslHandler(channel);
     if (sslHandler == null) {
       channel.shutdownOutput();
     } else {
@@ -140,7 +141,7 @@ public final class GracefulChannelCloser {
           if (pendingBytes() < pending) {
             scheduleStallCheck(delayMs);
           } else {
-            TlsChannels.forceClose(channel);
+            ChannelUtils.forceClose(channel);
           }
         });
   }

@@ -2,10 +2,10 @@ package dev.sluice.proxy.upstream;
 
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.LimitType;
+import dev.sluice.proxy.net.ChannelUtils;
 import dev.sluice.proxy.net.HostResolver;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.SocketDefaults;
-import dev.sluice.proxy.net.TlsChannels;
 import dev.sluice.proxy.net.TlsContexts;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
@@ -146,7 +146,7 @@ final class ConnectAttempt {
   private void maybeHandshake(ResolvedEndpoint candidate, SocketChannel channel) {
     BrokerRouteVerifier.attach(channel, candidate.endpoint());
     tlsContexts.addSslHandler(channel, candidate.endpoint(), network);
-    var sslHandler = TlsChannels.sslHandler(channel);
+    var sslHandler = ChannelUtils.sslHandler(channel);
     if (sslHandler == null) {
       promise.setSuccess(channel);
       return;
@@ -163,11 +163,12 @@ final class ConnectAttempt {
                 channel.pipeline().remove(failureHandler);
                 promise.setSuccess(channel);
               } else {
-                tlsNegotiationFailed |= TlsChannels.isNegotiationFailure(handshake.cause());
+                tlsNegotiationFailed |= ChannelUtils.isNegotiationFailure(handshake.cause());
                 if (handshake.cause() instanceof SslHandshakeTimeoutException) {
                   connector.recordLimitReached(LimitType.TLS_HANDSHAKE_TIMEOUT);
                 }
-                failures.add(candidate.endpoint() + ": " + TlsChannels.describe(handshake.cause()));
+                failures.add(
+                    candidate.endpoint() + ": " + ChannelUtils.describe(handshake.cause()));
                 channel.close();
                 tryNext();
               }
@@ -178,13 +179,13 @@ final class ConnectAttempt {
   private static final class HandshakeFailureHandler extends ChannelInboundHandlerAdapter {
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
-      TlsChannels.forceClose((SocketChannel) ctx.channel());
+      ChannelUtils.forceClose((SocketChannel) ctx.channel());
     }
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-      if (TlsChannels.isEndOfInput(event)) {
-        TlsChannels.forceClose((SocketChannel) ctx.channel());
+      if (ChannelUtils.isEndOfInput(event)) {
+        ChannelUtils.forceClose((SocketChannel) ctx.channel());
       }
     }
   }

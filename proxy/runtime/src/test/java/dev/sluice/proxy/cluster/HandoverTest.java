@@ -318,7 +318,8 @@ class HandoverTest {
         assertThat(second.readToEnd()).isEmpty();
         second.disconnect();
         ProxyOperations.awaitReloadComplete(proxy);
-        assertThat(ProxyOperations.awaitDrainReport(proxy).totals().reconnectTimeouts()).isZero();
+        assertThat(ProxyOperations.awaitDrainReport(proxy).totals().reconnectWaitsExpired())
+            .isZero();
       }
     }
   }

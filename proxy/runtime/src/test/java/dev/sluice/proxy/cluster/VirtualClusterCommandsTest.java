@@ -3,9 +3,9 @@ package dev.sluice.proxy.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Draining;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
@@ -142,7 +142,8 @@ class VirtualClusterCommandsTest {
                         name, broker.endpoint(), FreePorts.allocateRange(ProxyFixture.NODES + 1)))
             .toList();
     var proxy =
-        ProxyFixture.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.copyOf(clusters));
+        ProxyFixture.start(
+            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.copyOf(clusters));
     for (var name : names) {
       proxy.awaitState(name, Serving.class);
     }

@@ -3,10 +3,10 @@ package dev.sluice.proxy.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.lifecycle.FailurePolicy.Escalation;
 import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Escalation;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
@@ -33,8 +33,9 @@ import org.junit.jupiter.api.Test;
 /** Tests how startup failures of virtual clusters are isolated, reported and retried. */
 class VirtualClusterStartupTest {
 
-  private static final FailurePolicy SERVE_REMAINING =
-      new FailurePolicy(FailurePolicy.Serve.REMAINING, Optional.empty());
+  private static final VirtualClusterFailurePolicy SERVE_REMAINING =
+      new VirtualClusterFailurePolicy(
+          VirtualClusterFailurePolicy.Serve.REMAINING, Optional.empty());
   private static final Endpoint UNREACHABLE = new Endpoint("127.0.0.1", 1);
 
   @Test
@@ -95,12 +96,14 @@ class VirtualClusterStartupTest {
         var broker = StubBroker.echo();
         var proxy =
             start(
-                FailurePolicy.DEFAULT,
+                VirtualClusterFailurePolicy.DEFAULT,
                 ProxyFixture.clusterConfig("good", broker.endpoint(), goodPort),
                 ProxyFixture.clusterConfig("bad", broker.endpoint(), badPort))) {
       var result = proxy.awaitShutdown();
       assertThat(result.byFailurePolicy()).isTrue();
-      assertThat(result.reason()).contains("serve: none", "bad has failed", "port " + badPort);
+      assertThat(result.reason())
+          .contains(
+              "proxy.onVirtualClusterFailure.serve is 'none'", "bad has failed", "port " + badPort);
       assertThat(broker.connectionCount()).isZero();
       assertThat(proxy.proxy().lifecycles())
           .allMatch(lifecycle -> lifecycle.state() instanceof Stopped);
@@ -114,11 +117,13 @@ class VirtualClusterStartupTest {
   void shouldRetryUntilPortIsFree() throws Exception {
     int port = FreePorts.allocateRange(3);
     var policy =
-        new FailurePolicy(
-            FailurePolicy.Serve.NONE,
+        new VirtualClusterFailurePolicy(
+            VirtualClusterFailurePolicy.Serve.NONE,
             Optional.of(
-                new FailurePolicy.Retry(
-                    FailurePolicy.Retry.UNLIMITED, Duration.ofMillis(50), Duration.ofMillis(200))));
+                new VirtualClusterFailurePolicy.Retry(
+                    VirtualClusterFailurePolicy.Retry.UNLIMITED,
+                    Duration.ofMillis(50),
+                    Duration.ofMillis(200))));
     var recorder = new EscalationRecorder(policy);
     try (var occupiedSocket = ProxyFixture.occupyPort(port);
         var broker = StubBroker.echo();
@@ -139,9 +144,11 @@ class VirtualClusterStartupTest {
   void shouldStopProxyWhenRetriesAreExhausted() throws Exception {
     int port = FreePorts.allocateRange(3);
     var policy =
-        new FailurePolicy(
-            FailurePolicy.Serve.NONE,
-            Optional.of(new FailurePolicy.Retry(2, Duration.ofMillis(20), Duration.ofMillis(200))));
+        new VirtualClusterFailurePolicy(
+            VirtualClusterFailurePolicy.Serve.NONE,
+            Optional.of(
+                new VirtualClusterFailurePolicy.Retry(
+                    2, Duration.ofMillis(20), Duration.ofMillis(200))));
     var recorder = new EscalationRecorder(policy);
     try (var _ = ProxyFixture.occupyPort(port);
         var proxy =
@@ -162,9 +169,9 @@ class VirtualClusterStartupTest {
 
   private static final class EscalationRecorder implements LifecycleListener {
     final Queue<Escalation> escalations = new ConcurrentLinkedQueue<>();
-    private final FailurePolicy policy;
+    private final VirtualClusterFailurePolicy policy;
 
-    EscalationRecorder(FailurePolicy policy) {
+    EscalationRecorder(VirtualClusterFailurePolicy policy) {
       this.policy = policy;
     }
 
@@ -240,7 +247,7 @@ class VirtualClusterStartupTest {
   void shouldServeWhenAllBrokersAreDown() {
     try (var proxy =
         start(
-            FailurePolicy.DEFAULT,
+            VirtualClusterFailurePolicy.DEFAULT,
             ProxyFixture.clusterConfig("one", UNREACHABLE, FreePorts.allocateRange(3)))) {
       proxy.awaitState("one", Serving.class);
     }
@@ -251,9 +258,11 @@ class VirtualClusterStartupTest {
     int waitingPort = FreePorts.allocateRange(3);
     int badPort = FreePorts.allocateRange(3);
     var policy =
-        new FailurePolicy(
-            FailurePolicy.Serve.NONE,
-            Optional.of(new FailurePolicy.Retry(5, Duration.ofMinutes(5), Duration.ofMinutes(5))));
+        new VirtualClusterFailurePolicy(
+            VirtualClusterFailurePolicy.Serve.NONE,
+            Optional.of(
+                new VirtualClusterFailurePolicy.Retry(
+                    5, Duration.ofMinutes(5), Duration.ofMinutes(5))));
     try (var _ = ProxyFixture.occupyPort(badPort);
         var broker = StubBroker.echo();
         var proxy =
@@ -277,7 +286,8 @@ class VirtualClusterStartupTest {
     }
   }
 
-  private static ProxyFixture start(FailurePolicy policy, VirtualClusterConfig... clusters) {
+  private static ProxyFixture start(
+      VirtualClusterFailurePolicy policy, VirtualClusterConfig... clusters) {
     return ProxyFixture.start(NetworkConfig.DEFAULT, policy, List.of(clusters));
   }
 

@@ -9,7 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.RequestFilterResult;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
@@ -166,7 +166,8 @@ class ConnectionFailureTest {
           plain.gateways().getFirst().withTls(Optional.of(tls.serverConfig(tls.issue("one"))));
       var cluster = withGateways(plain, List.of(gateway));
       try (var proxy =
-          ProxyFixture.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(cluster))) {
+          ProxyFixture.start(
+              NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster))) {
         proxy.awaitState(ProxyFixture.NAME, Serving.class);
         try (var client = new TestSocket(tls.connect(proxy.bootstrap()))) {
           client.write(KafkaFrames.heartbeat(1));

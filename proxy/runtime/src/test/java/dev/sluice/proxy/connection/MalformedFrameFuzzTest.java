@@ -3,7 +3,7 @@ package dev.sluice.proxy.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.filter.ApiSelector;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.ApiRegistry;
@@ -229,7 +229,7 @@ class MalformedFrameFuzzTest {
       proxy =
           ProxyFixture.start(
               NetworkConfig.DEFAULT,
-              FailurePolicy.DEFAULT,
+              VirtualClusterFailurePolicy.DEFAULT,
               List.of(fuzzedCluster, otherCluster, decodingCluster));
       proxy.awaitState(ProxyFixture.NAME, Serving.class);
       proxy.awaitState(OTHER, Serving.class);

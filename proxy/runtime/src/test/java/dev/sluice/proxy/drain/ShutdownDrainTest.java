@@ -3,7 +3,7 @@ package dev.sluice.proxy.drain;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Kind;
 import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
@@ -298,7 +298,8 @@ class ShutdownDrainTest {
             }
           };
       try (var proxy =
-          ProxyFixture.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, clusters, listener)) {
+          ProxyFixture.start(
+              NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, clusters, listener)) {
         clusters.forEach(
             cluster -> proxy.awaitState(cluster.name(), VirtualClusterState.Serving.class));
         for (var cluster : clusters) {

@@ -7,7 +7,7 @@ import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.FilterKafkaClient;
 import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestFilterResult;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
@@ -159,7 +159,8 @@ class DefaultFilterKafkaClientTest {
         var proxy =
             ProxyFixture.start(
                 NetworkConfig.DEFAULT,
-                new FailurePolicy(FailurePolicy.Serve.REMAINING, Optional.empty()),
+                new VirtualClusterFailurePolicy(
+                    VirtualClusterFailurePolicy.Serve.REMAINING, Optional.empty()),
                 List.of(
                     ScriptedFilter.addTo(
                         ProxyFixture.clusterConfig(

@@ -7,7 +7,7 @@ import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.ResponseFilterResult;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
@@ -402,7 +402,8 @@ class FilterChainTest {
         var proxy =
             ProxyFixture.start(
                 NetworkConfig.DEFAULT,
-                new FailurePolicy(FailurePolicy.Serve.REMAINING, Optional.empty()),
+                new VirtualClusterFailurePolicy(
+                    VirtualClusterFailurePolicy.Serve.REMAINING, Optional.empty()),
                 List.of(
                     ScriptedFilter.addTo(
                         ProxyFixture.clusterConfig("bad", broker.endpoint(), badPort),

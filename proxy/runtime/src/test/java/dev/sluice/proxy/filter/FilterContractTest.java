@@ -8,7 +8,7 @@ import ch.qos.logback.classic.Level;
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.ResponseFilterResult;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
@@ -179,7 +179,7 @@ class FilterContractTest {
         var proxy =
             ProxyFixture.start(
                 NetworkConfig.DEFAULT,
-                FailurePolicy.DEFAULT,
+                VirtualClusterFailurePolicy.DEFAULT,
                 List.of(
                     ScriptedFilter.addTo(
                         ProxyFixture.clusterConfig(ProxyFixture.NAME, broker.endpoint(), firstPort),
@@ -248,7 +248,8 @@ class FilterContractTest {
         var proxy =
             ProxyFixture.start(
                 NetworkConfig.DEFAULT,
-                new FailurePolicy(FailurePolicy.Serve.REMAINING, Optional.empty()),
+                new VirtualClusterFailurePolicy(
+                    VirtualClusterFailurePolicy.Serve.REMAINING, Optional.empty()),
                 List.of(
                     ScriptedFilter.addTo(
                         ProxyFixture.clusterConfig(

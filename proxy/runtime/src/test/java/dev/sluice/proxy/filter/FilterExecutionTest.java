@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.RequestFilterResult;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
@@ -64,7 +64,7 @@ class FilterExecutionTest {
         var proxy =
             ProxyFixture.start(
                 NetworkConfig.DEFAULT,
-                FailurePolicy.DEFAULT,
+                VirtualClusterFailurePolicy.DEFAULT,
                 List.of(
                     ScriptedFilter.addTo(
                         ProxyFixture.clusterConfig("busy", broker.endpoint(), port),

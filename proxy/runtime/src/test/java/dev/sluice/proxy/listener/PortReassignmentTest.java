@@ -2,7 +2,7 @@ package dev.sluice.proxy.listener;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.reload.ClusterOutcome;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
@@ -152,7 +152,9 @@ class PortReassignmentTest {
   }
 
   private static ProxyFixture startProxy(VirtualClusterConfig... clusters) {
-    var proxy = ProxyFixture.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(clusters));
+    var proxy =
+        ProxyFixture.start(
+            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(clusters));
     for (var cluster : clusters) {
       proxy.awaitState(cluster.name(), Serving.class);
     }

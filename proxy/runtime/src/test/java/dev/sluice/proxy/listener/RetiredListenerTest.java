@@ -3,7 +3,7 @@ package dev.sluice.proxy.listener;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
@@ -210,7 +210,9 @@ class RetiredListenerTest {
   }
 
   private static ProxyFixture startProxy(VirtualClusterConfig cluster) {
-    var proxy = ProxyFixture.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(cluster));
+    var proxy =
+        ProxyFixture.start(
+            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster));
     proxy.awaitState(ONE, Serving.class);
     return proxy;
   }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
@@ -101,7 +101,7 @@ class SniPortTest {
         var proxy =
             ProxyFixture.start(
                 TestLimits.handshakeTimeout(Duration.ofMillis(300)),
-                FailurePolicy.DEFAULT,
+                VirtualClusterFailurePolicy.DEFAULT,
                 List.of(cluster(ONE, broker)))) {
       proxy.awaitState(ONE, Serving.class);
       try (var client = TestSocket.connect(address)) {
@@ -291,7 +291,9 @@ class SniPortTest {
   }
 
   private static ProxyFixture start(VirtualClusterConfig... clusters) {
-    var proxy = ProxyFixture.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(clusters));
+    var proxy =
+        ProxyFixture.start(
+            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(clusters));
     for (var cluster : clusters) {
       proxy.awaitState(cluster.name(), Serving.class);
     }

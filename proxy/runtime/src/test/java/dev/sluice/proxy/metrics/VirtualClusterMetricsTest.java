@@ -79,6 +79,7 @@ class VirtualClusterMetricsTest {
         0,
         countsByApi,
         countsByApi,
+        countsByApi,
         0,
         0,
         0,

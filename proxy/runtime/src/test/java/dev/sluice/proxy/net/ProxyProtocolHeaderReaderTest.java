@@ -3,7 +3,7 @@ package dev.sluice.proxy.net;
 import static dev.sluice.proxy.ConfigOverrides.withGateways;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
@@ -126,7 +126,9 @@ class ProxyProtocolHeaderReaderTest {
                     gateway.advertisedBrokerAddressPattern(),
                     gateway.tls(),
                     mode)));
-    var proxy = ProxyFixture.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(cluster));
+    var proxy =
+        ProxyFixture.start(
+            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster));
     proxy.awaitState(ProxyFixture.NAME, Serving.class);
     return proxy;
   }

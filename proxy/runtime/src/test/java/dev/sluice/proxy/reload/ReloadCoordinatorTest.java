@@ -2,9 +2,9 @@ package dev.sluice.proxy.reload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.reload.ClusterChange.Changed;
 import dev.sluice.lifecycle.reload.ClusterOutcome;
@@ -199,7 +199,9 @@ class ReloadCoordinatorTest {
             ProxyFixture.NAME, broker.endpoint(), FreePorts.allocateRange(ProxyFixture.NODES + 1));
     var proxy =
         ProxyFixture.start(
-            NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(cluster, otherCluster));
+            NetworkConfig.DEFAULT,
+            VirtualClusterFailurePolicy.DEFAULT,
+            List.of(cluster, otherCluster));
     proxy.awaitState(ProxyFixture.NAME, Serving.class);
     proxy.awaitState(OTHER, Serving.class);
     return proxy;

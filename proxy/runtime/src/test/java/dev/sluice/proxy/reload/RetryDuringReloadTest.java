@@ -3,7 +3,7 @@ package dev.sluice.proxy.reload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
@@ -107,11 +107,14 @@ class RetryDuringReloadTest {
 
   /** Starts a proxy with one serving and one failed virtual cluster. */
   private ProxyFixture startProxy(StubBroker broker, Duration backoff) {
-    var retry = new FailurePolicy.Retry(FailurePolicy.Retry.UNLIMITED, backoff, backoff);
+    var retry =
+        new VirtualClusterFailurePolicy.Retry(
+            VirtualClusterFailurePolicy.Retry.UNLIMITED, backoff, backoff);
     var proxy =
         ProxyFixture.start(
             NetworkConfig.DEFAULT,
-            new FailurePolicy(FailurePolicy.Serve.REMAINING, Optional.of(retry)),
+            new VirtualClusterFailurePolicy(
+                VirtualClusterFailurePolicy.Serve.REMAINING, Optional.of(retry)),
             List.of(cluster(ONE, broker, firstPort), cluster(TWO, broker, secondPort)));
     proxy.awaitState(ONE, Serving.class);
     awaitFailed(proxy);

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.FreePorts;
@@ -332,7 +332,9 @@ class ProxyTlsTest {
         withGateways(plain, List.of(plain.gateways().getFirst().withTls(Optional.of(tlsConfig))));
     var proxy =
         ProxyFixture.start(
-            TestLimits.handshakeTimeout(handshakeTimeout), FailurePolicy.DEFAULT, List.of(cluster));
+            TestLimits.handshakeTimeout(handshakeTimeout),
+            VirtualClusterFailurePolicy.DEFAULT,
+            List.of(cluster));
     proxy.awaitState(cluster.name(), Serving.class);
     return proxy;
   }
@@ -348,7 +350,9 @@ class ProxyTlsTest {
   }
 
   private static ProxyFixture start(VirtualClusterConfig cluster) {
-    var proxy = ProxyFixture.start(NetworkConfig.DEFAULT, FailurePolicy.DEFAULT, List.of(cluster));
+    var proxy =
+        ProxyFixture.start(
+            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster));
     proxy.awaitState(ProxyFixture.NAME, Serving.class);
     return proxy;
   }

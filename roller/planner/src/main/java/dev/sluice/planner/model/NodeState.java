@@ -67,10 +67,10 @@ public sealed interface NodeState {
       implements NodeState {
     @Override
     public String message() {
-      return "recovering: %d logs and %d segments left%s"
+      return "recovering: %s and %s left%s"
           .formatted(
-              remainingLogs,
-              remainingSegments,
+              PlannerMessageFormat.count(remainingLogs, "log"),
+              PlannerMessageFormat.count(remainingSegments, "segment"),
               stalledFor
                   .map(
                       duration ->

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.TlsProxyConfigs;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.TestCertificateAuthority;
@@ -87,7 +87,7 @@ final class AbuseTestHarness implements AutoCloseable {
                 withUpstream(
                     new Endpoint("127.0.0.1", FreePorts.allocate()),
                     EmbeddedProxy.virtualClusterConfig(UNREACHABLE, kafka))),
-            FailurePolicy.DEFAULT,
+            VirtualClusterFailurePolicy.DEFAULT,
             network);
     proxy.awaitServing();
     largeTopic = new LargeTopic(kafka);

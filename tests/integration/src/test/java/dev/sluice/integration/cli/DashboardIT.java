@@ -125,7 +125,7 @@ class DashboardIT {
     try (var _ = new ServerSocket(port + 4, 1, InetAddress.getLoopbackAddress())) {
       writeConfig(harness, "15s", port + 4);
       planAndApplyReload("gateways", "failed");
-      assertThat(browser.text("#reload-body tbody")).contains("previous_retained", "" + (port + 4));
+      assertThat(browser.text("#reload-body tbody")).contains("kept_old_config", "" + (port + 4));
       browser.awaitText("#reload-body summary", "applied");
       browser.screenshot(SCREENSHOTS_DIR.resolve("reload-failed.png"));
     }

@@ -34,7 +34,7 @@ record GuideShell(
     Optional<PrivateHostsFile> hosts) {
 
   /** Drain progress is printed once per second, so a fast drain may print none. */
-  private static final Pattern PROGRESS = Pattern.compile(".* connections remaining, .*");
+  private static final Pattern PROGRESS = Pattern.compile(".* connections? remaining, .*");
 
   private static final String EXIT_STATUS_PREFIX = "exit status ";
 

@@ -18,7 +18,7 @@ import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SharedClusterExtension;
 import dev.sluice.integration.fixture.Subprocess;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.proxy.config.FilterConfig;
 import java.nio.charset.StandardCharsets;
@@ -87,7 +87,7 @@ class BuiltInFiltersIT {
                     List.of(
                         filter("audit", new AuditLogFilterFactory(), audit),
                         filter("rules", new ProduceValidationFilterFactory(), rules)))),
-            FailurePolicy.DEFAULT);
+            VirtualClusterFailurePolicy.DEFAULT);
     proxy.awaitServing();
     clients = new JavaClients(proxy.bootstrapServers(CLUSTER));
   }

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
 import java.util.Collection;
@@ -43,7 +43,7 @@ class TenantAclsIT {
                     TopicPrefixIT.withPrefix("a.", EmbeddedProxy.virtualClusterConfig("a", kafka)),
                     TopicPrefixIT.withPrefix("b.", EmbeddedProxy.virtualClusterConfig("b", kafka)),
                     EmbeddedProxy.virtualClusterConfig("all", kafka)),
-                FailurePolicy.DEFAULT)) {
+                VirtualClusterFailurePolicy.DEFAULT)) {
       proxy.awaitServing();
       try (var adminA = new JavaClients(proxy.bootstrapServers("a")).admin();
           var adminB = new JavaClients(proxy.bootstrapServers("b")).admin();

@@ -13,7 +13,7 @@ import dev.sluice.integration.fixture.DeliveryAudits;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SharedClusterExtension;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.localcluster.LocalCluster;
 import java.util.List;
 import java.util.SortedSet;
@@ -68,7 +68,7 @@ class TenantAuditIT {
                     prefixes.getFirst(), EmbeddedProxy.virtualClusterConfig("a", kafka)),
                 TopicPrefixIT.withPrefix(
                     prefixes.getLast(), EmbeddedProxy.virtualClusterConfig("b", kafka))),
-            FailurePolicy.DEFAULT)) {
+            VirtualClusterFailurePolicy.DEFAULT)) {
       proxy.awaitServing();
       try (var auditA = startAudit(proxy, "a", clients, runId);
           var auditB = startAudit(proxy, "b", clients, runId)) {
@@ -165,7 +165,7 @@ class TenantAuditIT {
                     "a-" + runId + ".", EmbeddedProxy.virtualClusterConfig("a", kafka)),
                 TopicPrefixIT.withPrefix(
                     "b-" + runId + ".", EmbeddedProxy.virtualClusterConfig("b", kafka))),
-            FailurePolicy.DEFAULT)) {
+            VirtualClusterFailurePolicy.DEFAULT)) {
       proxy.awaitServing();
       var plan = AuditConfig.of(proxy.bootstrapServers("a")).withClients(clients);
       var report =

@@ -8,7 +8,7 @@ import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.RawKafkaClient;
 import dev.sluice.integration.fixture.SharedClusterExtension;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
@@ -65,7 +65,7 @@ class TenantIsolationIT {
             List.of(
                 TopicPrefixIT.withPrefix("a.", EmbeddedProxy.virtualClusterConfig("a", kafka)),
                 TopicPrefixIT.withPrefix("b.", EmbeddedProxy.virtualClusterConfig("b", kafka))),
-            FailurePolicy.DEFAULT);
+            VirtualClusterFailurePolicy.DEFAULT);
     proxy.awaitServing();
     direct = new JavaClients(kafka.bootstrapServers());
   }

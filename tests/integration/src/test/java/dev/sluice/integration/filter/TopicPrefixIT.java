@@ -15,7 +15,7 @@ import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SharedClusterExtension;
 import dev.sluice.integration.fixture.Subprocess;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -95,7 +95,7 @@ class TopicPrefixIT {
                 withPrefix(PREFIX_A, EmbeddedProxy.virtualClusterConfig("tenant-a", kafka)),
                 withPrefix(PREFIX_B, EmbeddedProxy.virtualClusterConfig("tenant-b", kafka)),
                 EmbeddedProxy.virtualClusterConfig("all", kafka)),
-            FailurePolicy.DEFAULT);
+            VirtualClusterFailurePolicy.DEFAULT);
     proxy.awaitServing();
     tenantA = new JavaClients(proxy.bootstrapServers("tenant-a"));
     tenantB = new JavaClients(proxy.bootstrapServers("tenant-b"));

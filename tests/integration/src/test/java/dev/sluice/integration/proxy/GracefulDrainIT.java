@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SharedClusterExtension;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.localcluster.LocalCluster;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -35,7 +35,7 @@ class GracefulDrainIT {
   void shouldNotLoseDuplicateOrReorderRecordsWithoutIdempotence(LocalCluster kafka)
       throws Exception {
     var config = EmbeddedProxy.virtualClusterConfig("orders", kafka);
-    var initialProxy = EmbeddedProxy.start(List.of(config), FailurePolicy.DEFAULT);
+    var initialProxy = EmbeddedProxy.start(List.of(config), VirtualClusterFailurePolicy.DEFAULT);
     initialProxy.awaitServing();
     var clients = new JavaClients(initialProxy.bootstrapServers("orders"));
     var topic = clients.createTopic();
@@ -45,7 +45,7 @@ class GracefulDrainIT {
       var proxy = initialProxy;
       for (int drain = 0; drain < DRAINS; drain++) {
         proxy.close();
-        proxy = EmbeddedProxy.start(List.of(config), FailurePolicy.DEFAULT);
+        proxy = EmbeddedProxy.start(List.of(config), VirtualClusterFailurePolicy.DEFAULT);
         proxy.awaitServing();
         workload.awaitAcknowledged(100);
       }

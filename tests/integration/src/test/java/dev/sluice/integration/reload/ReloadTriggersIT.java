@@ -63,7 +63,7 @@ class ReloadTriggersIT {
 
       assertThat(
               runSluice("reload", "--management-url", managementUrl(), "--token-file", tokenFile()))
-          .contains("switched", "in_place", "Reload applied: 1 of 1 virtual clusters affected");
+          .contains("switched", "in_place", "Reload applied: 1 of 1 virtual cluster affected");
       assertThat(generation()).isEqualTo(2);
 
       writeConfig(file, 3, false);

@@ -51,7 +51,7 @@ class RollLogRecoveryIT {
 
   private static final Pattern RECOVERY_PROGRESS =
       Pattern.compile(
-          "(?m)^(\\S+) \\[.*node 1 is recovering: (\\d+) logs and (\\d+) segments left");
+          "(?m)^(\\S+) \\[.*node 1 is recovering: (\\d+) logs? and (\\d+) segments? left");
   private static final Pattern LOGS_LOADED = Pattern.compile("Loaded \\d+ logs in (\\d+) ?ms");
 
   @TempDir private Path dir;

@@ -17,7 +17,7 @@ import dev.sluice.filter.Settings;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.SharedClusterExtension;
 import dev.sluice.integration.fixture.Subprocess;
-import dev.sluice.lifecycle.FailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.protocol.Endpoint;
@@ -139,7 +139,7 @@ class ProxyProtocolIT {
   }
 
   private static EmbeddedProxy startProxy(VirtualClusterConfig config) {
-    var proxy = EmbeddedProxy.start(List.of(config), FailurePolicy.DEFAULT);
+    var proxy = EmbeddedProxy.start(List.of(config), VirtualClusterFailurePolicy.DEFAULT);
     proxy.awaitServing();
     return proxy;
   }

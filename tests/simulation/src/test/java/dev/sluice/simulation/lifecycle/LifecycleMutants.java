@@ -1,7 +1,5 @@
 package dev.sluice.simulation.lifecycle;
 
-import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.lifecycle.FailurePolicy.FailureOutcome;
 import dev.sluice.lifecycle.LifecycleAction;
 import dev.sluice.lifecycle.LifecycleEvent;
 import dev.sluice.lifecycle.LifecycleEvent.DeadlinePassed;
@@ -11,6 +9,8 @@ import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
 import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
 import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.FailureOutcome;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
@@ -243,14 +243,15 @@ final class LifecycleMutants {
 
   private static final class RetriesForever implements LifecycleUnderTest {
     @Override
-    public RetryDecision decideRetry(FailurePolicy policy, int attempt, Instant at, double jitter) {
+    public RetryDecision decideRetry(
+        VirtualClusterFailurePolicy policy, int attempt, Instant at, double jitter) {
       return new RetryDecision.RetryAt(at.plusMillis(500));
     }
   }
 
   private static final class ShutsDownOnAnyFailure implements LifecycleUnderTest {
     @Override
-    public FailureOutcome evaluate(FailurePolicy policy, TransitionResult result) {
+    public FailureOutcome evaluate(VirtualClusterFailurePolicy policy, TransitionResult result) {
       var original = LifecycleUnderTest.super.evaluate(policy, result);
       return new FailureOutcome(
           original.escalations(), !original.escalations().isEmpty(), original.cause());
@@ -259,7 +260,7 @@ final class LifecycleMutants {
 
   private static final class NeverShutsDown implements LifecycleUnderTest {
     @Override
-    public FailureOutcome evaluate(FailurePolicy policy, TransitionResult result) {
+    public FailureOutcome evaluate(VirtualClusterFailurePolicy policy, TransitionResult result) {
       return FailureOutcome.NO_ACTION;
     }
   }

@@ -1,16 +1,16 @@
 package dev.sluice.simulation.lifecycle;
 
-import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.lifecycle.FailurePolicy.Retry;
-import dev.sluice.lifecycle.FailurePolicy.Serve;
-import dev.sluice.lifecycle.LifecycleEvent.BarrierOpened;
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
+import dev.sluice.lifecycle.LifecycleEvent.ConnectionsAllowed;
 import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
 import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
 import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.StartupBarrier;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Retry;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
@@ -46,7 +46,7 @@ public final class LifecycleSimulation implements Simulation {
   private final SimReloader reloader = new SimReloader(this);
   private final LifecycleUnderTest logic;
   private final SeededRandom random;
-  private final FailurePolicy policy;
+  private final VirtualClusterFailurePolicy policy;
   private final int failureOdds;
   private boolean faultsEnabled = true;
   private boolean shuttingDown;
@@ -56,7 +56,7 @@ public final class LifecycleSimulation implements Simulation {
   public LifecycleSimulation(long seed, LifecycleUnderTest logic) {
     this.logic = logic;
     random = new SeededRandom(seed);
-    policy = new FailurePolicy(random.oneOf(List.of(Serve.values())), randomRetry());
+    policy = new VirtualClusterFailurePolicy(random.oneOf(List.of(Serve.values())), randomRetry());
     failureOdds = random.between(4, 40);
   }
 
@@ -147,7 +147,7 @@ public final class LifecycleSimulation implements Simulation {
         && logic.canOpenBarrier(clusters.stream().map(SimVirtualCluster::state).toList())) {
       barrierOpen = true;
       for (var target : List.copyOf(clusters)) {
-        time.schedule(Duration.ZERO, () -> target.handle(new BarrierOpened()));
+        time.schedule(Duration.ZERO, () -> target.handle(new ConnectionsAllowed()));
       }
     }
   }

@@ -1,11 +1,11 @@
 package dev.sluice.simulation.lifecycle;
 
-import dev.sluice.lifecycle.FailurePolicy;
 import dev.sluice.lifecycle.LifecycleEvent;
 import dev.sluice.lifecycle.LifecycleStateMachine;
 import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.StartupBarrier;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState;
 import java.time.Instant;
 import java.util.Collection;
@@ -21,11 +21,13 @@ public interface LifecycleUnderTest {
     return LifecycleStateMachine.handle(state, event);
   }
 
-  default RetryDecision decideRetry(FailurePolicy policy, int attempt, Instant at, double jitter) {
+  default RetryDecision decideRetry(
+      VirtualClusterFailurePolicy policy, int attempt, Instant at, double jitter) {
     return policy.decideRetry(attempt, at, jitter);
   }
 
-  default FailurePolicy.FailureOutcome evaluate(FailurePolicy policy, TransitionResult result) {
+  default VirtualClusterFailurePolicy.FailureOutcome evaluate(
+      VirtualClusterFailurePolicy policy, TransitionResult result) {
     return policy.evaluate(result);
   }
 

@@ -13,6 +13,7 @@ import dev.sluice.lifecycle.quiesce.RequestSummary.LateRequestPolicy;
 import dev.sluice.simulation.quiesce.SimConnection.TrackedRequest;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -207,13 +208,19 @@ final class QuiesceInvariantChecker {
     if (!(simulation.connection().state() instanceof QuiesceState.Closed(var report))) {
       return;
     }
-    long unanswered =
-        simulation.connection().requests().stream().filter(request -> !request.written).count()
-            + (simulation.connection().hasDeferredRequest() ? 1 : 0);
-    int reported = report.unanswered().values().stream().mapToInt(Integer::intValue).sum();
+    var lost =
+        simulation.connection().requests().stream().filter(request -> !request.written).toList();
+    long forwarded = lost.stream().filter(request -> request.forwarded).count();
+    int deferred = simulation.connection().hasDeferredRequest() ? 1 : 0;
+    checkCount("unanswered", report.unanswered(), forwarded);
+    checkCount("not forwarded", report.notForwarded(), lost.size() - forwarded + deferred);
+  }
+
+  private static void checkCount(String label, Map<String, Integer> countsByApi, long actual) {
+    int reported = countsByApi.values().stream().mapToInt(Integer::intValue).sum();
     QuiesceInvariant.REPORT_MATCHES_CLIENT.require(
-        reported == unanswered,
-        () -> reported + " requests were reported, but " + unanswered + " got no response");
+        reported == actual,
+        () -> reported + " requests were reported as " + label + " instead of " + actual);
   }
 
   private void checkFaultFree(QuiesceOptions options) {

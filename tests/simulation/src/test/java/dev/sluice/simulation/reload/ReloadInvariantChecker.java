@@ -140,7 +140,7 @@ final class ReloadInvariantChecker {
               !proxy.clusters().containsKey(name)
                   || cluster(name).snapshot().state() instanceof Stopped,
               () -> name + " is not gone: " + cluster(name).snapshot().state());
-      case ClusterOutcome.PreviousRetained _, ClusterOutcome.RolledBack _ -> {
+      case ClusterOutcome.KeptOldConfig _, ClusterOutcome.RolledBack _ -> {
         // A cluster that waited for ports may have started serving in the meantime.
         if (previousConfigs.containsKey(name) || clusterState.change().dependencies().isEmpty()) {
           checkRunsPreviousConfig(name);
@@ -196,7 +196,7 @@ final class ReloadInvariantChecker {
             instanceof
             ClusterReloadState.Completed(
                 ClusterChange.Changed change,
-                ClusterOutcome.PreviousRetained _)
+                ClusterOutcome.KeptOldConfig _)
         && change.portOwners().isEmpty();
   }
 

@@ -1,16 +1,16 @@
 package dev.sluice.simulation.reload;
 
-import dev.sluice.lifecycle.FailurePolicy;
-import dev.sluice.lifecycle.FailurePolicy.Retry;
-import dev.sluice.lifecycle.FailurePolicy.Serve;
 import dev.sluice.lifecycle.LifecycleEvent;
-import dev.sluice.lifecycle.LifecycleEvent.BarrierOpened;
+import dev.sluice.lifecycle.LifecycleEvent.ConnectionsAllowed;
 import dev.sluice.lifecycle.LifecycleEvent.ReloadCancelled;
 import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
 import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Retry;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
@@ -45,12 +45,12 @@ import org.jspecify.annotations.Nullable;
 /** A simulated runtime that reports events to the reload state machine and executes its actions. */
 final class SimReloadProxy {
 
-  private static final FailurePolicy RETRYING =
-      new FailurePolicy(
+  private static final VirtualClusterFailurePolicy RETRYING =
+      new VirtualClusterFailurePolicy(
           Serve.REMAINING,
           Optional.of(new Retry(2, Duration.ofMillis(500), Duration.ofSeconds(2))));
-  private static final FailurePolicy NO_RETRY =
-      new FailurePolicy(Serve.REMAINING, Optional.empty());
+  private static final VirtualClusterFailurePolicy NO_RETRY =
+      new VirtualClusterFailurePolicy(Serve.REMAINING, Optional.empty());
 
   record Submission(
       long reloadId, SortedMap<String, ConfigFingerprint> desired, ReloadPolicy policy) {}
@@ -60,7 +60,7 @@ final class SimReloadProxy {
   private final Trace trace;
   private final ReloadUnderTest logic;
   private final ReloadInvariantChecker checker;
-  private final FailurePolicy policy;
+  private final VirtualClusterFailurePolicy policy;
   private final SortedMap<String, SimReloadCluster> clusters = new TreeMap<>();
   private final Map<Long, Submission> submissions = new HashMap<>();
   private ReloadQueue queue = ReloadQueue.EMPTY;
@@ -254,7 +254,7 @@ final class SimReloadProxy {
     return switch (action) {
       case ReloadAction.Prepare(var name) -> cluster.acceptConfig(desiredConfig(name));
       case ReloadAction.Retry _ -> new RetryRequested();
-      case ReloadAction.Admit _, ReloadAction.Start _ -> new BarrierOpened();
+      case ReloadAction.Admit _, ReloadAction.Start _ -> new ConnectionsAllowed();
       case ReloadAction.Switch(_, var decision, var fallback) ->
           new SwitchRequested(latestGeneration, decision.mode(), fallback, deadline());
       case ReloadAction.Cancel _ -> new ReloadCancelled(latestGeneration);

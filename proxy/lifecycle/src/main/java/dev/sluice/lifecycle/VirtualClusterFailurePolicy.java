@@ -7,17 +7,19 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Defines how the proxy reacts when a virtual cluster fails.
+ * The {@code proxy.onVirtualClusterFailure} settings: whether a virtual cluster that fails to start
+ * is retried, and whether the proxy exits if it stays failed.
  *
  * @param serve what the proxy serves once a cluster has exhausted its retries
  * @param retry the automatic retry settings, or empty to disable retries
  */
-public record FailurePolicy(Serve serve, Optional<Retry> retry) {
+public record VirtualClusterFailurePolicy(Serve serve, Optional<Retry> retry) {
 
   /** Disables retries and shuts the proxy down when any cluster fails. */
-  public static final FailurePolicy DEFAULT = new FailurePolicy(Serve.NONE, Optional.empty());
+  public static final VirtualClusterFailurePolicy DEFAULT =
+      new VirtualClusterFailurePolicy(Serve.NONE, Optional.empty());
 
-  public FailurePolicy {
+  public VirtualClusterFailurePolicy {
     Objects.requireNonNull(serve, "serve");
     Objects.requireNonNull(retry, "retry");
   }

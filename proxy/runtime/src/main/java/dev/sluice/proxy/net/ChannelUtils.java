@@ -15,10 +15,10 @@ import javax.crypto.ShortBufferException;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Operations on channels that may or may not use TLS. */
-public final class TlsChannels {
+/** Static helpers that close plaintext or TLS channels and classify their events and errors. */
+public final class ChannelUtils {
 
-  private TlsChannels() {}
+  private ChannelUtils() {}
 
   /** Returns whether the event is a TCP half-close or a TLS close_notify. */
   public static boolean isEndOfInput(Object event) {

@@ -3,28 +3,28 @@ package dev.sluice.lifecycle;
 import static dev.sluice.lifecycle.LifecycleSamples.NOW;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.FailurePolicy.Escalation;
-import dev.sluice.lifecycle.FailurePolicy.FailureOutcome;
-import dev.sluice.lifecycle.FailurePolicy.Retry;
-import dev.sluice.lifecycle.FailurePolicy.Serve;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Escalation;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.FailureOutcome;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Retry;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-class FailurePolicyTest {
+class VirtualClusterFailurePolicyTest {
 
   private static final Retry THREE_RETRIES =
       new Retry(3, Duration.ofSeconds(5), Duration.ofSeconds(12));
-  private static final FailurePolicy SERVE_NONE =
-      new FailurePolicy(Serve.NONE, Optional.of(THREE_RETRIES));
-  private static final FailurePolicy SERVE_REMAINING =
-      new FailurePolicy(Serve.REMAINING, Optional.of(THREE_RETRIES));
+  private static final VirtualClusterFailurePolicy SERVE_NONE =
+      new VirtualClusterFailurePolicy(Serve.NONE, Optional.of(THREE_RETRIES));
+  private static final VirtualClusterFailurePolicy SERVE_REMAINING =
+      new VirtualClusterFailurePolicy(Serve.REMAINING, Optional.of(THREE_RETRIES));
 
   @Test
   void shouldNotRetryByDefault() {
-    assertThat(FailurePolicy.DEFAULT.decideRetry(1, NOW, 0.5))
+    assertThat(VirtualClusterFailurePolicy.DEFAULT.decideRetry(1, NOW, 0.5))
         .isEqualTo(new RetryDecision.Exhausted());
   }
 
@@ -48,7 +48,7 @@ class FailurePolicyTest {
   @Test
   void shouldNeverExhaustUnlimitedRetries() {
     var unlimited = new Retry(Retry.UNLIMITED, Duration.ofSeconds(5), Duration.ofMinutes(1));
-    var policy = new FailurePolicy(Serve.NONE, Optional.of(unlimited));
+    var policy = new VirtualClusterFailurePolicy(Serve.NONE, Optional.of(unlimited));
     assertThat(policy.decideRetry(1_000_000, NOW, 0).nextRetry()).contains(NOW.plusSeconds(30));
   }
 
