@@ -126,15 +126,19 @@ final class RollConfigParser {
           .map(PlatformConfig.Kubernetes::new);
     }
     var command = platform.child("command");
-    var restart = parseTemplate(command, "restart");
+    if (command.has("stop") != command.has("start")) {
+      command.error(command.has("stop") ? "stop" : "start", "set both stop and start");
+    }
+    var start = parseTemplate(command, command.has("start") ? "start" : "restart");
     var status = parseTemplate(command, "status");
-    if (restart.isEmpty() || status.isEmpty()) {
+    if (start.isEmpty() || status.isEmpty()) {
       return Optional.empty();
     }
     return Optional.of(
         new PlatformConfig.Command(
             new Commands(
-                restart.get(),
+                parseTemplate(command, "stop"),
+                start.get(),
                 status.get(),
                 parseTemplate(command, "revision"),
                 parseTemplate(command, "log"),

@@ -42,21 +42,36 @@ public final class CommandPlatform implements Platform {
   /**
    * The commands that manage a node.
    *
-   * @param restart must return once the node has stopped and is starting again
+   * @param stop must return once the node has stopped; absent if one command restarts the node
+   * @param start starts the node, or restarts it if there is no stop command
    * @param status prints the format described in {@link StatusCommandOutput}
    * @param revision prints {@code running=...} and {@code desired=...}; if absent, revisions are
    *     not compared
    * @param log prints the tail of the node's log
    * @param statusTimeout the timeout of the status, revision and log commands
-   * @param restartTimeout the timeout of the restart command; must allow for a controlled shutdown
+   * @param restartTimeout the timeout of each stop, start or restart command; must allow for a
+   *     controlled shutdown
    */
   public record Commands(
-      CommandTemplate restart,
+      Optional<CommandTemplate> stop,
+      CommandTemplate start,
       CommandTemplate status,
       Optional<CommandTemplate> revision,
       Optional<CommandTemplate> log,
       Duration statusTimeout,
-      Duration restartTimeout) {}
+      Duration restartTimeout) {
+
+    /** Creates commands with a single restart command. */
+    public Commands(
+        CommandTemplate restart,
+        CommandTemplate status,
+        Optional<CommandTemplate> revision,
+        Optional<CommandTemplate> log,
+        Duration statusTimeout,
+        Duration restartTimeout) {
+      this(Optional.empty(), restart, status, revision, log, statusTimeout, restartTimeout);
+    }
+  }
 
   /**
    * Finds two nodes whose restart or status commands are identical, which indicates a missing
@@ -66,7 +81,8 @@ public final class CommandPlatform implements Platform {
    */
   public static Optional<String> findSharedCommand(
       Commands commands, List<RollNode> nodes, Map<Integer, Map<String, String>> variables) {
-    for (CommandTemplate template : List.of(commands.restart(), commands.status())) {
+    for (CommandTemplate template :
+        List.of(commands.stop().orElse(commands.start()), commands.start(), commands.status())) {
       Map<List<String>, Integer> nodeByCommand = new HashMap<>();
       for (RollNode node : nodes) {
         try {
@@ -87,7 +103,9 @@ public final class CommandPlatform implements Platform {
 
   @Override
   public String name() {
-    return "restarted with platform.command.restart";
+    return commands.stop().isPresent()
+        ? "restarted with stop and start commands"
+        : "restarted with platform.command.restart";
   }
 
   @Override
@@ -129,7 +147,11 @@ public final class CommandPlatform implements Platform {
           && !expectedSince.get().equals(runStatusCommand(node).since())) {
         return; // Already restarted.
       }
-      List<String> command = expand(commands.restart(), node);
+      List<String> command = expand(commands.start(), node);
+      if (commands.stop().isPresent()) {
+        List<String> stop = expand(commands.stop().get(), node);
+        CommandResult.run(stop, commands.restartTimeout()).outputOrThrow(stop);
+      }
       CommandResult.run(command, commands.restartTimeout()).outputOrThrow(command);
     } finally {
       pendingRestarts.remove(node.id(), pending);
