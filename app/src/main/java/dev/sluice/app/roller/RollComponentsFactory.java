@@ -177,8 +177,9 @@ final class RollComponentsFactory {
   }
 
   private String expandVariables(String template, RollNode node) throws IOException {
-    var expanded = template.replace("{id}", Integer.toString(node.id()));
-    for (var value : config.variables().getOrDefault(node.id(), Map.of()).entrySet()) {
+    var expanded = template;
+    for (var value :
+        node.variables(config.variables().getOrDefault(node.id(), Map.of())).entrySet()) {
       expanded = expanded.replace("{" + value.getKey() + "}", value.getValue());
     }
     if (kubernetes.isPresent() && expanded.contains("{")) {

@@ -60,12 +60,7 @@ final class RollConfigParser {
     if (platform.isEmpty() || kafka.isEmpty()) {
       return Optional.empty();
     }
-    if (platform.get() instanceof PlatformConfig.Command
-        && (nodes.isEmpty() || nodes.size() < root.children("nodes").size())) {
-      root.error(
-          root.has("nodes") ? "nodes" : "platform",
-          "the command platform cannot discover nodes; list every node with its roles under 'nodes'");
-    }
+
     if (platform.get() instanceof PlatformConfig.Command(var commands)) {
       CommandPlatform.findSharedCommand(commands, nodes, variables)
           .ifPresent(

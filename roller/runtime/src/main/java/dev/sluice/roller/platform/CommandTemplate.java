@@ -4,15 +4,14 @@ import dev.sluice.roller.RollNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
  * A command with placeholders, such as {@code [ssh, "{host}", systemctl, restart, kafka]}.
  *
- * <p>Placeholders are {@code {id}} and the node's variables. No shell is involved, so values are
- * never split into several arguments.
+ * <p>Placeholders are {@code {id}}, {@code {host}} and the node's variables. No shell is involved,
+ * so values are never split into several arguments.
  *
  * @param arguments the program and its arguments
  */
@@ -34,8 +33,7 @@ public record CommandTemplate(List<String> arguments) {
    * @throws IllegalArgumentException if a placeholder has no value
    */
   List<String> expand(RollNode node, Map<String, String> variables) {
-    Map<String, String> allVariables = new TreeMap<>(variables);
-    allVariables.put("id", Integer.toString(node.id()));
+    Map<String, String> allVariables = node.variables(variables);
     List<String> expanded = new ArrayList<>();
     for (String argument : arguments) {
       expanded.add(
