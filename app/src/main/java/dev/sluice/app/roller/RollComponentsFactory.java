@@ -19,6 +19,7 @@ import dev.sluice.roller.cluster.ConfigKeyCatalogLoader;
 import dev.sluice.roller.cluster.DesiredConfigSource;
 import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.platform.CommandPlatform;
+import dev.sluice.roller.platform.ReadOnlyPlatform;
 import dev.sluice.roller.recovery.HttpAgentProbe;
 import dev.sluice.roller.recovery.JmxProbe;
 import java.io.IOException;
@@ -90,6 +91,13 @@ final class RollComponentsFactory {
           createContext(
               adminClients,
               new CommandPlatform(commands, config.variables()),
+              config.nodes(),
+              LogRecoveryProbe.NONE,
+              DesiredConfigSource.NONE);
+      case PlatformConfig.None _ ->
+          createContext(
+              adminClients,
+              new ReadOnlyPlatform(),
               config.nodes(),
               LogRecoveryProbe.NONE,
               DesiredConfigSource.NONE);

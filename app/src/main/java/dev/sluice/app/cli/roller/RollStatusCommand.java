@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.cli.client.ManagementUrlConverter;
-import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.console.AppendingRenderer;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
@@ -18,12 +17,8 @@ import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.RollSession;
 import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.app.roller.config.RollConfig;
-import dev.sluice.app.roller.config.RollConfigLoader;
-import dev.sluice.app.roller.config.RollConfigLoader.Result.Accepted;
-import dev.sluice.app.roller.config.RollConfigLoader.Result.Rejected;
 import dev.sluice.roller.FileRollStore;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,10 +26,12 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** Implements {@code sluice roll status}. */
 @Command(
@@ -43,7 +40,7 @@ import picocli.CommandLine.Option;
     footer = {
       "",
       "Examples:",
-      "  sluice roll status -c roll.yaml",
+      "  sluice roll status --bootstrap-server kafka-1:9092",
       "  sluice roll status --management-url http://127.0.0.1:9191 --watch"
     })
 public final class RollStatusCommand implements Callable<Integer> {
@@ -51,12 +48,11 @@ public final class RollStatusCommand implements Callable<Integer> {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
   private final Terminal terminal;
-  private final Function<String, Optional<String>> environment;
+  @Mixin private final RollClusterOptions clusterOptions;
   @Mixin private final OutputOption output = new OutputOption();
   @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
 
-  @ArgGroup(multiplicity = "1")
-  private Source source = new Source();
+  @Spec private CommandSpec commandSpec = CommandSpec.create();
 
   @Option(names = "--watch", description = "Print every change until interrupted with Ctrl-C.")
   private boolean watch;
@@ -64,33 +60,29 @@ public final class RollStatusCommand implements Callable<Integer> {
   @Option(
       names = "--cluster-id",
       paramLabel = "ID",
-      description = "With --config, read the journal of this cluster without contacting Kafka.")
+      description = "Read the journal of this cluster without contacting Kafka.")
   private @Nullable String clusterId;
 
-  /** Selects either a running roll or the journal as the source of the status. */
-  static final class Source {
-    @Option(
-        names = "--management-url",
-        converter = ManagementUrlConverter.class,
-        paramLabel = "URL",
-        description = "Management URL of a running roll. See 'roll run --management-port'.")
-    private java.net.@Nullable URI url;
-
-    @Option(
-        names = {"-c", "--config"},
-        paramLabel = "FILE",
-        description = "Read the journal of the cluster in this roll configuration file.")
-    private @Nullable Path file;
-  }
+  @Option(
+      names = "--management-url",
+      converter = ManagementUrlConverter.class,
+      paramLabel = "URL",
+      description = "Management URL of a running roll. See 'roll run --management-port'.")
+  private java.net.@Nullable URI url;
 
   public RollStatusCommand(Terminal terminal, Function<String, Optional<String>> environment) {
     this.terminal = terminal;
-    this.environment = environment;
+    this.clusterOptions = new RollClusterOptions(environment);
   }
 
   @Override
   public Integer call() throws InterruptedException {
-    var token = Optional.ofNullable(source.url).flatMap(url -> tokenFile.tokenFor(url, terminal));
+    if (clusterOptions.selectsCluster() == (url != null)) {
+      throw new ParameterException(
+          commandSpec.commandLine(),
+          "Pass either --management-url for a running roll, or --bootstrap-server or --config for the journal.");
+    }
+    var token = Optional.ofNullable(url).flatMap(target -> tokenFile.tokenFor(target, terminal));
     if (watch) {
       var renderer =
           terminal.interactive() ? new TerminalRenderer(terminal) : new AppendingRenderer(terminal);
@@ -109,24 +101,17 @@ public final class RollStatusCommand implements Callable<Integer> {
   }
 
   private JsonNode fetchStatus(Optional<String> token) throws InterruptedException {
-    if (source.url != null) {
-      try (var client = new ManagementClient(source.url, token)) {
+    if (url != null) {
+      try (var client = new ManagementClient(url, token)) {
         return client.get("/api/v1/rolls/current");
       }
     }
-    return readLastRoll(Optional.ofNullable(source.file).orElseThrow());
+    return readLastRoll();
   }
 
   /** Returns the journal entries of the most recent roll. */
-  private ObjectNode readLastRoll(Path file) throws InterruptedException {
-    var result = new RollConfigLoader(ConfigSchema.loadRoll(), environment).load(file);
-    result.issues().forEach(issue -> terminal.err().println(issue.format(file.toString())));
-    var config =
-        switch (result) {
-          case Accepted(var accepted, _) -> accepted;
-          case Rejected(_) ->
-              throw new CommandFailedException("Cannot load the configuration from " + file + ".");
-        };
+  private ObjectNode readLastRoll() throws InterruptedException {
+    var config = clusterOptions.loadConfig(terminal);
     var entries = new ArrayList<JsonNode>();
     try {
       if (clusterId == null) {

@@ -51,6 +51,9 @@ public record RollConfig(
   /** Selects the platform that runs the Kafka processes. */
   public sealed interface PlatformConfig {
 
+    /** No platform: the cluster can be observed, but its nodes cannot be restarted. */
+    record None() implements PlatformConfig {}
+
     /**
      * Local processes under a supervisor.
      *

@@ -1,5 +1,6 @@
 package dev.sluice.app.roller.config;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.config.ConfigTreeNode;
@@ -8,6 +9,7 @@ import dev.sluice.app.config.YamlDocument;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** Loads and validates roll configurations. */
@@ -15,6 +17,7 @@ public final class RollConfigLoader {
 
   private final ConfigSchema schema;
   private final Function<String, Optional<String>> environment;
+  private final Consumer<ObjectNode> overrides;
 
   /**
    * Creates a loader.
@@ -22,6 +25,15 @@ public final class RollConfigLoader {
    * @param environment looks up an environment variable
    */
   public RollConfigLoader(ConfigSchema schema, Function<String, Optional<String>> environment) {
+    this(schema, environment, _ -> {});
+  }
+
+  /** Creates a loader that applies command-line overrides to a document before validating it. */
+  public RollConfigLoader(
+      ConfigSchema schema,
+      Function<String, Optional<String>> environment,
+      Consumer<ObjectNode> overrides) {
+    this.overrides = overrides;
     this.schema = schema;
     this.environment = environment;
   }
@@ -67,6 +79,9 @@ public final class RollConfigLoader {
               "",
               "this is a proxy configuration, not a roll configuration; check it with 'sluice validate -c FILE'");
       return new Result.Rejected(document.issues().sorted());
+    }
+    if (document.root() instanceof ObjectNode root) {
+      overrides.accept(root);
     }
     schema.validate(document);
     var config =

@@ -104,6 +104,9 @@ final class RollConfigParser {
   }
 
   private Optional<PlatformConfig> parsePlatform() {
+    if (!root.has("platform")) {
+      return Optional.of(new PlatformConfig.None());
+    }
     var platform = root.child("platform");
     if (platform.has("process")) {
       var process = platform.child("process");

@@ -1,0 +1,132 @@
+package dev.sluice.app.cli.roller;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.app.roller.config.RollConfigLoader;
+import dev.sluice.app.roller.config.RollConfigLoader.Result.Accepted;
+import dev.sluice.app.roller.config.RollConfigLoader.Result.Rejected;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+import picocli.CommandLine.Spec.Target;
+
+/** Options that select a cluster with a configuration file, the flags of Kafka's tools, or both. */
+final class RollClusterOptions {
+
+  private final Function<String, Optional<String>> environment;
+
+  @Spec(Target.MIXEE)
+  private CommandSpec commandSpec = CommandSpec.create();
+
+  @Option(
+      names = {"-c", "--config"},
+      paramLabel = "FILE",
+      description = "Roll configuration file. Other options override its values.")
+  private @Nullable Path file;
+
+  @Option(
+      names = "--bootstrap-server",
+      paramLabel = "HOST:PORT",
+      description = "Brokers to connect to, separated by commas.")
+  private @Nullable String bootstrapServers;
+
+  @Option(
+      names = "--command-config",
+      paramLabel = "FILE",
+      description = "Properties file for the Admin client, such as TLS and SASL settings.")
+  private @Nullable Path commandConfig;
+
+  @Option(
+      names = "--bootstrap-controller",
+      paramLabel = "HOST:PORT",
+      description = "Controllers to connect to in addition to the brokers, separated by commas.")
+  private @Nullable String bootstrapControllers;
+
+  @Option(
+      names = "--controller-command-config",
+      paramLabel = "FILE",
+      description =
+          "Properties file for connections to controllers. Default: the brokers' properties.")
+  private @Nullable Path controllerCommandConfig;
+
+  @Option(
+      names = "--state-dir",
+      paramLabel = "DIR",
+      description =
+          "Directory for journals and locks. Default: sluice/rolls in XDG_STATE_HOME or ~/.local/state.")
+  private @Nullable Path stateDir;
+
+  RollClusterOptions(Function<String, Optional<String>> environment) {
+    this.environment = environment;
+  }
+
+  boolean selectsCluster() {
+    return file != null || bootstrapServers != null;
+  }
+
+  /** Loads the configuration and prints its issues. Fails the command if any is an error. */
+  RollConfig loadConfig(Terminal terminal) {
+    if (!selectsCluster()) {
+      throw usageError("Missing required option: --bootstrap-server or --config.");
+    }
+    var loader = new RollConfigLoader(ConfigSchema.loadRoll(), environment, this::override);
+    var result = file == null ? loader.load("{}", Path.of("")) : loader.load(file);
+    for (var issue : result.issues()) {
+      terminal
+          .err()
+          .println(
+              file == null ? issue.path() + ": " + issue.message() : issue.format(file.toString()));
+    }
+    return switch (result) {
+      case Accepted(var config, _) -> config;
+      case Rejected(_) ->
+          throw file == null
+              ? usageError("Invalid connection options.")
+              : new CommandFailedException("Cannot load the configuration from " + file + ".");
+    };
+  }
+
+  private void override(ObjectNode root) {
+    if (stateDir != null) {
+      root.put("stateDir", stateDir.toAbsolutePath().toString());
+    }
+    root.putIfAbsent("kafka", root.objectNode());
+    if (root.get("kafka") instanceof ObjectNode kafka) {
+      if (bootstrapServers != null) {
+        kafka.put("bootstrapServers", bootstrapServers);
+      }
+      if (bootstrapControllers != null) {
+        kafka.put("bootstrapControllers", bootstrapControllers);
+      }
+      overrideProperties(kafka, "properties", "--command-config", commandConfig);
+      overrideProperties(
+          kafka, "controllerProperties", "--controller-command-config", controllerCommandConfig);
+    }
+  }
+
+  /** Also drops the inline properties, which would take precedence over the file. */
+  private void overrideProperties(
+      ObjectNode kafka, String key, String option, @Nullable Path propertiesFile) {
+    if (propertiesFile == null) {
+      return;
+    }
+    if (!Files.isReadable(propertiesFile)) {
+      throw usageError("Cannot read the " + option + " file " + propertiesFile + ".");
+    }
+    kafka.remove(key);
+    kafka.put(key + "File", propertiesFile.toAbsolutePath().toString());
+  }
+
+  private ParameterException usageError(String message) {
+    return new ParameterException(commandSpec.commandLine(), message);
+  }
+}

@@ -1,0 +1,37 @@
+package dev.sluice.roller.platform;
+
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.roller.Platform;
+import dev.sluice.roller.RollNode;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Stands in when no platform is configured. It assumes that every process has been running for a
+ * long time, so a node is ready only if Kafka reports it as ready, and unknown otherwise.
+ */
+public final class ReadOnlyPlatform implements Platform {
+
+  @Override
+  public String name() {
+    return "observed through Kafka only";
+  }
+
+  @Override
+  public PlatformStatus status(RollNode node) {
+    return new PlatformStatus(ProcessState.RUNNING, Instant.EPOCH, true, "", "", "", List.of());
+  }
+
+  @Override
+  public void restart(RollNode node, Optional<Instant> expectedSince) throws IOException {
+    throw new IOException("no platform is configured");
+  }
+
+  @Override
+  public List<String> logTail(RollNode node, int maxLines) {
+    return List.of();
+  }
+}
