@@ -95,29 +95,31 @@ final class NodeClassifier {
   }
 
   private boolean hasClockSkew(PlatformStatus platform) {
-    return platform.since().isAfter(now.plus(MAX_CLOCK_SKEW));
+    return platform.localSince().isAfter(now.plus(MAX_CLOCK_SKEW));
   }
 
   private static String clockSkewMessage(PlatformStatus platform) {
-    return "clock skew detected: the process start time " + platform.since() + " is in the future";
+    return "clock skew detected: the process start time "
+        + platform.localSince()
+        + " is in the future";
   }
 
   private NodeState classifyNotRunning(PlatformStatus platform) {
-    if (platform.since().equals(PlatformStatus.UNKNOWN_SINCE)) {
-      return new NodeState.NotRunning(reasonOrDefault(platform.reason()), platform.since());
+    if (platform.localSince().equals(PlatformStatus.UNKNOWN_SINCE)) {
+      return new NodeState.NotRunning(reasonOrDefault(platform.reason()), platform.localSince());
     }
     return switch (platform.processState()) {
       case CANNOT_START ->
-          new NodeState.NotRunning(reasonOrDefault(platform.reason()), platform.since());
+          new NodeState.NotRunning(reasonOrDefault(platform.reason()), platform.localSince());
       case ABSENT, PENDING ->
-          hasElapsed(platform.since(), timeouts.startupTimeout())
+          hasElapsed(platform.localSince(), timeouts.startupTimeout())
               ? new NodeState.NotRunning(
                   "did not start within "
                       + PlannerMessageFormat.duration(timeouts.startupTimeout())
                       + ": "
                       + reasonOrDefault(platform.reason()),
-                  platform.since())
-              : new NodeState.Starting(platform.since());
+                  platform.localSince())
+              : new NodeState.Starting(platform.localSince());
       case RUNNING -> throw new IllegalStateException("Unexpected process state RUNNING");
     };
   }
@@ -164,11 +166,11 @@ final class NodeClassifier {
    * unknown.
    */
   private NodeState classifyNotServing(NodeStatus node, PlatformStatus platform, String reason) {
-    if (!hasElapsed(platform.since(), timeouts.startupTimeout())) {
-      return new NodeState.Starting(platform.since());
+    if (!hasElapsed(platform.localSince(), timeouts.startupTimeout())) {
+      return new NodeState.Starting(platform.localSince());
     }
     return switch (node.recovery()) {
-      case Known<LogRecoveryStatus> _ -> new NodeState.NotReady(reason, platform.since());
+      case Known<LogRecoveryStatus> _ -> new NodeState.NotReady(reason, platform.localSince());
       case Missing<LogRecoveryStatus>(String probeFailure) ->
           new NodeState.Unknown(reason + ", and log recovery cannot be ruled out: " + probeFailure);
     };
@@ -206,7 +208,7 @@ final class NodeClassifier {
         nodeHistory.pendingRestart().isPresent()
                 && !nodeHistory.isReplacing(Optional.of(platform.since()))
             ? nodeHistory.healthySince().orElse(now)
-            : platform.since();
+            : platform.localSince();
     return hasElapsed(since, timeouts.minReadyTime())
         ? new NodeState.Ready()
         : new NodeState.CatchingUp(false, 0, Optional.of(since));
@@ -281,7 +283,7 @@ final class NodeClassifier {
           new RestartReason.Requested(request.trigger(), request.detail(), request.requestedAt());
       boolean fulfilled =
           platform.isRunning()
-              && (platform.since().isAfter(request.requestedAt())
+              && (platform.localSince().isAfter(request.requestedAt())
                   || nodeHistory.wasRestartedFor(reason, platform));
       if (!fulfilled) {
         reasons.add(reason);

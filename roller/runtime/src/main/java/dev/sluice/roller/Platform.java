@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Manages the processes of Kafka nodes.
@@ -16,6 +17,15 @@ public interface Platform {
 
   /** Returns a human-readable name, such as {@code local processes}. */
   String name();
+
+  /**
+   * Checks that the platform can manage the nodes, without changing them.
+   *
+   * @param skippedIds the nodes that will not be restarted, and so may be unreachable
+   * @throws IOException with a user-facing message if a roll must not start
+   */
+  default void verify(List<RollNode> nodes, Set<Integer> skippedIds)
+      throws IOException, InterruptedException {}
 
   /**
    * Returns the current status of a node's process.

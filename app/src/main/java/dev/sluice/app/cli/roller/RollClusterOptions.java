@@ -11,6 +11,7 @@ import dev.sluice.app.roller.config.RollConfigLoader.Result.Rejected;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -75,10 +76,16 @@ final class RollClusterOptions {
 
   /** Loads the configuration and prints its issues. Fails the command if any is an error. */
   RollConfig loadConfig(Terminal terminal) {
+    return loadConfig(terminal, _ -> {});
+  }
+
+  RollConfig loadConfig(Terminal terminal, Consumer<ObjectNode> otherOverrides) {
     if (!selectsCluster()) {
       throw usageError("Missing required option: --bootstrap-server or --config.");
     }
-    var loader = new RollConfigLoader(ConfigSchema.loadRoll(), environment, this::override);
+    var loader =
+        new RollConfigLoader(
+            ConfigSchema.loadRoll(), environment, otherOverrides.andThen(this::override));
     var result = file == null ? loader.load("{}", Path.of("")) : loader.load(file);
     for (var issue : result.issues()) {
       terminal
@@ -90,7 +97,7 @@ final class RollClusterOptions {
       case Accepted(var config, _) -> config;
       case Rejected(_) ->
           throw file == null
-              ? usageError("Invalid connection options.")
+              ? usageError("Invalid options.")
               : new CommandFailedException("Cannot load the configuration from " + file + ".");
     };
   }

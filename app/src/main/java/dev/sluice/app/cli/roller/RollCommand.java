@@ -14,8 +14,8 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "Examples:",
-      "  sluice roll plan -c roll.yaml",
-      "  sluice roll run -c roll.yaml --reason 'new certificates'",
+      "  sluice roll plan --bootstrap-server kafka-1:9092",
+      "  sluice roll run --bootstrap-server kafka-1:9092 --ssh --systemd-unit kafka --reason 'OS patch'",
       "  sluice roll serve -c roll.yaml",
       "  sluice roll status -c roll.yaml"
     })

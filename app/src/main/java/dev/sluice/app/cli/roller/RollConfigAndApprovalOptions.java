@@ -1,10 +1,12 @@
 package dev.sluice.app.cli.roller;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.planner.config.ConfigApprovals;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -37,9 +39,9 @@ final class RollConfigAndApprovalOptions {
   }
 
   /** Loads the configuration and prints its issues. Fails the command if any is an error. */
-  RollConfig loadConfig(Terminal terminal) {
+  RollConfig loadConfig(Terminal terminal, Consumer<ObjectNode> overrides) {
     return clusterOptions
-        .loadConfig(terminal)
+        .loadConfig(terminal, overrides)
         .withConfigApprovals(new ConfigApprovals(overwriteKeys, destructiveKeys));
   }
 }

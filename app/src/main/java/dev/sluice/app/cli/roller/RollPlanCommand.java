@@ -7,6 +7,7 @@ import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.RollSession;
 import dev.sluice.app.roller.api.RollPlanJson;
+import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.RollOptions;
@@ -22,11 +23,11 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "plan",
     description =
-        "Show the state of each node, its required action and restart batch without making changes.",
+        "Show the state of each node, its required action and restart batch without making changes. Without --ssh or a platform, show a full restart.",
     footer = {
       "",
       "Examples:",
-      "  sluice roll plan -c roll.yaml",
+      "  sluice roll plan --bootstrap-server kafka-1:9092 --command-config client.properties",
       "  sluice roll plan -c roll.yaml --reason 'new certificates' -o json"
     })
 public final class RollPlanCommand implements Callable<Integer> {
@@ -42,14 +43,19 @@ public final class RollPlanCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
+    var config = requestOptions.loadConfig(terminal);
+    var reason =
+        config.platform() instanceof RollConfig.PlatformConfig.None
+            ? Optional.of(requestOptions.reason().orElse("full restart"))
+            : requestOptions.reason();
     var options =
         new RollOptions(
-            requestOptions.reason(),
+            reason,
             requestOptions.nodeIds(),
             requestOptions.maxParallel(),
             Optional.empty(),
             false);
-    try (var session = RollSession.open(requestOptions.loadConfig(terminal))) {
+    try (var session = RollSession.open(config)) {
       var runner = session.runner();
       return printPlan(runner, options, output, terminal);
     } catch (IOException e) {
@@ -64,13 +70,14 @@ public final class RollPlanCommand implements Callable<Integer> {
     var plan = runner.plan(options);
     if (output.format() == OutputOption.Format.table) {
       terminal.out().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
-      RollTable.format(plan, options.nodeIds()).forEach(terminal.out()::println);
+      RollTable.format(plan, options.nodeIds(), runner.nodes()).forEach(terminal.out()::println);
       if (plan.nextDecision() instanceof RollDecision.Done && options.reason().isEmpty()) {
         terminal.out().println("To restart nodes that have no detected changes, pass --reason.");
       }
     } else {
-      terminal.out().println(output.serialize(Json.toTree(RollPlanJson.of(plan))));
+      terminal.out().println(output.serialize(Json.toTree(RollPlanJson.of(plan, runner.nodes()))));
     }
+    runner.verifyPlatform(options);
     return plan.nextDecision() instanceof RollDecision.Halt(_, _, var reason)
             && (reason instanceof HaltReason.MissingAcls
                 || reason instanceof HaltReason.ConfigRejected)

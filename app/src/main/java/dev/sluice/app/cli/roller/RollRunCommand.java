@@ -2,6 +2,7 @@ package dev.sluice.app.cli.roller;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.app.console.ConfirmationPrompt;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Signals;
@@ -13,6 +14,7 @@ import dev.sluice.app.roller.api.MetricsFileWriter;
 import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.app.roller.api.RollMetrics;
 import dev.sluice.app.roller.api.RollStatusServer;
+import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.roller.CompositeRollListener;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoop;
@@ -55,7 +57,7 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "Examples:",
-      "  sluice roll run -c roll.yaml",
+      "  sluice roll run --bootstrap-server kafka-1:9092 --ssh --systemd-unit kafka --reason 'OS patch'",
       "  sluice roll run -c roll.yaml --reason 'new certificates' --max-parallel 4",
       "  sluice roll run -c roll.yaml --until 06:00 --management-port 9191",
       "  sluice roll run -c roll.yaml --metrics-file /var/lib/node-exporter/roll.prom"
@@ -72,6 +74,12 @@ public final class RollRunCommand implements Callable<Integer> {
       names = "--dry-run",
       description = "Show the plan without making changes, like 'roll plan'.")
   private boolean dryRun;
+
+  @Option(
+      names = {"-y", "--yes"},
+      description =
+          "Do not ask for confirmation. Sluice asks only if standard input is a terminal.")
+  private boolean yes;
 
   @Option(
       names = "--until",
@@ -112,7 +120,13 @@ public final class RollRunCommand implements Callable<Integer> {
             requestOptions.maxParallel(),
             Optional.ofNullable(until).map(this::nextOccurrence),
             noResume);
-    try (var session = RollSession.open(requestOptions.loadConfig(terminal))) {
+    var config = requestOptions.loadConfig(terminal);
+    if (config.platform() instanceof RollConfig.PlatformConfig.None) {
+      throw new ParameterException(
+          commandSpec.commandLine(),
+          "Specify how to restart nodes: pass --ssh --systemd-unit UNIT, or --config with a file that sets 'platform'.");
+    }
+    try (var session = RollSession.open(config)) {
       var runner = session.runner();
       return dryRun
           ? RollPlanCommand.printPlan(runner, options, output, terminal)
@@ -123,6 +137,11 @@ public final class RollRunCommand implements Callable<Integer> {
   }
 
   private int run(RollRunner runner, RollOptions options) throws IOException, InterruptedException {
+    terminal.err().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
+    runner.verifyPlatform(options);
+    if (!yes && ConfirmationPrompt.isAvailable()) {
+      confirm(runner, options);
+    }
     var tracker = new RollStatusTracker();
     var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     var listeners = new ArrayList<RollListener>(List.of(tracker, new RollMetrics(registry)));
@@ -130,7 +149,7 @@ public final class RollRunCommand implements Callable<Integer> {
       listeners.add(new MetricsFileWriter(metricsFile, registry::scrape));
     }
     listeners.add(new RollProgressPrinter(terminal, options.nodeIds()));
-    terminal.err().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
+
     var server = maybeStartServer(tracker, registry);
     server.ifPresent(listeners::add);
     try {
@@ -138,6 +157,15 @@ public final class RollRunCommand implements Callable<Integer> {
           runner.run(options, new CompositeRollListener(listeners), this::onRollStarted), tracker);
     } finally {
       server.ifPresent(RollStatusServer::close);
+    }
+  }
+
+  private void confirm(RollRunner runner, RollOptions options)
+      throws IOException, InterruptedException {
+    RollTable.format(runner.planRemaining(options), options.nodeIds(), runner.nodes())
+        .forEach(terminal.err()::println);
+    if (!ConfirmationPrompt.ask("Start the roll?", System.in, terminal.err())) {
+      throw new CommandFailedException("The roll was not confirmed. Nothing was changed.");
     }
   }
 

@@ -77,7 +77,7 @@ public final class RollServeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    var config = configOptions.loadConfig(terminal);
+    var config = configOptions.loadConfig(terminal, _ -> {});
     var health = new RollControllerHealth(Clock.systemUTC());
     var tracker = new RollStatusTracker();
     var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);

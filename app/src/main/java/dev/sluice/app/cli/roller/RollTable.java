@@ -10,6 +10,7 @@ import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.WaitReason;
+import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollReport;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,17 +36,37 @@ public final class RollTable {
 
   /** Formats the nodes. An empty selection stands for all nodes. */
   static List<String> format(List<NodeAssessment> nodes, Set<Integer> selectedIds) {
+    return formatNodes(nodes, selectedIds, List.of());
+  }
+
+  /** Includes the host and rack columns if any location is known. */
+  private static List<String> formatNodes(
+      List<NodeAssessment> nodes, Set<Integer> selectedIds, List<RollNode> clusterNodes) {
+    var locations =
+        clusterNodes.stream()
+            .filter(node -> node.host().isPresent() || node.rack().isPresent())
+            .collect(
+                Collectors.toMap(
+                    RollNode::id,
+                    node -> List.of(node.host().orElse("-"), node.rack().orElse("-"))));
     var rows = new ArrayList<List<String>>();
-    rows.add(List.of("NODE", "ROLES", "STATE", "ACTION"));
+    rows.add(
+        locations.isEmpty()
+            ? List.of("NODE", "ROLES", "STATE", "ACTION")
+            : List.of("NODE", "ROLES", "HOST", "RACK", "STATE", "ACTION"));
     for (var node : nodes) {
-      rows.add(
-          List.of(
-              Integer.toString(node.nodeId()),
-              node.roles().stream()
-                  .map(role -> role.name().toLowerCase(Locale.ROOT))
-                  .collect(Collectors.joining(",")),
-              truncateTimestamps(node.state().message()),
-              truncateTimestamps(formatAction(node, selectedIds))));
+      var row = new ArrayList<String>();
+      row.add(Integer.toString(node.nodeId()));
+      row.add(
+          node.roles().stream()
+              .map(role -> role.name().toLowerCase(Locale.ROOT))
+              .collect(Collectors.joining(",")));
+      if (!locations.isEmpty()) {
+        row.addAll(locations.getOrDefault(node.nodeId(), List.of("-", "-")));
+      }
+      row.add(truncateTimestamps(node.state().message()));
+      row.add(truncateTimestamps(formatAction(node, selectedIds)));
+      rows.add(row);
     }
     return TableFormatter.format(rows);
   }
@@ -119,8 +140,9 @@ public final class RollTable {
     return lines;
   }
 
-  static List<String> format(RollPlan plan, Set<Integer> selectedIds) {
-    var lines = new ArrayList<>(format(plan.nextDecision().nodes(), selectedIds));
+  static List<String> format(RollPlan plan, Set<Integer> selectedIds, List<RollNode> clusterNodes) {
+    var lines =
+        new ArrayList<>(formatNodes(plan.nextDecision().nodes(), selectedIds, clusterNodes));
     lines.addAll(formatConfigChanges(plan.nextDecision().nodes()));
     lines.add("");
     switch (plan.nextDecision()) {

@@ -2,15 +2,34 @@ package dev.sluice.app.roller.api;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.sluice.app.http.Json;
+import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollState;
+import dev.sluice.roller.RollNode;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** The output of {@code sluice roll plan -o json}. */
 public record RollPlanJson(
-    String state, String at, String next, List<NodeJson> nodes, @JsonUnwrapped Schedule schedule) {
+    String state,
+    String at,
+    String next,
+    List<LocatedNode> nodes,
+    @JsonUnwrapped Schedule schedule) {
+
+  /** A node with its host and rack, where they are known. */
+  public record LocatedNode(
+      @JsonUnwrapped NodeJson node, @Nullable String host, @Nullable String rack) {
+    static LocatedNode of(NodeAssessment node, List<RollNode> clusterNodes) {
+      var match = clusterNodes.stream().filter(other -> other.id() == node.nodeId()).findFirst();
+      return new LocatedNode(
+          NodeJson.of(node),
+          match.flatMap(RollNode::host).orElse(null),
+          match.flatMap(RollNode::rack).orElse(null));
+    }
+  }
 
   /** The batches that have not started, and the nodes that cannot be scheduled. */
   public record Schedule(long estimateSeconds, List<Step> steps, List<NodeJson.Blocked> blocked) {
@@ -36,13 +55,13 @@ public record RollPlanJson(
     }
   }
 
-  public static RollPlanJson of(RollPlan plan) {
+  public static RollPlanJson of(RollPlan plan, List<RollNode> clusterNodes) {
     var decision = plan.nextDecision();
     return new RollPlanJson(
         RollState.of(decision).label(),
         decision.time().toString(),
         decision.message(),
-        decision.nodes().stream().map(NodeJson::of).toList(),
+        decision.nodes().stream().map(node -> LocatedNode.of(node, clusterNodes)).toList(),
         Schedule.of(plan));
   }
 }

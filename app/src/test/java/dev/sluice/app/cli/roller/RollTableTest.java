@@ -25,7 +25,9 @@ class RollTableTest {
   void shouldExplainEmptyPlanAndMarkUnselectedNodes() {
     var done = new RollDecision.Done(Instant.EPOCH, List.of(readyNode(1), readyNode(2)), List.of());
 
-    assertThat(RollTable.format(new RollPlan(done, List.of(), Duration.ZERO, List.of()), Set.of(1)))
+    assertThat(
+            RollTable.format(
+                new RollPlan(done, List.of(), Duration.ZERO, List.of()), Set.of(1), List.of()))
         .contains(
             "1     broker  ready  no action required",
             "2     broker  ready  not selected",
@@ -42,7 +44,8 @@ class RollTableTest {
 
     for (var planBlocked : List.of(blocked, List.<BlockedNode>of())) {
       assertThat(
-              RollTable.format(new RollPlan(wait, List.of(), Duration.ZERO, planBlocked), Set.of()))
+              RollTable.format(
+                  new RollPlan(wait, List.of(), Duration.ZERO, planBlocked), Set.of(), List.of()))
           .endsWith(
               "Next: wait, because all remaining actions are blocked",
               "  blocked: node 1 is needed to maintain min ISR for 9 partitions, including:",

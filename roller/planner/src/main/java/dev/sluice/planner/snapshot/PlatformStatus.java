@@ -17,6 +17,8 @@ import java.util.Optional;
  * @param restartRequests the restarts requested by the operator or the platform
  * @param forbiddenReason a clause that explains why the platform would reject a restart now; empty
  *     if no obstacle is known
+ * @param localSince {@code since} by the roller's clock. It is an estimate that can change between
+ *     observations, so it measures elapsed time but does not identify a process.
  */
 public record PlatformStatus(
     ProcessState processState,
@@ -26,7 +28,8 @@ public record PlatformStatus(
     String runningRevision,
     String desiredRevision,
     List<RestartRequest> restartRequests,
-    Optional<String> forbiddenReason) {
+    Optional<String> forbiddenReason,
+    Instant localSince) {
 
   /** The value of {@code since} for a process that is not running, if the platform has no time. */
   public static final Instant UNKNOWN_SINCE = Instant.EPOCH;
@@ -39,6 +42,28 @@ public record PlatformStatus(
     Objects.requireNonNull(desiredRevision, "desiredRevision");
     Objects.requireNonNull(forbiddenReason, "forbiddenReason");
     restartRequests = List.copyOf(restartRequests);
+  }
+
+  /** Creates a status for a platform whose clock is assumed to agree with the roller's. */
+  public PlatformStatus(
+      ProcessState processState,
+      Instant since,
+      boolean ready,
+      String reason,
+      String runningRevision,
+      String desiredRevision,
+      List<RestartRequest> restartRequests,
+      Optional<String> forbiddenReason) {
+    this(
+        processState,
+        since,
+        ready,
+        reason,
+        runningRevision,
+        desiredRevision,
+        restartRequests,
+        forbiddenReason,
+        since);
   }
 
   /** Creates the status of a node that the platform allows to restart. */
@@ -71,7 +96,8 @@ public record PlatformStatus(
         runningRevision,
         desiredRevision,
         requests,
-        forbiddenReason);
+        forbiddenReason,
+        localSince);
   }
 
   public boolean isRunning() {

@@ -1,7 +1,6 @@
 package dev.sluice.planner.snapshot;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalInt;
@@ -35,16 +34,14 @@ public record QuorumStatus(
     }
   }
 
-  /**
-   * Returns whether the process that a node started at the given time is caught up with the leader.
-   */
-  public boolean isCaughtUp(int nodeId, Instant startedAt) {
+  /** Returns whether a node's process, which has the given uptime, is caught up with the leader. */
+  public boolean isCaughtUp(int nodeId, Duration uptime) {
     long leaderTimeMs =
         leader.isPresent() ? lastCaughtUpTimeMs(leader.getAsInt()) : UNKNOWN_TIMESTAMP;
     long oldestMs = leaderTimeMs - fetchTimeout.toMillis();
     // Within a fetch timeout of the start, the last fetch may be that of the previous process.
     return leaderTimeMs != UNKNOWN_TIMESTAMP
-        && oldestMs > startedAt.toEpochMilli()
+        && uptime.compareTo(fetchTimeout) > 0
         && lastCaughtUpTimeMs(nodeId) >= oldestMs;
   }
 

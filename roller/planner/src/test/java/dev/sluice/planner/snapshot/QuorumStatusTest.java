@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
@@ -21,13 +20,13 @@ class QuorumStatusTest {
   @Test
   void shouldRequireFetchWithinFetchTimeout() {
     assertThat(List.of(1, 2, 3, 4))
-        .filteredOn(id -> quorum.isCaughtUp(id, Instant.EPOCH))
+        .filteredOn(id -> quorum.isCaughtUp(id, Duration.ofMinutes(1)))
         .containsExactly(1, 2);
   }
 
   @Test
   void shouldIgnoreFetchOfPreviousProcess() {
-    assertThat(quorum.isCaughtUp(2, Instant.ofEpochMilli(59_500))).isFalse();
+    assertThat(quorum.isCaughtUp(2, Duration.ofMillis(500))).isFalse();
   }
 
   private static Replica voter(int id, long caughtUpAtMs) {

@@ -438,7 +438,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     }
     if (quorum instanceof Known<QuorumStatus>(QuorumStatus status, Instant at)
         && results.platform() instanceof Known<PlatformStatus>(PlatformStatus process, _)
-        && status.isCaughtUp(node.id(), process.since())) {
+        && status.isCaughtUp(node.id(), Duration.between(process.localSince(), at))) {
       return Observed.known(true, at);
     }
     return listenerProbe.hasAddress(node)

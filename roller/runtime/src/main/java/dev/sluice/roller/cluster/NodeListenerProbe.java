@@ -140,7 +140,7 @@ final class NodeListenerProbe {
     Instant since = unresponsiveSince.computeIfAbsent(node.id(), _ -> observedAt);
     boolean starting =
         platform instanceof Known<PlatformStatus>(PlatformStatus process, _)
-            && process.since().plus(startupTimeout).isAfter(observedAt);
+            && process.localSince().plus(startupTimeout).isAfter(observedAt);
     Duration unresponsiveFor = Duration.between(since, observedAt);
     return starting || unresponsiveFor.compareTo(UNRESPONSIVE_THRESHOLD) >= 0
         ? Observed.known(false, observedAt)

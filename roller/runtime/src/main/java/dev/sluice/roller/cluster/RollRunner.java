@@ -80,10 +80,39 @@ public final class RollRunner {
     return context.platform().name();
   }
 
+  public List<RollNode> nodes() {
+    return context.nodes();
+  }
+
+  /** Checks that the platform can manage the selected nodes. */
+  public void verifyPlatform(RollOptions options) throws IOException, InterruptedException {
+    var request = new RollRequest(clock.instant(), options.reason(), options.nodeIds());
+    context.platform().verify(context.nodes(), effectivePolicy(request, options).skippedNodes());
+  }
+
   /** Computes the plan without changing the cluster. */
   public RollPlan plan(RollOptions options) throws IOException, InterruptedException {
+    return plan(options, new RollRequest(clock.instant(), options.reason(), options.nodeIds()));
+  }
+
+  /** Computes the plan of {@link #run}, which omits the restarts that a resumed roll has done. */
+  public RollPlan planRemaining(RollOptions options) throws IOException, InterruptedException {
+    var newRequest = new RollRequest(clock.instant(), options.reason(), options.nodeIds());
+    try (var _ = store.lock(_ -> {});
+        var journal = store.openJournal()) {
+      return plan(
+          options,
+          journal
+              .unfinishedRoll()
+              .map(RollJournal.UnfinishedRoll::request)
+              .filter(request -> !options.noResume() && request.isEquivalentTo(newRequest))
+              .orElse(newRequest));
+    }
+  }
+
+  private RollPlan plan(RollOptions options, RollRequest request)
+      throws IOException, InterruptedException {
     checkNodeIds(options);
-    var request = new RollRequest(clock.instant(), options.reason(), options.nodeIds());
     try (var observer = new ClusterObserver(context.withRequest(request), clock)) {
       var policy = effectivePolicy(request, options);
       var managedConfigs = store.readManagedConfigs();

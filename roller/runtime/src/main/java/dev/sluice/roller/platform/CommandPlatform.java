@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -18,6 +19,7 @@ public final class CommandPlatform implements Platform {
 
   private static final String UNKNOWN_REVISION = "";
 
+  private final StateChangeTimes stateChangeTimes = new StateChangeTimes();
   private final Commands commands;
   private final SortedMap<Integer, Map<String, String>> variables;
   private final Map<Integer, PendingRestart> pendingRestarts = new ConcurrentHashMap<>();
@@ -109,8 +111,22 @@ public final class CommandPlatform implements Platform {
   }
 
   @Override
+  public void verify(List<RollNode> nodes, Set<Integer> skippedIds)
+      throws IOException, InterruptedException {
+    CommandPreflightCheck.run(
+        nodes,
+        skippedIds,
+        node -> {
+          StatusCommandOutput status = runStatusCommand(node);
+          stateChangeTimes.update(node.id(), status, Instant.now());
+          return status;
+        });
+  }
+
+  @Override
   public PlatformStatus status(RollNode node) throws IOException, InterruptedException {
     StatusCommandOutput status = runStatusCommand(node);
+    Instant localSince = stateChangeTimes.update(node.id(), status, Instant.now());
     PendingRestart restart = pendingRestarts.get(node.id());
     if (restart != null && restart.expectedSince().equals(status.since())) {
       // The status still shows the old process, which is about to stop.
@@ -131,7 +147,9 @@ public final class CommandPlatform implements Platform {
         status.reason(),
         revision.getOrDefault("running", UNKNOWN_REVISION),
         revision.getOrDefault("desired", UNKNOWN_REVISION),
-        List.of());
+        List.of(),
+        Optional.empty(),
+        localSince);
   }
 
   @Override

@@ -3,11 +3,14 @@ package dev.sluice.roller.platform;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import java.io.IOException;
+import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
+import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /**
  * The parsed output of a status command.
@@ -16,22 +19,48 @@ import java.util.TreeMap;
  * show --timestamp=unix -p
  * ActiveState,SubState,ExecMainStartTimestamp,ExecMainExitTimestamp,Result}, or {@code state}
  * ({@code running}, {@code starting}, {@code stopped}, {@code failed}), {@code since} (ISO 8601 or
- * epoch seconds), {@code ready} and {@code reason}.
+ * epoch seconds), {@code ready} and {@code reason}. Either form may add the host's time as {@code
+ * now}, and the seconds since it booted as {@code uptime}.
  *
- * @param since when the process entered this state
+ * @param since when the process entered this state, by the host's clock
+ * @param age how long the process has at least been in this state, if the host reported its time
+ * @param fingerprint distinguishes a running process from those on other hosts, if known
  */
-record StatusCommandOutput(ProcessState processState, Instant since, boolean ready, String reason) {
+record StatusCommandOutput(
+    ProcessState processState,
+    Instant since,
+    boolean ready,
+    String reason,
+    Optional<Duration> age,
+    Optional<String> fingerprint) {
+
+  /** What every version of systemctl prints with {@code TZ=UTC}. */
+  private static final Pattern SYSTEMD_TIMESTAMP = Pattern.compile("^\\w+ (\\S+) (\\S+) UTC$");
+
+  private static final String MONOTONIC_START = "ExecMainStartTimestampMonotonic";
 
   static StatusCommandOutput parse(String output) throws IOException {
     Map<String, String> fields = parsePairs(output);
+    String loadState = fields.getOrDefault("LoadState", "loaded");
+    if (!loadState.equals("loaded")) {
+      throw new IOException(
+          "systemd cannot load the unit %s (%s)"
+              .formatted(fields.getOrDefault("Id", "of this node"), loadState));
+    }
+    boolean hasMainProcess =
+        !fields.getOrDefault("MainPID", "0").equals("0")
+            || fields.getOrDefault("SubState", "").equals("start-post");
     String state = fields.getOrDefault("state", fields.getOrDefault("ActiveState", ""));
     ProcessState processState =
         switch (state) {
           case "running", "active", "deactivating", "reloading" -> ProcessState.RUNNING;
-          case "starting", "activating" ->
-              fields.getOrDefault("SubState", "").equals("auto-restart")
-                  ? ProcessState.CANNOT_START
-                  : ProcessState.PENDING;
+          case "starting", "activating" -> {
+            if (fields.getOrDefault("SubState", "").startsWith("auto-restart")) {
+              yield ProcessState.CANNOT_START;
+            }
+            // A unit that waits for Kafka's port stays in this state throughout log recovery.
+            yield hasMainProcess ? ProcessState.RUNNING : ProcessState.PENDING;
+          }
           case "stopped", "inactive" -> ProcessState.ABSENT;
           case "failed" -> ProcessState.CANNOT_START;
           default ->
@@ -41,9 +70,13 @@ record StatusCommandOutput(ProcessState processState, Instant since, boolean rea
                       + "'");
         };
     boolean running = processState == ProcessState.RUNNING;
-    String timestampKey = running ? "ExecMainStartTimestamp" : "ExecMainExitTimestamp";
-    Optional<Instant> since =
-        parseInstant(fields.getOrDefault("since", fields.getOrDefault(timestampKey, "")));
+    String systemdTimestamp =
+        switch (processState) {
+          case RUNNING -> fields.getOrDefault("ExecMainStartTimestamp", "");
+          case ABSENT, CANNOT_START -> fields.getOrDefault("ExecMainExitTimestamp", "");
+          case PENDING -> ""; // Both timestamps belong to the previous process.
+        };
+    Optional<Instant> since = parseInstant(fields.getOrDefault("since", systemdTimestamp));
     if (since.isEmpty() && running) {
       throw new IOException(
           "the status command must print the process start time as since=... or systemd's ExecMainStartTimestamp, so that restarts can be detected");
@@ -52,7 +85,33 @@ record StatusCommandOutput(ProcessState processState, Instant since, boolean rea
         processState,
         since.orElse(PlatformStatus.UNKNOWN_SINCE),
         running && !fields.getOrDefault("ready", "true").equals("false"),
-        fields.getOrDefault("reason", fields.getOrDefault("Result", "")));
+        fields.getOrDefault("reason", fields.getOrDefault("Result", "")),
+        since.isPresent() ? parseAge(fields, since.get(), running) : Optional.empty(),
+        running && hasMainProcess && fields.containsKey(MONOTONIC_START)
+            ? Optional.of(fields.get("MainPID") + "@" + fields.get(MONOTONIC_START))
+            : Optional.empty());
+  }
+
+  /** Prefers the monotonic clock, because NTP often steps the wall clock soon after a reboot. */
+  private static Optional<Duration> parseAge(
+      Map<String, String> fields, Instant since, boolean running) throws IOException {
+    String uptimeSeconds = fields.getOrDefault("uptime", "");
+    String startMicros = fields.getOrDefault(MONOTONIC_START, "");
+    if (running
+        && uptimeSeconds.matches("\\d{1,12}\\.\\d{1,9}")
+        && startMicros.matches("[1-9]\\d{0,17}")) {
+      Duration age =
+          Duration.parse("PT" + uptimeSeconds + "S")
+              .minus(Long.parseLong(startMicros), ChronoUnit.MICROS);
+      // In a container, the uptime may count from a later point than the monotonic clock.
+      if (!age.isNegative()) {
+        return Optional.of(age);
+      }
+    }
+    // The timestamps may be truncated to seconds.
+    return parseInstant(fields.getOrDefault("now", ""))
+        .map(now -> Duration.between(since, now).minusSeconds(1))
+        .map(age -> age.isNegative() ? Duration.ZERO : age);
   }
 
   static Map<String, String> parsePairs(String output) {
@@ -74,12 +133,12 @@ record StatusCommandOutput(ProcessState processState, Instant since, boolean rea
       return Optional.of(
           value.chars().allMatch(Character::isDigit)
               ? Instant.ofEpochSecond(Long.parseLong(value))
-              : Instant.parse(value));
-    } catch (DateTimeParseException | NumberFormatException e) {
+              : Instant.parse(SYSTEMD_TIMESTAMP.matcher(value).replaceFirst("$1T$2Z")));
+    } catch (DateTimeException | NumberFormatException e) {
       throw new IOException(
           "invalid timestamp '"
               + text
-              + "' from the status command; use epoch seconds or ISO 8601 in UTC (for systemctl show, pass --timestamp=unix)",
+              + "' from the status command; use epoch seconds or ISO 8601 in UTC (for systemctl show, pass --timestamp=unix or set TZ=UTC)",
           e);
     }
   }

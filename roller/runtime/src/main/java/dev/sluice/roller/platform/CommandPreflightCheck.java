@@ -1,0 +1,61 @@
+package dev.sluice.roller.platform;
+
+import dev.sluice.roller.RollNode;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+
+/** Runs the status command of every node once, to find mistakes before any node is stopped. */
+final class CommandPreflightCheck {
+
+  /** By default, sshd on a jump host drops connections beyond ten concurrent logins. */
+  private static final int PARALLELISM = 8;
+
+  private CommandPreflightCheck() {}
+
+  /** Runs the status command of a node. */
+  @FunctionalInterface
+  interface StatusReader {
+    StatusCommandOutput read(RollNode node) throws IOException, InterruptedException;
+  }
+
+  static void run(List<RollNode> nodes, Set<Integer> skippedIds, StatusReader reader)
+      throws IOException, InterruptedException {
+    var executor = Executors.newFixedThreadPool(PARALLELISM, Thread.ofVirtual().factory());
+    try {
+      var statuses = nodes.stream().map(node -> executor.submit(() -> reader.read(node))).toList();
+      var nodeIdByProcess = new HashMap<String, Integer>();
+      for (int i = 0; i < nodes.size(); i++) {
+        int id = nodes.get(i).id();
+        try {
+          // Commands that differ can still reach one host under two names.
+          var otherId =
+              statuses
+                  .get(i)
+                  .get()
+                  .fingerprint()
+                  .map(process -> nodeIdByProcess.putIfAbsent(process, id));
+          if (otherId.isPresent()) {
+            throw new IOException(
+                "Nodes %d and %d map to the same systemd unit on the same host. Use {id} or a node variable in the unit name."
+                    .formatted(otherId.get(), id));
+          }
+        } catch (ExecutionException e) {
+          if (!skippedIds.contains(id)) {
+            throw new IOException(
+                "Cannot read the process status of node %d: %s"
+                    .formatted(id, Objects.requireNonNullElse(e.getCause(), e).getMessage()),
+                e);
+          }
+        }
+      }
+    } finally {
+      executor.shutdownNow();
+      executor.close();
+    }
+  }
+}

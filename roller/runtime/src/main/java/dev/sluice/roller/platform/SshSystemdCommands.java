@@ -1,0 +1,69 @@
+package dev.sluice.roller.platform;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Builds the commands that manage a systemd unit through the system's {@code ssh} client.
+ *
+ * @param unit the unit name, which may contain placeholders
+ * @param user the remote user; empty to leave the choice to ssh
+ * @param options values for ssh's {@code -o} option
+ */
+public record SshSystemdCommands(String unit, Optional<String> user, List<String> options) {
+
+  /** Excludes wildcards, with which systemctl would stop several units. */
+  private static final Pattern UNIT = Pattern.compile("[\\w{][\\w:.@\\\\{}-]*");
+
+  private static final List<String> DEFAULT_OPTIONS =
+      List.of("ConnectTimeout=5", "ServerAliveInterval=15", "LogLevel=ERROR");
+  private static final String SELECT_SUDO = "sudo=\"sudo -n\"; [ \"$(id -u)\" = 0 ] && sudo=; ";
+
+  public SshSystemdCommands {
+    if (!UNIT.matcher(unit).matches()) {
+      throw new IllegalArgumentException("'" + unit + "' is not the name of a systemd unit");
+    }
+    options = List.copyOf(options);
+  }
+
+  /** Sets the time zone because older versions of systemctl lack {@code --timestamp}. */
+  public CommandTemplate status() {
+    return remote(
+        "TZ=UTC LC_ALL=C systemctl show "
+            + quote(unit)
+            + " -p Id,LoadState,ActiveState,SubState,Result,MainPID,ExecMainStartTimestamp,"
+            + "ExecMainStartTimestampMonotonic,ExecMainExitTimestamp"
+            + " && date +now=%s && read -r seconds idle < /proc/uptime && echo uptime=$seconds");
+  }
+
+  public CommandTemplate stop() {
+    return remote(SELECT_SUDO + "$sudo systemctl stop " + quote(unit));
+  }
+
+  public CommandTemplate start() {
+    return remote(SELECT_SUDO + "$sudo systemctl start " + quote(unit));
+  }
+
+  /** Falls back to the user's own permissions, because sudo may be limited to systemctl. */
+  public CommandTemplate log() {
+    String journalctl = "journalctl -u " + quote(unit) + " -n 50 -o cat --no-pager";
+    return remote(SELECT_SUDO + "$sudo " + journalctl + " 2>/dev/null || " + journalctl);
+  }
+
+  private CommandTemplate remote(String script) {
+    // ssh uses the first value that it finds for an option.
+    var command = new ArrayList<>(List.of("ssh", "-T", "-oBatchMode=yes"));
+    user.ifPresent(name -> command.addAll(List.of("-l", name)));
+    options.forEach(option -> command.addAll(List.of("-o", option)));
+    DEFAULT_OPTIONS.forEach(option -> command.add("-o" + option));
+    // The login shell, which parses the remote command, need not be a POSIX shell.
+    command.addAll(List.of("--", "{host}", "sh -c " + quote(script)));
+    return new CommandTemplate(command);
+  }
+
+  private static String quote(String word) {
+    return word.matches("[\\w:.@-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+  }
+}
