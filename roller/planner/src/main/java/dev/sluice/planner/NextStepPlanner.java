@@ -109,10 +109,7 @@ final class NextStepPlanner {
       return halt(rejected.get());
     }
     if (stages.isEmpty()) {
-      return configChecks
-          .beforeCompletion()
-          .map(this::halt)
-          .orElseGet(() -> new RollDecision.Done(snapshot.now(), nodes, stages.skippedNodes()));
+      return configChecks.beforeCompletion().map(this::halt).orElseGet(this::complete);
     }
     if (snapshot.concurrentRoll().isPresent()) {
       return waitFor(new WaitReason.ConcurrentRoll(snapshot.concurrentRoll().get()));
@@ -122,6 +119,30 @@ final class NextStepPlanner {
       return haltForMissingAcls();
     }
     return nextAction().map(this::applyMaintenanceWindows).orElseGet(this::waitOrHalt);
+  }
+
+  private RollDecision complete() {
+    List<BlockedNode> unmanaged = unmanagedNodes();
+    if (!unmanaged.isEmpty()) {
+      return halt(new HaltReason.UnmanagedNodes(unmanaged));
+    }
+    List<BlockedNode> skipped = new ArrayList<>(stages.skippedNodes());
+    snapshot
+        .unmanagedNodes()
+        .keySet()
+        .forEach(id -> skipped.add(new BlockedNode(id, new BlockReason.Skipped())));
+    return new RollDecision.Done(snapshot.now(), nodes, skipped);
+  }
+
+  /** Returns the unmanaged nodes that the operator has not excluded. */
+  List<BlockedNode> unmanagedNodes() {
+    return snapshot.unmanagedNodes().entrySet().stream()
+        .filter(node -> !policy.skippedNodes().contains(node.getKey()))
+        .map(
+            node ->
+                new BlockedNode(
+                    node.getKey(), new BlockReason.ForbiddenByPlatform(node.getValue())))
+        .toList();
   }
 
   private List<String> aclsBlockingBrokers() {
@@ -185,6 +206,7 @@ final class NextStepPlanner {
    */
   private Optional<RollDecision> nextAction() {
     blocked.addAll(stages.blocked());
+    blocked.addAll(unmanagedNodes());
     for (RollStage stage : RollStage.values()) {
       Optional<RollDecision> action = actionForStage(stage, stages.candidatesFor(stage));
       if (action.isPresent()) {

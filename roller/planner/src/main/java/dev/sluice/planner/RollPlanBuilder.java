@@ -49,6 +49,7 @@ final class RollPlanBuilder {
     StageAssigner stages = planner.stages();
     blocked.addAll(stages.skippedNodes());
     blocked.addAll(stages.blocked());
+    blocked.addAll(planner.unmanagedNodes());
     SafetyChecks safety = projectedSafetyChecks();
     addStartSteps(RollStage.NOT_RUNNING);
     addSingleNodeSteps(RollStage.NOT_READY, safety);

@@ -44,7 +44,8 @@ final class ExternalRestartDetector {
         snapshot.reassignments(),
         recent ? lastRestartMessage : Optional.empty(),
         snapshot.missingAcls(),
-        snapshot.estimatedChanges());
+        snapshot.estimatedChanges(),
+        snapshot.unmanagedNodes());
   }
 
   private void recordStartTime(int nodeId, Instant startedAt, Instant now, RollHistory history) {

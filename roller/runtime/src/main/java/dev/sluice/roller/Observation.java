@@ -32,7 +32,7 @@ public record Observation(
     return new Observation(snapshot, List.of(), List.of());
   }
 
-  Observation withSnapshot(ClusterSnapshot newSnapshot) {
+  public Observation withSnapshot(ClusterSnapshot newSnapshot) {
     return new Observation(newSnapshot, nonPreferredLeaders, underMinIsr);
   }
 

@@ -211,6 +211,7 @@ public final class RollLoop {
           logTails.put(nodeId, executor.logTail(nodeId));
       case HaltReason.MissingAcls _,
           HaltReason.RestartLoop _,
+          HaltReason.UnmanagedNodes _,
           HaltReason.TooManyRestarts _,
           HaltReason.TooManyReconfigurations _,
           HaltReason.ConfigRejected _,

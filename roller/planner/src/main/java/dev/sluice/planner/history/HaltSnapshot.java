@@ -37,7 +37,9 @@ public record HaltSnapshot(
           default -> Optional.empty();
         };
     boolean blocked =
-        reason instanceof HaltReason.BlockedTimeout || reason instanceof HaltReason.MissingAcls;
+        reason instanceof HaltReason.BlockedTimeout
+            || reason instanceof HaltReason.MissingAcls
+            || reason instanceof HaltReason.UnmanagedNodes;
     return new HaltSnapshot(failedNodeId, blocked, requiredActions(decision));
   }
 
@@ -54,7 +56,8 @@ public record HaltSnapshot(
     boolean unblocked =
         blocked
             && !(decision instanceof RollDecision.Wait)
-            && !(decision instanceof RollDecision.Halt(_, _, HaltReason.MissingAcls _));
+            && !(decision instanceof RollDecision.Halt(_, _, HaltReason.MissingAcls _))
+            && !(decision instanceof RollDecision.Halt(_, _, HaltReason.UnmanagedNodes _));
 
     return recovered || unblocked || requiredActionsChanged(decision);
   }

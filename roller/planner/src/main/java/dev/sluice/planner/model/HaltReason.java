@@ -74,6 +74,20 @@ public sealed interface HaltReason {
     }
   }
 
+  /** All other work is done, but the cluster has nodes that the platform cannot manage. */
+  record UnmanagedNodes(List<BlockedNode> nodes) implements HaltReason {
+    public UnmanagedNodes {
+      nodes = List.copyOf(nodes);
+    }
+
+    @Override
+    public String message() {
+      return "the roll does not cover the whole cluster"
+          + BlockedNode.formatSuffix(nodes)
+          + ". To exclude a node, set 'skip: true' under 'nodes' or select the others with --node.";
+    }
+  }
+
   /** A config change lacks the operator's approval or cannot be applied as requested. */
   record ConfigRejected(String message) implements HaltReason {}
 

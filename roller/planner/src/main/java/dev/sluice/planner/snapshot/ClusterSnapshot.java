@@ -22,6 +22,7 @@ import java.util.TreeMap;
  * @param missingAcls missing cluster ACLs that make observations fail, so that retrying is futile
  * @param estimatedChanges by node ID, the destructive changes in the desired file of a node whose
  *     configuration cannot be read, relative to its running peers
+ * @param unmanagedNodes by node ID, why a member of the cluster is not among the nodes
  */
 public record ClusterSnapshot(
     Instant now,
@@ -31,7 +32,8 @@ public record ClusterSnapshot(
     Observed<Reassignments> reassignments,
     Optional<String> concurrentRoll,
     List<String> missingAcls,
-    Map<Integer, List<ConfigChange>> estimatedChanges) {
+    Map<Integer, List<ConfigChange>> estimatedChanges,
+    Map<Integer, String> unmanagedNodes) {
 
   public ClusterSnapshot(
       Instant now,
@@ -40,7 +42,16 @@ public record ClusterSnapshot(
       Observed<PartitionTable> partitions,
       Observed<Reassignments> reassignments,
       Optional<String> concurrentRoll) {
-    this(now, nodes, quorum, partitions, reassignments, concurrentRoll, List.of(), Map.of());
+    this(
+        now,
+        nodes,
+        quorum,
+        partitions,
+        reassignments,
+        concurrentRoll,
+        List.of(),
+        Map.of(),
+        Map.of());
   }
 
   public ClusterSnapshot {
@@ -51,6 +62,7 @@ public record ClusterSnapshot(
     Objects.requireNonNull(concurrentRoll, "concurrentRoll");
     missingAcls = List.copyOf(missingAcls);
     estimatedChanges = Map.copyOf(estimatedChanges);
+    unmanagedNodes = Collections.unmodifiableMap(new TreeMap<>(unmanagedNodes));
     nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
     nodes.forEach(
         (id, node) -> {
@@ -73,7 +85,8 @@ public record ClusterSnapshot(
         reassignments.expireBefore(cutoff),
         concurrentRoll,
         missingAcls,
-        estimatedChanges);
+        estimatedChanges,
+        unmanagedNodes);
   }
 
   public ClusterSnapshot withPartitions(Observed<PartitionTable> newPartitions) {
@@ -85,6 +98,20 @@ public record ClusterSnapshot(
         reassignments,
         concurrentRoll,
         missingAcls,
-        estimatedChanges);
+        estimatedChanges,
+        unmanagedNodes);
+  }
+
+  public ClusterSnapshot withUnmanagedNodes(Map<Integer, String> reasons) {
+    return new ClusterSnapshot(
+        now,
+        nodes,
+        quorum,
+        partitions,
+        reassignments,
+        concurrentRoll,
+        missingAcls,
+        estimatedChanges,
+        reasons);
   }
 }

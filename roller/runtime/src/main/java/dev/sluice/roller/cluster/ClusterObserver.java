@@ -75,6 +75,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
   private final Context context;
   private final ConfigKeyCatalog keyCatalog = ConfigKeyCatalogLoader.load();
   private final Clock clock;
+  private final UnmanagedNodeTracker unmanagedNodes;
   private final ParallelProbeRunner probeRunner;
   private final ParallelProbeRunner partitionProbeRunner;
   private final NodeListenerProbe listenerProbe;
@@ -91,6 +92,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
    * @param nodes the nodes to observe
    * @param request the roll request; empty when only planning
    * @param timeout the timeout of one observation
+   * @param unmanagedNodes by node ID, why a discovered node is not among the nodes
    */
   public record Context(
       String clusterId,
@@ -100,7 +102,30 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
       DesiredConfigSource configSource,
       List<RollNode> nodes,
       Optional<RollRequest> request,
-      Duration timeout) {
+      Duration timeout,
+      Map<Integer, String> unmanagedNodes) {
+    /** Creates a context without unmanaged nodes. */
+    public Context(
+        String clusterId,
+        AdminClients adminClients,
+        Platform platform,
+        LogRecoveryProbe recoveryProbe,
+        DesiredConfigSource configSource,
+        List<RollNode> nodes,
+        Optional<RollRequest> request,
+        Duration timeout) {
+      this(
+          clusterId,
+          adminClients,
+          platform,
+          recoveryProbe,
+          configSource,
+          nodes,
+          request,
+          timeout,
+          Map.of());
+    }
+
     public Context {
       nodes = List.copyOf(nodes);
     }
@@ -115,13 +140,16 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
           configSource,
           nodes,
           Optional.of(newRequest),
-          timeout);
+          timeout,
+          unmanagedNodes);
     }
   }
 
   public ClusterObserver(Context context, Clock clock) {
     this.context = context;
     this.clock = clock;
+    this.unmanagedNodes =
+        new UnmanagedNodeTracker(context.nodes(), context.unmanagedNodes(), context.request());
     this.probeRunner = new ParallelProbeRunner(clock, context.timeout());
     this.partitionProbeRunner =
         new ParallelProbeRunner(clock, context.timeout().multipliedBy(PARTITION_TIMEOUT_FACTOR));
@@ -131,6 +159,12 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
 
   @Override
   public Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException {
+    Observation observation = observeCluster(history, policy);
+    return observation.withSnapshot(unmanagedNodes.track(observation.snapshot(), brokerIds));
+  }
+
+  private Observation observeCluster(RollHistory history, RollPolicy policy)
+      throws InterruptedException {
     BaseObservation base = observeWithoutPartitions(history, policy);
     ClusterSnapshot baseSnapshot = base.snapshot();
     if (!Planner.needsPartitions(baseSnapshot, history, policy)) {
@@ -164,7 +198,8 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
             baseSnapshot.reassignments(),
             baseSnapshot.concurrentRoll(),
             baseSnapshot.missingAcls(),
-            baseSnapshot.estimatedChanges());
+            baseSnapshot.estimatedChanges(),
+            baseSnapshot.unmanagedNodes());
     return result instanceof Known<PartitionProbe.Result>(PartitionProbe.Result value, _)
         ? new Observation(snapshot, value.nonPreferredLeaders(), value.underMinIsr())
         : Observation.of(snapshot);
@@ -248,7 +283,8 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
             activeReassignments,
             Optional.empty(),
             missingAcls.drain(),
-            estimatedChanges(results, nodes));
+            estimatedChanges(results, nodes),
+            Map.of());
     return new BaseObservation(snapshot, registeredBrokers);
   }
 

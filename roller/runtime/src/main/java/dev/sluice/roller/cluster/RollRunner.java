@@ -210,6 +210,10 @@ public final class RollRunner {
   private void checkNodeIds(RollOptions options) throws IOException {
     var knownIds = context.nodes().stream().map(RollNode::id).collect(Collectors.toSet());
     for (var id : options.nodeIds()) {
+      if (context.unmanagedNodes().containsKey(id)) {
+        throw new IOException(
+            "Cannot select node %d: %s.".formatted(id, context.unmanagedNodes().get(id)));
+      }
       if (!knownIds.contains(id)) {
         throw new IOException(
             "Unknown node ID %d in --node. Known nodes: %s."

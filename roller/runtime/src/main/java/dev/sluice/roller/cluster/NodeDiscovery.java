@@ -1,0 +1,257 @@
+package dev.sluice.roller.cluster;
+
+import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Observed.Known;
+import dev.sluice.planner.snapshot.Observed.Missing;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.roller.RollNode;
+import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.DescribeMetadataQuorumOptions;
+import org.apache.kafka.clients.admin.QuorumInfo;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
+
+/** Asks Kafka for its nodes. An instance is used for one discovery. */
+public final class NodeDiscovery {
+  private static final String VOTERS_CONFIG = "controller.quorum.voters";
+  private static final Pattern VOTER = Pattern.compile("(\\d{1,10})@\\[?(.+?)]?:\\d+");
+
+  /**
+   * Kafka's default fetch timeout. The leader lists an observer for five minutes after it is gone.
+   */
+  private static final long MAX_FETCH_AGE_MS = 2_000;
+
+  private static final int MAX_CONFIG_ATTEMPTS = 3;
+
+  private final AdminClients adminClients;
+  private final String clusterId;
+  private final Duration timeout;
+  private final MissingAclCollector missingAcls = new MissingAclCollector();
+  private final Set<Integer> replicaIds = new TreeSet<>();
+  private final Set<Integer> voterIds = new TreeSet<>();
+  private final Set<Integer> laggingVoterIds = new TreeSet<>();
+  private final Set<Integer> observerIds = new TreeSet<>();
+  private final Map<Integer, String> controllerHosts = new TreeMap<>();
+
+  private record Brokers(Map<Integer, Node> byId, boolean includesFenced) {}
+
+  private NodeDiscovery(AdminClients adminClients, String clusterId, Duration timeout) {
+    this.adminClients = adminClients;
+    this.clusterId = clusterId;
+    this.timeout = timeout;
+  }
+
+  /**
+   * Merges the nodes that Kafka reports with the given ones.
+   *
+   * @param timeout the timeout of each request
+   * @throws IOException if the brokers or the controllers are known from no source
+   */
+  public static DiscoveredNodes discover(
+      AdminClients adminClients,
+      String clusterId,
+      Duration timeout,
+      List<RollNode> configured,
+      List<RollNode> saved)
+      throws IOException, InterruptedException {
+    try (var runner = new ParallelProbeRunner(Clock.systemUTC(), timeout)) {
+      return new NodeDiscovery(adminClients, clusterId, timeout).run(runner, configured, saved);
+    }
+  }
+
+  private DiscoveredNodes run(
+      ParallelProbeRunner runner, List<RollNode> configured, List<RollNode> saved)
+      throws IOException, InterruptedException {
+    long deadlineNanos = runner.newDeadlineNanos();
+    var pendingBrokers = runner.submit("brokers", deadlineNanos, this::fetchBrokers);
+    var pendingControllers = runner.submit("controllers", deadlineNanos, this::fetchControllers);
+    var pendingQuorum =
+        runner.submit(
+            "quorum",
+            deadlineNanos,
+            missingAcls.requiring(MissingAclCollector.DESCRIBE, this::fetchQuorum));
+    Observed<Brokers> brokers = pendingBrokers.await();
+    Observed<QuorumInfo> quorum = pendingQuorum.await();
+    if (quorum instanceof Known<QuorumInfo>(var info, _)) {
+      addQuorum(info);
+    }
+    if (pendingControllers.await() instanceof Known<Map<Integer, Node>>(var controllers, _)) {
+      controllers.forEach((id, node) -> addControllerHost(id, node.host()));
+    }
+    ClusterTopology topology =
+        switch (brokers) {
+          case Missing<Brokers>(var reason) ->
+              topology(new Brokers(Map.of(), false), Optional.of(reason));
+          case Known<Brokers>(var registered, _) -> {
+            if (voterIds.isEmpty() || !controllerHosts.keySet().containsAll(voterIds)) {
+              addStaticVoters(registered);
+            }
+            yield topology(
+                registered,
+                registered.includesFenced() ? Optional.empty() : addReplicas(registered));
+          }
+        };
+    DiscoveredNodes result = DiscoveredNodes.merge(configured, saved, topology);
+    // The planner reports all missing ACLs at once.
+    if (missingAcls.drain().isEmpty()) {
+      requireRole(result, NodeRole.BROKER, brokers);
+      if (voterIds.isEmpty()) {
+        requireRole(result, NodeRole.CONTROLLER, quorum);
+      }
+    }
+    return result;
+  }
+
+  private static void requireRole(DiscoveredNodes result, NodeRole role, Observed<?> response)
+      throws IOException {
+    if (response instanceof Missing<?>(String reason)
+        && result.nodes().stream().noneMatch(node -> node.roles().contains(role))) {
+      throw new IOException(
+          "Cannot discover the %ss: %s. If they are down, list them with their roles under 'nodes'."
+              .formatted(role.name().toLowerCase(Locale.ROOT), reason));
+    }
+  }
+
+  private ClusterTopology topology(Brokers brokers, Optional<String> brokerListError) {
+    return new ClusterTopology(
+        brokers.byId(),
+        brokers.includesFenced(),
+        replicaIds,
+        brokerListError,
+        voterIds,
+        laggingVoterIds,
+        observerIds,
+        controllerHosts);
+  }
+
+  private Brokers fetchBrokers() throws Exception {
+    try {
+      return new Brokers(describe(adminClients.brokers(), true), true);
+    } catch (ExecutionException e) {
+      if (!(e.getCause() instanceof UnsupportedVersionException)) {
+        throw e;
+      }
+      return new Brokers(describe(adminClients.brokers(), false), false);
+    }
+  }
+
+  private Map<Integer, Node> fetchControllers() throws Exception {
+    Optional<Admin> controllers = adminClients.controllers();
+    return controllers.isEmpty() ? Map.of() : describe(controllers.get(), false);
+  }
+
+  private QuorumInfo fetchQuorum() throws Exception {
+    Admin admin = adminClients.quorum();
+    var _ = describe(admin, false); // A DescribeQuorum response has no cluster ID to verify.
+    var options = new DescribeMetadataQuorumOptions().timeoutMs((int) timeout.toMillis());
+    return AdminClients.get(admin.describeMetadataQuorum(options).quorumInfo(), timeout);
+  }
+
+  private Map<Integer, Node> describe(Admin admin, boolean includeFenced) throws Exception {
+    return ClusterMembershipProbe.describe(
+        admin,
+        new DescribeClusterOptions().includeFencedBrokers(includeFenced),
+        clusterId,
+        timeout);
+  }
+
+  private void addQuorum(QuorumInfo quorum) {
+    long oldestMs =
+        quorum.voters().stream()
+                .mapToLong(voter -> voter.lastFetchTimestamp().orElse(0))
+                .max()
+                .orElse(0)
+            - MAX_FETCH_AGE_MS;
+    for (var voter : quorum.voters()) {
+      voterIds.add(voter.replicaId());
+      if (voter.lastFetchTimestamp().orElse(0) < oldestMs) {
+        laggingVoterIds.add(voter.replicaId());
+      }
+    }
+    quorum.observers().stream()
+        .filter(
+            observer ->
+                observer.replicaId() >= 0 && observer.lastFetchTimestamp().orElse(0) >= oldestMs)
+        .forEach(observer -> observerIds.add(observer.replicaId()));
+    quorum
+        .nodes()
+        .forEach(
+            (id, node) ->
+                node.endpoints().forEach(endpoint -> addControllerHost(id, endpoint.host())));
+  }
+
+  /** DescribeQuorum has no endpoints before Kafka 3.9, and fails if the quorum has no leader. */
+  private void addStaticVoters(Brokers brokers) throws InterruptedException {
+    for (Node broker :
+        brokers.byId().values().stream()
+            .filter(node -> !node.isFenced())
+            .limit(MAX_CONFIG_ATTEMPTS)
+            .toList()) {
+      try {
+        var entry =
+            NodeConfigProbe.describe(
+                    adminClients.brokers(), broker.id(), timeout.dividedBy(MAX_CONFIG_ATTEMPTS))
+                .get(VOTERS_CONFIG);
+        Map<Integer, String> hosts =
+            parseVoters(entry == null ? "" : Objects.toString(entry.value(), ""));
+        hosts.forEach(this::addControllerHost);
+        if (voterIds.isEmpty()) {
+          voterIds.addAll(hosts.keySet());
+          laggingVoterIds.addAll(hosts.keySet());
+        }
+        return;
+      } catch (ExecutionException | TimeoutException | NumberFormatException _) {
+        // Try the next broker. A controller whose host is needed but unknown is reported later.
+      }
+    }
+  }
+
+  static Map<Integer, String> parseVoters(String voters) {
+    Map<Integer, String> hosts = new TreeMap<>();
+    for (String voter : voters.split(",", -1)) {
+      var matcher = VOTER.matcher(voter.strip());
+      if (matcher.matches()) {
+        hosts.put(Integer.valueOf(matcher.group(1)), matcher.group(2));
+      }
+    }
+    return hosts;
+  }
+
+  private void addControllerHost(int id, String host) {
+    if (DiscoveredNodes.isSafeHost(host)) {
+      controllerHosts.putIfAbsent(id, host);
+    }
+  }
+
+  /** Returns the reason if some replica assignments cannot be read. */
+  private Optional<String> addReplicas(Brokers brokers) throws InterruptedException {
+    try {
+      PartitionTable table =
+          PartitionProbe.describe(adminClients.brokers(), brokers.byId().values(), timeout)
+              .partitions();
+      Arrays.stream(table.nodeIds()).forEach(replicaIds::add);
+      return table.visibility().missingAcls().stream()
+          .findFirst()
+          .map(acl -> "missing ACL: " + acl);
+    } catch (ExecutionException | TimeoutException e) {
+      return Optional.of("cannot describe the partitions: " + ParallelProbeRunner.errorMessage(e));
+    }
+  }
+}
