@@ -12,6 +12,7 @@ import dev.sluice.app.cli.proxy.StatusCommand;
 import dev.sluice.app.cli.proxy.StopCommand;
 import dev.sluice.app.cli.proxy.ValidateCommand;
 import dev.sluice.app.cli.roller.RollCommand;
+import dev.sluice.app.cli.roller.RollForgetCommand;
 import dev.sluice.app.cli.roller.RollPlanCommand;
 import dev.sluice.app.cli.roller.RollRunCommand;
 import dev.sluice.app.cli.roller.RollServeCommand;
@@ -81,7 +82,8 @@ public final class CommandLineFactory {
         .addSubcommand(new RollPlanCommand(terminal, CommandLineFactory::environment))
         .addSubcommand(new RollRunCommand(terminal, CommandLineFactory::environment))
         .addSubcommand(new RollServeCommand(terminal, CommandLineFactory::environment))
-        .addSubcommand(new RollStatusCommand(terminal, CommandLineFactory::environment));
+        .addSubcommand(new RollStatusCommand(terminal, CommandLineFactory::environment))
+        .addSubcommand(new RollForgetCommand(terminal, CommandLineFactory::environment));
   }
 
   private static void configureHelp(CommandLine commandLine) {

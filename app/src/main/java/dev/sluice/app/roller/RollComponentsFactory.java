@@ -17,6 +17,7 @@ import dev.sluice.roller.cluster.AdminClients;
 import dev.sluice.roller.cluster.ClusterObserver;
 import dev.sluice.roller.cluster.ConfigKeyCatalogLoader;
 import dev.sluice.roller.cluster.DesiredConfigSource;
+import dev.sluice.roller.cluster.DiscoveredNodes;
 import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.platform.CommandPlatform;
 import dev.sluice.roller.platform.ReadOnlyPlatform;
@@ -27,7 +28,6 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
@@ -42,12 +42,14 @@ final class RollComponentsFactory {
 
   private final RollConfig config;
   private final String clusterId;
+  private final RollNodeResolver nodeResolver;
   private final Optional<KubernetesRollContext> kubernetes;
 
   RollComponentsFactory(
       RollConfig config, String clusterId, Optional<KubernetesRollContext> kubernetes) {
     this.config = config;
     this.clusterId = clusterId;
+    this.nodeResolver = new RollNodeResolver(config, clusterId);
     this.kubernetes = kubernetes;
   }
 
@@ -83,7 +85,7 @@ final class RollComponentsFactory {
         yield createContext(
             adminClients,
             platform,
-            platform.listNodes(),
+            nodeResolver.compare(platform.listNodes(), adminClients),
             localAgentProbe(dir),
             localConfigSource(dir));
       }
@@ -91,14 +93,14 @@ final class RollComponentsFactory {
           createContext(
               adminClients,
               new CommandPlatform(commands, config.variables()),
-              config.nodes(),
+              nodeResolver.discover(adminClients),
               LogRecoveryProbe.NONE,
               DesiredConfigSource.NONE);
       case PlatformConfig.None _ ->
           createContext(
               adminClients,
               new ReadOnlyPlatform(),
-              config.nodes(),
+              nodeResolver.discover(adminClients),
               LogRecoveryProbe.NONE,
               DesiredConfigSource.NONE);
       case PlatformConfig.Kubernetes _ -> {
@@ -106,7 +108,7 @@ final class RollComponentsFactory {
         yield createContext(
             adminClients,
             cluster.platform(),
-            cluster.listNodes(),
+            nodeResolver.compare(cluster.listNodes(), adminClients),
             LogRecoveryProbe.NONE,
             cluster.desiredConfigSource(config.comparison().ignoredKeys()));
       }
@@ -119,7 +121,7 @@ final class RollComponentsFactory {
   private ClusterObserver.Context createContext(
       AdminClients adminClients,
       Platform platform,
-      List<RollNode> nodes,
+      DiscoveredNodes nodes,
       LogRecoveryProbe defaultProbe,
       DesiredConfigSource defaultSource) {
     return new ClusterObserver.Context(
@@ -128,9 +130,10 @@ final class RollComponentsFactory {
         platform,
         recoveryProbe(defaultProbe),
         desiredConfigSource(defaultSource),
-        nodes,
+        nodes.nodes(),
         Optional.empty(),
-        config.observationTimeout());
+        config.observationTimeout(),
+        nodes.unmanaged());
   }
 
   private LogRecoveryProbe recoveryProbe(LogRecoveryProbe defaultProbe) {

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -41,8 +42,9 @@ public final class RollSession implements AutoCloseable {
   public static RollSession open(RollConfig config) throws IOException, InterruptedException {
     var adminConfig = config.kafka();
     var adminClients = openAdminClients(adminConfig);
-    var kubernetes = maybeOpenKubernetes(config);
+    Optional<KubernetesRollContext> kubernetes = Optional.empty();
     try {
+      kubernetes = maybeOpenKubernetes(config);
       var clusterId = adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
       checkClusterId(clusterId);
       var runner =
@@ -74,6 +76,23 @@ public final class RollSession implements AutoCloseable {
       new RollComponentsFactory(config, clusterId, kubernetes).createStore().readJournal(consumer);
     } finally {
       kubernetes.ifPresent(KubernetesRollContext::close);
+    }
+  }
+
+  /**
+   * Removes nodes from the inventory.
+   *
+   * @throws IOException if a node is not in the inventory or would be discovered again
+   */
+  public static void forgetNodes(RollConfig config, Set<Integer> nodeIds)
+      throws IOException, InterruptedException {
+    try (var adminClients = openAdminClients(config.kafka())) {
+      var clusterId = adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
+      checkClusterId(clusterId);
+      new RollNodeResolver(config, clusterId).forget(nodeIds, adminClients);
+    } catch (ExecutionException e) {
+      throw new IOException(
+          "Cannot verify that the nodes have left the cluster: " + e.getMessage(), e);
     }
   }
 

@@ -94,7 +94,7 @@ class CommandLineFactoryTest {
   @Test
   void shouldRequireRollSubcommand() {
     assertThat(run("roll")).isEqualTo(ExitStatus.USAGE_ERROR);
-    assertThat(err.toString()).contains("Missing subcommand: plan, run, serve or status");
+    assertThat(err.toString()).contains("Missing subcommand: plan, run, serve, status or forget");
   }
 
   @Test

@@ -24,6 +24,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -399,6 +400,7 @@ class RollLoopTest {
         snapshot.reassignments(),
         snapshot.concurrentRoll(),
         snapshot.missingAcls(),
-        snapshot.estimatedChanges());
+        snapshot.estimatedChanges(),
+        Map.of());
   }
 }

@@ -26,6 +26,6 @@ public final class RollCommand implements Runnable {
   @Override
   public void run() {
     throw new ParameterException(
-        commandSpec.commandLine(), "Missing subcommand: plan, run, serve or status.");
+        commandSpec.commandLine(), "Missing subcommand: plan, run, serve, status or forget.");
   }
 }

@@ -17,7 +17,7 @@ import java.util.SortedMap;
 /**
  * The validated configuration of a roll.
  *
- * @param nodes the configured nodes; empty if the platform discovers them
+ * @param nodes the configured nodes that have roles; all others are discovered
  * @param variables the values of placeholders in commands and addresses, by node ID
  * @param observationTimeout the timeout for one observation of the cluster
  * @param stateDir holds one directory per cluster with its journal and lock

@@ -201,6 +201,9 @@ final class RollConfigParser {
       if (variables.put(id.get(), node.getStringMap("variables")) != null) {
         node.error("id", "duplicate node ID " + id.get());
       }
+      if (node.has("address") && !node.has("roles")) {
+        node.error("address", "requires 'roles', which determine the listener that it refers to");
+      }
       if (node.getBoolean("skip").orElse(false)) {
         skippedNodeIds.add(id.get());
       }

@@ -129,11 +129,11 @@ class RollConfigLoaderTest {
   }
 
   @Test
-  void shouldRequireNodesWithRolesForCommandPlatform() {
-    assertThat(issues(COMMAND_CONFIG))
-        .anyMatch(issue -> issue.contains("the command platform cannot discover nodes"));
-    assertThat(issues(COMMAND_CONFIG + "nodes: [ { id: 1 } ]\n"))
-        .anyMatch(issue -> issue.contains("nodes: the command platform cannot discover nodes"));
+  void shouldRequireRolesOnlyForNodeWithAddress() {
+    assertThat(load(COMMAND_CONFIG)).isInstanceOf(Result.Accepted.class);
+    assertThat(load(COMMAND_CONFIG + "nodes: [ { id: 1 } ]\n")).isInstanceOf(Result.Accepted.class);
+    assertThat(issues(COMMAND_CONFIG + "nodes: [ { id: 1, address: 'a:1' } ]\n"))
+        .anyMatch(issue -> issue.contains("nodes[0].address: requires 'roles'"));
   }
 
   @Test

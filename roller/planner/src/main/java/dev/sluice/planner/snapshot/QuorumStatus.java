@@ -36,13 +36,16 @@ public record QuorumStatus(
 
   /** Returns whether a node's process, which has the given uptime, is caught up with the leader. */
   public boolean isCaughtUp(int nodeId, Duration uptime) {
+    // Within a fetch timeout of the start, the last fetch may be that of the previous process.
+    return uptime.compareTo(fetchTimeout) > 0 && isCaughtUp(nodeId);
+  }
+
+  /** Returns whether a node was caught up with the leader within the last fetch timeout. */
+  public boolean isCaughtUp(int nodeId) {
     long leaderTimeMs =
         leader.isPresent() ? lastCaughtUpTimeMs(leader.getAsInt()) : UNKNOWN_TIMESTAMP;
     long oldestMs = leaderTimeMs - fetchTimeout.toMillis();
-    // Within a fetch timeout of the start, the last fetch may be that of the previous process.
-    return leaderTimeMs != UNKNOWN_TIMESTAMP
-        && uptime.compareTo(fetchTimeout) > 0
-        && lastCaughtUpTimeMs(nodeId) >= oldestMs;
+    return leaderTimeMs != UNKNOWN_TIMESTAMP && lastCaughtUpTimeMs(nodeId) >= oldestMs;
   }
 
   private long lastCaughtUpTimeMs(int nodeId) {

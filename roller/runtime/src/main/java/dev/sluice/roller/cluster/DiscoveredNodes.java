@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -48,8 +49,11 @@ public record DiscoveredNodes(List<RollNode> nodes, Map<Integer, String> unmanag
         nodes.stream().filter(node -> !reasons.containsKey(node.id())).toList(), reasons);
   }
 
-  public boolean contains(int nodeId) {
-    return unmanaged.containsKey(nodeId) || find(nodes, nodeId).isPresent();
+  /** Returns the IDs of all nodes, including the unmanaged ones. */
+  public Set<Integer> ids() {
+    Set<Integer> ids = new TreeSet<>(unmanaged.keySet());
+    nodes.forEach(node -> ids.add(node.id()));
+    return ids;
   }
 
   static DiscoveredNodes merge(

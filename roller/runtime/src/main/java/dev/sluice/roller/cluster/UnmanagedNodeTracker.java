@@ -6,7 +6,6 @@ import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollRequest;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +40,7 @@ final class UnmanagedNodeTracker {
       quorum.voters().forEach(voter -> ids.add(voter.id()));
       quorum.observers().stream()
           .map(QuorumStatus.Replica::id)
-          .filter(id -> id >= 0 && quorum.isCaughtUp(id, Instant.EPOCH))
+          .filter(id -> id >= 0 && quorum.isCaughtUp(id))
           .forEach(ids::add);
     }
     if (snapshot.partitions() instanceof Known<PartitionTable>(var table, _)) {

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /** Observes and restarts nodes by running commands such as {@code ssh} and {@code systemctl}. */
 public final class CommandPlatform implements Platform {
@@ -101,6 +102,21 @@ public final class CommandPlatform implements Platform {
       }
     }
     return Optional.empty();
+  }
+
+  /** Finds a placeholder that is needed to observe or restart a node but has no value. */
+  public static Optional<String> findUndefinedPlaceholder(
+      Commands commands, RollNode node, Map<Integer, Map<String, String>> variables) {
+    Map<String, String> values = node.variables(variables.getOrDefault(node.id(), Map.of()));
+    return Stream.of(
+            commands.stop(),
+            Optional.of(commands.start()),
+            Optional.of(commands.status()),
+            commands.revision())
+        .flatMap(Optional::stream)
+        .flatMap(CommandTemplate::placeholders)
+        .filter(name -> !values.containsKey(name))
+        .findFirst();
   }
 
   @Override

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A command with placeholders, such as {@code [ssh, "{host}", systemctl, restart, kafka]}.
@@ -42,6 +43,12 @@ public record CommandTemplate(List<String> arguments) {
               .replaceAll(match -> resolve(match.group(1), allVariables, node)));
     }
     return expanded;
+  }
+
+  Stream<String> placeholders() {
+    return arguments.stream()
+        .flatMap(argument -> PLACEHOLDER.matcher(argument).results())
+        .map(match -> match.group(1));
   }
 
   private static String resolve(String name, Map<String, String> variables, RollNode node) {

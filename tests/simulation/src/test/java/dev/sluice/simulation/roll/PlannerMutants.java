@@ -401,6 +401,7 @@ final class PlannerMutants {
         snapshot.reassignments(),
         snapshot.concurrentRoll(),
         snapshot.missingAcls(),
-        snapshot.estimatedChanges());
+        snapshot.estimatedChanges(),
+        snapshot.unmanagedNodes());
   }
 }

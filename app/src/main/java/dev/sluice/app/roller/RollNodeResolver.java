@@ -1,0 +1,144 @@
+package dev.sluice.app.roller;
+
+import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
+import dev.sluice.roller.RollNode;
+import dev.sluice.roller.cluster.AdminClients;
+import dev.sluice.roller.cluster.DiscoveredNodes;
+import dev.sluice.roller.cluster.NodeDiscovery;
+import dev.sluice.roller.cluster.NodeInventory;
+import dev.sluice.roller.platform.CommandPlatform;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Determines the nodes of a roll from the configuration, the platform, Kafka and the inventory. Not
+ * thread-safe.
+ */
+final class RollNodeResolver {
+  private static final Logger LOG = LoggerFactory.getLogger(RollNodeResolver.class);
+
+  private final RollConfig config;
+  private final String clusterId;
+  private boolean comparedWithKafka;
+
+  RollNodeResolver(RollConfig config, String clusterId) {
+    this.config = config;
+    this.clusterId = clusterId;
+  }
+
+  /** Returns the nodes of a platform that lists them, and reports the others as unmanaged. */
+  DiscoveredNodes compare(List<RollNode> listed, AdminClients adminClients)
+      throws IOException, InterruptedException {
+    Map<Integer, String> unmanaged = new TreeMap<>();
+    // Discovery may read all partitions, which is too expensive for each poll of 'roll serve'.
+    // Observations find the nodes that register later.
+    if (!comparedWithKafka) {
+      NodeDiscovery.discover(
+              adminClients, clusterId, config.observationTimeout(), listed, List.of())
+          .ids()
+          .forEach(id -> unmanaged.put(id, "Kafka reports it, but the platform does not list it"));
+      listed.forEach(node -> unmanaged.remove(node.id()));
+      comparedWithKafka = true;
+    }
+    return new DiscoveredNodes(listed, unmanaged);
+  }
+
+  /** Discovers the nodes for a platform that cannot list them, and updates the inventory. */
+  DiscoveredNodes discover(AdminClients adminClients) throws IOException, InterruptedException {
+    var discovered =
+        NodeDiscovery.discover(
+            adminClients, clusterId, config.observationTimeout(), config.nodes(), savedNodes());
+    try {
+      NodeInventory.of(clusterId, config.kafka().bootstrapServers(), discovered.nodes())
+          .write(config.stateDir());
+    } catch (IOException e) {
+      // Read-only commands work without it, and a roll fails when it takes the lock.
+      LOG.atDebug().setCause(e).log("Cannot save the node inventory");
+    }
+    return applyConfig(discovered);
+  }
+
+  /** Returns the manageable nodes that are known without asking Kafka. */
+  List<RollNode> offline() throws IOException {
+    return applyConfig(DiscoveredNodes.offline(config.nodes(), savedNodes())).nodes();
+  }
+
+  void forget(Set<Integer> nodeIds, AdminClients adminClients)
+      throws IOException, InterruptedException {
+    var saved = savedNodes();
+    var reportedIds =
+        NodeDiscovery.discover(
+                adminClients, clusterId, config.observationTimeout(), List.of(), List.of())
+            .ids();
+    for (int id : nodeIds) {
+      if (reportedIds.contains(id)) {
+        throw new IOException(
+            "Kafka still reports node "
+                + id
+                + ". Move its replicas, remove it from the quorum, stop it and unregister it first.");
+      }
+      if (config.variables().containsKey(id)) {
+        throw new IOException("Remove node " + id + " from 'nodes' in the configuration first.");
+      }
+      if (saved.stream().noneMatch(node -> node.id() == id)) {
+        throw new IOException(
+            "Node " + id + " is not in " + NodeInventory.file(config.stateDir(), clusterId) + ".");
+      }
+    }
+    NodeInventory.of(
+            clusterId,
+            config.kafka().bootstrapServers(),
+            saved.stream().filter(node -> !nodeIds.contains(node.id())).toList())
+        .write(config.stateDir());
+  }
+
+  private List<RollNode> savedNodes() throws IOException {
+    return NodeInventory.read(config.stateDir(), clusterId)
+        .map(NodeInventory::nodes)
+        .orElse(List.of());
+  }
+
+  private DiscoveredNodes applyConfig(DiscoveredNodes discovered) throws IOException {
+    Map<Integer, String> unmanaged = new TreeMap<>(discovered.unmanaged());
+    config.variables().keySet().stream()
+        .filter(id -> !discovered.ids().contains(id))
+        .forEach(
+            id ->
+                unmanaged.put(
+                    id,
+                    "Kafka does not report it; set its roles under 'nodes' or remove the entry"));
+    var nodes = new DiscoveredNodes(discovered.nodes(), unmanaged);
+    if (config.platform() instanceof PlatformConfig.Command command) {
+      nodes =
+          nodes.markUnmanaged(
+              node ->
+                  CommandPlatform.findUndefinedPlaceholder(
+                          command.commands(), node, config.variables())
+                      .map(RollNodeResolver::describeUndefined));
+      var shared =
+          CommandPlatform.findSharedCommand(command.commands(), nodes.nodes(), config.variables());
+      if (shared.isPresent()) {
+        throw new IOException(
+            "Commands must differ for each node, but "
+                + shared.get()
+                + ". Use {id} or a node variable. If a node was decommissioned, run 'sluice roll forget'.");
+      }
+    }
+    return nodes;
+  }
+
+  private static String describeUndefined(String placeholder) {
+    return (placeholder.equals("host")
+            ? "Kafka reports no valid host for it"
+            : "{" + placeholder + "} has no value")
+        + "; set variables."
+        + placeholder
+        + " under 'nodes'";
+  }
+}
