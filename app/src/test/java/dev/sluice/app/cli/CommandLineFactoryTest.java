@@ -91,6 +91,21 @@ class CommandLineFactoryTest {
     assertThat(out.toString()).contains("roll requested: second");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "plan, --bootstrap-server or --config",
+    "status, --management-url",
+    "run --bootstrap-server k:1, --ssh --systemd-unit UNIT",
+    "run --bootstrap-server k:1 --ssh, --ssh requires --systemd-unit",
+    "run --bootstrap-server k:1 --systemd-unit kafka, require --ssh",
+    "run --bootstrap-server k:1 --ssh --systemd-unit kafka*, not the name of a systemd unit",
+    "plan --bootstrap-server k:1 --command-config missing, Cannot read the --command-config"
+  })
+  void shouldRejectIncompleteRollOptions(String arguments, String message) {
+    assertThat(run(("roll " + arguments).split(" ", -1))).isEqualTo(ExitStatus.USAGE_ERROR);
+    assertThat(err.toString()).contains(message);
+  }
+
   @Test
   void shouldRequireRollSubcommand() {
     assertThat(run("roll")).isEqualTo(ExitStatus.USAGE_ERROR);

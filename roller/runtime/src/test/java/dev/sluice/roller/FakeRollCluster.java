@@ -45,6 +45,8 @@ final class FakeRollCluster implements ClusterStateSource, RollActionExecutor {
   /** How far the nodes' clocks are behind the roller's. */
   Duration clockLag = Duration.ZERO;
 
+  boolean reportsHostTime;
+
   Runnable beforeExecute = () -> {};
   Runnable afterObserve = () -> {};
 
@@ -97,7 +99,9 @@ final class FakeRollCluster implements ClusterStateSource, RollActionExecutor {
                 "",
                 "",
                 List.of(
-                    new RestartRequest(RestartTrigger.BY_HAND, "a test", request.requestedAt()))),
+                    new RestartRequest(RestartTrigger.BY_HAND, "a test", request.requestedAt())),
+                Optional.empty(),
+                reportsHostTime ? startTime(id) : startTime(id).minus(clockLag)),
             now),
         Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),
         Observed.known(up, now),

@@ -245,6 +245,15 @@ class RollLoopTest {
   }
 
   @Test
+  void shouldRestartOnceWhenPlatformCorrectsClocksThatAreAhead() throws Exception {
+    cluster.clockLag = Duration.ofHours(-2);
+    cluster.reportsHostTime = true;
+
+    assertThat(roll()).isInstanceOf(RollOutcome.Finished.class);
+    assertThat(restarts()).containsExactly("restart 2", "restart 3", "restart 1");
+  }
+
+  @Test
   void shouldNotRestartWhenNodeClocksAreAhead() throws Exception {
     cluster.clockLag = Duration.ofHours(-2);
     cluster.beforeExecute = () -> fail("No action should be executed");

@@ -442,12 +442,14 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
       RollPolicy policy) {
     RollNode node = results.node();
     Set<NodeRole> roles = actualRoles(node, brokers, quorum);
+    Observed<Boolean> responsive =
+        responsiveness(results, roles, quorum, policy.timeouts().startupTimeout());
     return new NodeStatus(
         node.id(),
         roles,
-        results.platform().map(status -> withRequest(node, status)),
+        crossCheck(results.platform(), responsive).map(status -> withRequest(node, status)),
         results.recovery(),
-        responsiveness(results, roles, quorum, policy.timeouts().startupTimeout()),
+        responsive,
         brokers.map(nodes -> roles.contains(NodeRole.BROKER) && isFenced(nodes, node)),
         configDiff(node, roles, NodeListenerProbe.configOf(results.listener()), history, policy));
   }
@@ -499,6 +501,21 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
       roles.add(NodeRole.CONTROLLER);
     }
     return roles.isEmpty() ? node.roles() : roles;
+  }
+
+  /**
+   * Distrusts a platform that reports a serving node as stopped, which would skip the safety
+   * checks.
+   */
+  static Observed<PlatformStatus> crossCheck(
+      Observed<PlatformStatus> platform, Observed<Boolean> responsive) {
+    return platform instanceof Known<PlatformStatus>(PlatformStatus status, _)
+            && !status.isRunning()
+            && responsive instanceof Known<Boolean>(Boolean responds, _)
+            && responds
+        ? Observed.missing(
+            "the process is reported as not running, but Kafka responds; if this persists, check the unit name or status command")
+        : platform;
   }
 
   /** Treats an unregistered broker as fenced, because it serves no partitions either. */

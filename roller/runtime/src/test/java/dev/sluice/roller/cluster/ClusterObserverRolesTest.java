@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.roller.RollNode;
@@ -62,5 +64,18 @@ class ClusterObserverRolesTest {
         .isEqualTo(COMBINED.roles());
     assertThat(ClusterObserver.actualRoles(COMBINED, Observed.missing("no response"), voters(1)))
         .isEqualTo(COMBINED.roles());
+  }
+
+  @Test
+  void shouldDistrustStoppedStatusOfRespondingNode() {
+    var stopped =
+        Observed.known(
+            new PlatformStatus(ProcessState.ABSENT, Instant.EPOCH, false, "", "", "", List.of()),
+            Instant.EPOCH);
+
+    assertThat(ClusterObserver.crossCheck(stopped, Observed.known(true, Instant.EPOCH)))
+        .isInstanceOf(Observed.Missing.class);
+    assertThat(ClusterObserver.crossCheck(stopped, Observed.known(false, Instant.EPOCH)))
+        .isEqualTo(stopped);
   }
 }

@@ -83,6 +83,15 @@ class CommandPlatformTest {
   }
 
   @Test
+  void shouldTreatActivatingUnitWithKafkaProcessAsRunning() throws IOException {
+    var status =
+        StatusCommandOutput.parse(
+            "ActiveState=activating\nSubState=start-post\nMainPID=7\nExecMainStartTimestamp=@1700000000");
+
+    assertThat(status.processState()).isEqualTo(ProcessState.RUNNING);
+  }
+
+  @Test
   void shouldFailOnIncompleteOutput() {
     assertThatThrownBy(() -> platform("true", "echo state=running", Optional.empty()).status(NODE))
         .isInstanceOf(IOException.class)

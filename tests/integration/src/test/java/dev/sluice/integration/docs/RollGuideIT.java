@@ -3,10 +3,12 @@ package dev.sluice.integration.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.integration.docs.GuidePage.CommandExample;
+import dev.sluice.integration.fixture.LoopbackSshServer;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.localcluster.LocalClusterConfig;
 import dev.sluice.localcluster.LocalNodeConfig;
 import dev.sluice.localcluster.ProcessRole;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,8 +41,17 @@ class RollGuideIT {
     var nodes = new ArrayList<LocalNodeConfig>();
     IntStream.of(1, 2, 3).forEach(id -> nodes.add(new LocalNodeConfig(id, COMBINED_ROLES)));
     nodes.add(new LocalNodeConfig(4, Set.of(ProcessRole.BROKER)));
-    try (var harness = RollTestHarness.start(LocalClusterConfig.of(nodes), dir)) {
-      var shell = GuideShell.create(dir).withTimeout(TIMEOUT);
+    try (var sshd = LoopbackSshServer.start(dir);
+        var harness = RollTestHarness.start(LocalClusterConfig.of(nodes), dir)) {
+      sshd.manage(harness.kafka());
+      Files.writeString(dir.resolve("client.properties"), "");
+      var shell =
+          GuideShell.create(dir)
+              .withTimeout(TIMEOUT)
+              .withEnv("XDG_STATE_HOME", dir.toString())
+              .withReplacement("kafka-1:9092", harness.kafka().bootstrapServers())
+              .withReplacement(
+                  "--systemd-unit kafka", "--systemd-unit kafka@{id} " + sshd.sluiceOptions());
       int commandCount = 0;
       for (var page :
           List.of(

@@ -1,0 +1,66 @@
+package dev.sluice.app.cli.roller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.roller.config.RollConfig;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+
+class RollRequestOptionsTest {
+
+  static final class TestCommand {
+    @Mixin final RollRequestOptions options = new RollRequestOptions(_ -> Optional.empty());
+  }
+
+  @Test
+  void shouldOverrideFileWithFlags(@TempDir Path dir) throws IOException {
+    var file =
+        Files.writeString(
+            dir.resolve("roll.yaml"),
+            """
+            platform: { command: { restart: [old], restartTimeout: 1h } }
+            kafka: { bootstrapServers: "old:1", properties: { client.id: old } }
+            stateDir: old
+            policy: { maxParallel: 7 }
+            """);
+    var command =
+        CommandLine.populateCommand(
+            new TestCommand(),
+            "--config=" + file,
+            "--bootstrap-server=new:1",
+            "--bootstrap-controller=new:2",
+            "--command-config=" + Files.writeString(dir.resolve("b"), "client.id=broker"),
+            "--controller-command-config="
+                + Files.writeString(dir.resolve("c"), "client.id=controller"),
+            "--state-dir=state",
+            "--ssh",
+            "--systemd-unit=kafka",
+            "--ssh-user=ops");
+    var silent = new PrintWriter(new StringWriter());
+
+    var config = command.options.loadConfig(new Terminal(silent, silent, false));
+
+    assertThat(config.kafka())
+        .isEqualTo(
+            new RollConfig.AdminConfig(
+                "new:1",
+                Optional.of("new:2"),
+                Map.of("client.id", "broker"),
+                Map.of("client.id", "controller")));
+    assertThat(config.stateDir()).isEqualTo(Path.of("state").toAbsolutePath());
+    assertThat(config.policy().maxParallel()).isEqualTo(7);
+    var commands = ((RollConfig.PlatformConfig.Command) config.platform()).commands();
+    assertThat(commands.restartTimeout()).hasHours(1);
+    assertThat(commands.start().arguments()).startsWith("ssh").containsSequence("-l", "ops");
+  }
+}

@@ -1,0 +1,109 @@
+package dev.sluice.integration.roller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.LoopbackSshServer;
+import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.roller.RollNode;
+import dev.sluice.roller.platform.CommandPlatform;
+import dev.sluice.roller.platform.SshSystemdCommands;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the commands of {@code --ssh} through a real sshd, without Kafka. */
+class SshSystemdCommandsIT {
+
+  private static final RollNode NODE = node(1, "127.0.0.1");
+
+  @TempDir private Path dir;
+
+  @Test
+  void shouldQuoteUnitAndUseSudoUnlessRoot() throws Exception {
+    try (var sshd = startServer()) {
+      var platform = platform("kafka\\x2da@{id}", sshd.clientOptions());
+      sshd.install("sudo", "echo sudo \"$@\" >> " + dir.resolve("calls"));
+      sshd.install("journalctl", "echo log of \"$2\"");
+
+      assertThat(platform.status(NODE).since()).isEqualTo(Instant.ofEpochSecond(1_700_000_000));
+      sshd.install("id", "echo 0");
+      assertThat(platform.logTail(NODE, 5)).containsExactly("log of kafka\\x2da@1");
+      platform.restart(NODE, Optional.empty());
+      sshd.install("id", "echo 1000");
+      platform.restart(NODE, Optional.empty());
+
+      assertThat(Files.readAllLines(dir.resolve("calls")))
+          .containsExactly(
+              "stop kafka\\x2da@1",
+              "start kafka\\x2da@1",
+              "sudo -n systemctl stop kafka\\x2da@1",
+              "sudo -n systemctl start kafka\\x2da@1");
+    }
+  }
+
+  @Test
+  void shouldRejectMistakesBeforeStoppingAnything() throws Exception {
+    try (var sshd = startServer()) {
+      var wrongUnit = platform("typo", sshd.clientOptions());
+      assertThatThrownBy(() -> wrongUnit.verify(List.of(NODE), Set.of()))
+          .hasMessageContainingAll("node 1", "typo.service (not-found)");
+      wrongUnit.verify(List.of(NODE), Set.of(1));
+      assertThatThrownBy(
+              () ->
+                  platform("kafka", sshd.clientOptions())
+                      .verify(List.of(NODE, node(2, "localhost")), Set.of(2)))
+          .hasMessageContaining("Nodes 1 and 2 map to the same systemd unit");
+      assertThatThrownBy(() -> verifyWithout("IdentityFile", sshd))
+          .hasMessageContaining("Permission denied");
+      assertThatThrownBy(() -> verifyWithout("UserKnownHostsFile", sshd))
+          .hasMessageContaining("Host key verification failed");
+      assertThat(dir.resolve("calls")).doesNotExist();
+    }
+  }
+
+  private static void verifyWithout(String key, LoopbackSshServer sshd) throws Exception {
+    var options = sshd.clientOptions().stream().filter(option -> !option.startsWith(key)).toList();
+    platform("kafka", options).verify(List.of(NODE), Set.of());
+  }
+
+  private LoopbackSshServer startServer() throws Exception {
+    var sshd = LoopbackSshServer.start(dir);
+    sshd.install(
+        "systemctl",
+        """
+        cd "$HOME/.."
+        if [ "$1" != show ]; then echo "$@" >> calls; exit; fi
+        if [ "$2" = typo ]; then echo LoadState=not-found; fi
+        if tail -n 1 calls 2>/dev/null | grep -q stop; then echo ActiveState=inactive; exit; fi
+        printf '%s\\n' "Id=$2.service" ActiveState=active MainPID=7 ExecMainStartTimestampMonotonic=9
+        date -d @1700000000 '+ExecMainStartTimestamp=%a %F %T %Z'
+        """);
+    return sshd;
+  }
+
+  private static CommandPlatform platform(String unit, List<String> options) {
+    var ssh = new SshSystemdCommands(unit, Optional.of(System.getProperty("user.name")), options);
+    return new CommandPlatform(
+        new CommandPlatform.Commands(
+            Optional.of(ssh.stop()),
+            ssh.start(),
+            ssh.status(),
+            Optional.empty(),
+            Optional.of(ssh.log()),
+            JavaClients.TIMEOUT,
+            JavaClients.TIMEOUT),
+        new TreeMap<>());
+  }
+
+  private static RollNode node(int id, String host) {
+    return new RollNode(id, Set.of(NodeRole.BROKER), Optional.of(host + ":9092"));
+  }
+}
