@@ -1,9 +1,12 @@
 package dev.sluice.app.cli.roller;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.roller.platform.SshSystemdCommands;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -41,13 +44,37 @@ final class RollPlatformOptions {
       description = "Option for 'ssh -o', such as Port=2222. Can be repeated.")
   private List<String> sshOptions = List.of();
 
+  @Option(
+      names = "--before-stop",
+      paramLabel = "COMMAND",
+      description =
+          "With --ssh, a shell command to run on each node's host before the node is stopped.")
+  private @Nullable String beforeStop;
+
+  @Option(
+      names = "--while-stopped",
+      paramLabel = "COMMAND",
+      description =
+          "With --ssh, a shell command to run on each node's host while the node is stopped.")
+  private @Nullable String whileStopped;
+
+  @Option(
+      names = "--after-ready",
+      paramLabel = "COMMAND",
+      description =
+          "With --ssh, a shell command to run on each node's host once the node is ready again.")
+  private @Nullable String afterReady;
+
   /**
-   * Replaces a document's platform, but keeps a command platform's timeouts and revision command.
+   * Replaces a document's platform, but keeps a command platform's hooks, timeouts and revision
+   * command.
    */
   void override(ObjectNode root) {
     if (!ssh) {
-      if (unit != null || user != null || !sshOptions.isEmpty()) {
-        throw usageError("--systemd-unit, --ssh-user and --ssh-option require --ssh.");
+      if (Stream.of(unit, user, beforeStop, whileStopped, afterReady).anyMatch(Objects::nonNull)
+          || !sshOptions.isEmpty()) {
+        throw usageError(
+            "--systemd-unit, --ssh-user, --ssh-option and the hook options require --ssh.");
       }
       return;
     }
@@ -59,7 +86,17 @@ final class RollPlatformOptions {
     commands.stop().arguments().forEach(platform.putArray("stop")::add);
     commands.start().arguments().forEach(platform.putArray("start")::add);
     commands.log().arguments().forEach(platform.putArray("log")::add);
+    overrideHook(platform, "beforeStop", beforeStop);
+    overrideHook(platform, "whileStopped", whileStopped);
+    overrideHook(platform, "afterReady", afterReady);
     root.putObject("platform").set("command", platform);
+  }
+
+  private void overrideHook(ObjectNode platform, String name, @Nullable String script) {
+    if (script != null) {
+      var hook = platform.withObject("/hooks/" + name, JsonNode.OverwriteMode.ALL, false);
+      sshCommands().remote(script).arguments().forEach(hook.putArray("command")::add);
+    }
   }
 
   private SshSystemdCommands sshCommands() {

@@ -52,7 +52,8 @@ public record SshSystemdCommands(String unit, Optional<String> user, List<String
     return remote(SELECT_SUDO + "$sudo " + journalctl + " 2>/dev/null || " + journalctl);
   }
 
-  private CommandTemplate remote(String script) {
+  /** Returns a command that runs a shell script on the node's host. */
+  public CommandTemplate remote(String script) {
     // ssh uses the first value that it finds for an option.
     var command = new ArrayList<>(List.of("ssh", "-T", "-oBatchMode=yes"));
     user.ifPresent(name -> command.addAll(List.of("-l", name)));

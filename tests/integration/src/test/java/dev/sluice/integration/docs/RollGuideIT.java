@@ -88,6 +88,9 @@ class RollGuideIT {
   }
 
   private static String expectedOutput(String command) {
+    if (command.contains("roll check")) {
+      return "to stop";
+    }
     return command.contains("status")
         ? " roll requested: "
         : command.contains("plan") ? "Next: " : "done";

@@ -6,6 +6,7 @@ import dev.sluice.integration.fixture.LoopbackSshServer;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.LocalClusterConfig;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -43,7 +44,11 @@ class SshRollIT {
           .contains("3 steps", "[y/N]", "not confirmed");
       assertThat(harness.startCounts().values()).containsOnly(1);
 
-      assertThat(roll(run + "kafka@{id} --node 1", "y", 0)).contains("[y/N]");
+      var hook = " \"systemctl show 'kafka@{id}' | grep ActiveState >> ~/../states\"";
+      var hooks = " --before-stop" + hook + " --while-stopped" + hook + " --after-ready" + hook;
+      assertThat(roll(run + "kafka@{id} --node 1" + hooks, "y", 0)).contains("[y/N]");
+      assertThat(Files.readAllLines(dir.resolve("states")))
+          .containsExactly("ActiveState=active", "ActiveState=inactive", "ActiveState=active");
       assertThat(roll(run + "kafka@{id} --node 2,3 --yes", "n", 0)).doesNotContain("[y/N]");
 
       assertThat(harness.startCounts().values()).containsOnly(2);
