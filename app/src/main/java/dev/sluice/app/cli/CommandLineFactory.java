@@ -11,6 +11,7 @@ import dev.sluice.app.cli.proxy.StartCommand;
 import dev.sluice.app.cli.proxy.StatusCommand;
 import dev.sluice.app.cli.proxy.StopCommand;
 import dev.sluice.app.cli.proxy.ValidateCommand;
+import dev.sluice.app.cli.roller.RollCheckCommand;
 import dev.sluice.app.cli.roller.RollCommand;
 import dev.sluice.app.cli.roller.RollForgetCommand;
 import dev.sluice.app.cli.roller.RollPlanCommand;
@@ -80,6 +81,7 @@ public final class CommandLineFactory {
   private static CommandLine createRollCommand(Terminal terminal) {
     return new CommandLine(new RollCommand())
         .addSubcommand(new RollPlanCommand(terminal, CommandLineFactory::environment))
+        .addSubcommand(new RollCheckCommand(terminal, CommandLineFactory::environment))
         .addSubcommand(new RollRunCommand(terminal, CommandLineFactory::environment))
         .addSubcommand(new RollServeCommand(terminal, CommandLineFactory::environment))
         .addSubcommand(new RollStatusCommand(terminal, CommandLineFactory::environment))

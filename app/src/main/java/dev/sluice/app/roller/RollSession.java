@@ -45,6 +45,7 @@ public final class RollSession implements AutoCloseable {
     Optional<KubernetesRollContext> kubernetes = Optional.empty();
     try {
       kubernetes = maybeOpenKubernetes(config);
+      adminClients.checkSecurityProtocols();
       var clusterId = adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
       checkClusterId(clusterId);
       var runner =

@@ -69,7 +69,7 @@ function renderRoll(roll) {
       ["estimated time for remaining batches", seconds > 0 ? formatDuration(seconds * 1000) : undefined],
       ["partitions seen below min ISR", report.underMinIsr.length],
     ]),
-    renderProgress(nodes),
+    renderProgress(nodes.filter(({ selected }) => selected)),
     element("h3", {}, "Batches"),
     element(
       "ol",

@@ -109,7 +109,8 @@ class CommandLineFactoryTest {
   @Test
   void shouldRequireRollSubcommand() {
     assertThat(run("roll")).isEqualTo(ExitStatus.USAGE_ERROR);
-    assertThat(err.toString()).contains("Missing subcommand: plan, run, serve, status or forget");
+    assertThat(err.toString())
+        .contains("Missing subcommand: plan, check, run, serve, status or forget");
   }
 
   @Test

@@ -166,6 +166,7 @@ final class PodRollHarness {
         policy.maxRestarts(),
         policy.maxReconfigurations(),
         policy.continueWithNodesDown(),
+        policy.forbidOutages(),
         policy.skippedNodes(),
         policy.exemptions(),
         policy.maintenanceWindows(),

@@ -81,7 +81,7 @@ final class BatchLimitAnalyzer {
         .table()
         .forEach(
             partition -> {
-              if (partition.hasSpareReplica()) {
+              if (partition.replicaCount() > 1) {
                 int count = safety.collectIsrCandidates(partition, candidateIndexes, isrCandidates);
                 int slack = safety.liveIsrSize(partition) - safety.requiredIsrSize(partition);
                 if (count > slack) {

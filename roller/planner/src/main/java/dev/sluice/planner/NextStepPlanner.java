@@ -53,7 +53,7 @@ final class NextStepPlanner {
     Map<Integer, NodeAssessment> byId = new HashMap<>();
     nodes.forEach(node -> byId.put(node.nodeId(), node));
     this.quorum = new QuorumSafety(snapshot.quorum(), byId);
-    this.safety = new SafetyChecks(snapshot, byId, quorum, policy.minIsrMargin(), Set.of());
+    this.safety = new SafetyChecks(snapshot, byId, quorum, policy, Set.of());
     this.stages = new StageAssigner(snapshot.now(), nodes, history, policy, quorum);
     this.configChecks = new ConfigApprovalChecks(nodes, snapshot.estimatedChanges(), policy);
   }
@@ -102,7 +102,9 @@ final class NextStepPlanner {
     }
     List<NodeAssessment> restarting = restartingNodes();
     if (!restarting.isEmpty()) {
-      return waitFor(new WaitReason.RestartInProgress(restarting));
+      return snapshot.permanentErrors().isEmpty()
+          ? waitFor(new WaitReason.RestartInProgress(restarting))
+          : haltForPermanentErrors();
     }
     Optional<HaltReason> rejected = configChecks.beforeAction();
     if (rejected.isPresent()) {
@@ -117,6 +119,10 @@ final class NextStepPlanner {
     // Do not begin a roll that cannot finish, but start stopped nodes first: that is always safe.
     if (stages.candidatesFor(RollStage.NOT_RUNNING).isEmpty() && !aclsBlockingBrokers().isEmpty()) {
       return haltForMissingAcls();
+    }
+    List<BlockedNode> outages = forbiddenOutages();
+    if (stages.candidatesFor(RollStage.NOT_RUNNING).isEmpty() && !outages.isEmpty()) {
+      return halt(new HaltReason.OutageForbidden(outages));
     }
     return nextAction().map(this::applyMaintenanceWindows).orElseGet(this::waitOrHalt);
   }
@@ -143,6 +149,22 @@ final class NextStepPlanner {
                 new BlockedNode(
                     node.getKey(), new BlockReason.ForbiddenByPlatform(node.getValue())))
         .toList();
+  }
+
+  private List<BlockedNode> forbiddenOutages() {
+    return stages.nodesToStop().stream()
+        .filter(node -> !policy.isExempt(node.nodeId(), SafetyRule.OUTAGE))
+        .flatMap(
+            node ->
+                safety.checkOutages(node).stream()
+                    .map(reason -> new BlockedNode(node.nodeId(), reason)))
+        .toList();
+  }
+
+  private RollDecision haltForPermanentErrors() {
+    return snapshot.missingAcls().isEmpty()
+        ? halt(new HaltReason.PermanentErrors(snapshot.permanentErrors()))
+        : haltForMissingAcls();
   }
 
   private List<String> aclsBlockingBrokers() {
@@ -335,19 +357,15 @@ final class NextStepPlanner {
     List<NodeAssessment> targetNodes =
         nodes.stream().filter(node -> targets.contains(node.nodeId())).toList();
     Duration estimatedDuration = RollPlanBuilder.estimateRestartTime(targetNodes, history, policy);
-    if (targetNodes.stream().anyMatch(quorum::losesQuorumOnRestart)) {
-      warnings.add(new AvailabilityWarning.QuorumUnavailable(estimatedDuration));
-    }
+    safety
+        .outages(targetNodes)
+        .forEach(
+            outage ->
+                warnings.add(new AvailabilityWarning.ExpectedOutage(outage, estimatedDuration)));
     safety
         .partitions()
         .ifPresent(
             partitionSafety -> {
-              var unavailable = partitionSafety.unavailableDuringRestart(targets);
-              if (unavailable.count() > 0) {
-                warnings.add(
-                    new AvailabilityWarning.PartitionsUnavailable(
-                        unavailable.examples(), unavailable.count(), estimatedDuration));
-              }
               if (partitionSafety.reducedMarginCount() > 0) {
                 warnings.add(
                     new AvailabilityWarning.MarginReduced(
@@ -373,6 +391,9 @@ final class NextStepPlanner {
   private RollDecision waitOrHalt() {
     if (!snapshot.missingAcls().isEmpty() || !aclsBlockingBrokers().isEmpty()) {
       return haltForMissingAcls();
+    }
+    if (!snapshot.permanentErrors().isEmpty()) {
+      return haltForPermanentErrors();
     }
     Optional<Instant> blockedSince = history.blockedSince();
     Duration blockedFor = Duration.between(blockedSince.orElse(snapshot.now()), snapshot.now());

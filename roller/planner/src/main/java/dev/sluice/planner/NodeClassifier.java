@@ -66,6 +66,7 @@ final class NodeClassifier {
     return new NodeAssessment(
         node.id(),
         node.roles(),
+        !policy.skippedNodes().contains(node.id()),
         state,
         requiredAction(node, nodeHistory, state),
         node.configDiff() instanceof Known<ConfigDiff>(ConfigDiff diff, _)

@@ -5,9 +5,11 @@ import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.model.StopCheckResult;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.util.List;
+import java.util.Set;
 
 /** Decides what the roller does next. */
 public final class Planner {
@@ -47,6 +49,19 @@ public final class Planner {
       RollHistory history,
       RollPolicy policy) {
     return new NextStepPlanner(snapshot, history, policy).recheck(action);
+  }
+
+  /**
+   * Decides whether the nodes can be stopped together now, whether or not they need a restart. A
+   * node that the platform confirms as stopped is safe, but one that only fails to respond may be
+   * in log recovery. Maintenance windows and batch size limits do not apply.
+   *
+   * @param snapshot must include the partitions for a running broker to be safe
+   * @throws IllegalArgumentException if there are no IDs or one is not in the snapshot
+   */
+  public static StopCheckResult checkStop(
+      Set<Integer> nodeIds, ClusterSnapshot snapshot, RollPolicy policy) {
+    return StopChecker.check(nodeIds, snapshot, policy);
   }
 
   /** Returns the state and required action of each node. */

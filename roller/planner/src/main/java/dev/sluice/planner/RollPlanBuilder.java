@@ -6,6 +6,7 @@ import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
@@ -35,6 +36,7 @@ final class RollPlanBuilder {
   private final NextStepPlanner planner;
   private final RollHistory history;
   private final RollPolicy policy;
+  private final SafetyChecks safety;
   private final List<Step> steps = new ArrayList<>();
   private final List<BlockedNode> blocked = new ArrayList<>();
 
@@ -42,6 +44,7 @@ final class RollPlanBuilder {
     this.planner = planner;
     this.history = history;
     this.policy = policy;
+    this.safety = projectedSafetyChecks(planner, policy);
   }
 
   RollPlan build() {
@@ -50,16 +53,16 @@ final class RollPlanBuilder {
     blocked.addAll(stages.skippedNodes());
     blocked.addAll(stages.blocked());
     blocked.addAll(planner.unmanagedNodes());
-    SafetyChecks safety = projectedSafetyChecks();
+
     addStartSteps(RollStage.NOT_RUNNING);
-    addSingleNodeSteps(RollStage.NOT_READY, safety);
+    addSingleNodeSteps(RollStage.NOT_READY);
     stages
         .candidatesFor(RollStage.RECONFIGURE)
         .forEach(node -> addStep(RollStage.RECONFIGURE, List.of(node)));
-    addSingleNodeSteps(RollStage.CONTROLLER, safety);
-    addSingleNodeSteps(RollStage.COMBINED, safety);
-    addSingleNodeSteps(RollStage.ACTIVE_CONTROLLER, safety);
-    addBrokerSteps(safety);
+    addSingleNodeSteps(RollStage.CONTROLLER);
+    addSingleNodeSteps(RollStage.COMBINED);
+    addSingleNodeSteps(RollStage.ACTIVE_CONTROLLER);
+    addBrokerSteps();
     Duration estimate =
         steps.stream().map(Step::estimatedDuration).reduce(Duration.ZERO, Duration::plus);
     return new RollPlan(nextDecision, steps, estimate, blocked);
@@ -83,7 +86,7 @@ final class RollPlanBuilder {
         .orElse(Duration.ZERO);
   }
 
-  private SafetyChecks projectedSafetyChecks() {
+  private static SafetyChecks projectedSafetyChecks(NextStepPlanner planner, RollPolicy policy) {
     Set<Integer> assumedInSync = new TreeSet<>();
     Map<Integer, NodeAssessment> nodes = new HashMap<>();
     for (NodeAssessment node : planner.nodes()) {
@@ -103,8 +106,7 @@ final class RollPlanBuilder {
     if (assumedInSync.isEmpty()) {
       return planner.safety();
     }
-    return new SafetyChecks(
-        planner.snapshot(), nodes, planner.quorum(), policy.minIsrMargin(), assumedInSync);
+    return new SafetyChecks(planner.snapshot(), nodes, planner.quorum(), policy, assumedInSync);
   }
 
   private void addStartSteps(RollStage stage) {
@@ -121,13 +123,15 @@ final class RollPlanBuilder {
     }
   }
 
-  private void addSingleNodeSteps(RollStage stage, SafetyChecks safety) {
-    filterAllowed(stage, safety).forEach(node -> addStep(stage, List.of(node)));
+  private void addSingleNodeSteps(RollStage stage) {
+    filterAllowed(stage).forEach(node -> addStep(stage, List.of(node)));
   }
 
-  private void addBrokerSteps(SafetyChecks safety) {
-    List<NodeAssessment> allowed = filterAllowed(RollStage.BROKER, safety);
+  private void addBrokerSteps() {
+    List<NodeAssessment> allowed = filterAllowed(RollStage.BROKER);
     if (allowed.isEmpty() || safety.partitions().isEmpty()) {
+      // Only exempt brokers are allowed while the partitions are unknown.
+      allowed.forEach(node -> addStep(RollStage.BROKER, List.of(node)));
       return;
     }
     PartitionSafety partitions = safety.partitions().get();
@@ -144,7 +148,7 @@ final class RollPlanBuilder {
     }
   }
 
-  private List<NodeAssessment> filterAllowed(RollStage stage, SafetyChecks safety) {
+  private List<NodeAssessment> filterAllowed(RollStage stage) {
     List<NodeAssessment> candidates = planner.stages().candidatesFor(stage);
     SortedMap<Integer, List<BlockReason>> blockReasons = safety.blockReasons(candidates);
     List<NodeAssessment> allowed = new ArrayList<>();
@@ -178,6 +182,7 @@ final class RollPlanBuilder {
         stage == RollStage.RECONFIGURE
             ? policy.estimates().reconfiguration()
             : estimateRestartTime(nodes, history, policy);
-    steps.add(new Step(stage, targets, estimate, conflicts));
+    List<Outage> outages = stage == RollStage.RECONFIGURE ? List.of() : safety.outages(nodes);
+    steps.add(new Step(stage, targets, estimate, conflicts, outages));
   }
 }

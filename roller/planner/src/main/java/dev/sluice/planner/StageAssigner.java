@@ -9,6 +9,7 @@ import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.safety.QuorumSafety;
 import java.time.Duration;
@@ -81,18 +82,28 @@ final class StageAssigner {
 
   /** Returns the running brokers that are candidates for a restart. */
   List<NodeAssessment> brokersToStop() {
+    return nodesToStop().stream().filter(NodeAssessment::isBroker).toList();
+  }
+
+  /** Returns the running nodes that are candidates for a restart. */
+  List<NodeAssessment> nodesToStop() {
     return candidates.entrySet().stream()
         .filter(
             entry ->
                 entry.getKey() != RollStage.RECONFIGURE && entry.getKey() != RollStage.NOT_RUNNING)
         .flatMap(entry -> entry.getValue().stream())
-        .filter(NodeAssessment::isBroker)
         .toList();
   }
 
   private void assign(NodeAssessment node) {
     boolean reconfigurable = canReconfigure(node);
     if (node.requiredAction() instanceof RequiredAction.None && !reconfigurable) {
+      // An unknown node may turn out to need a restart, so the roll is not complete.
+      if (node.selected()
+          && node.state() instanceof NodeState.Unknown
+          && !policy.isExempt(node.nodeId(), SafetyRule.UNKNOWN)) {
+        block(node, stateBlockReason(node));
+      }
       return;
     }
     if (policy.skippedNodes().contains(node.nodeId())) {

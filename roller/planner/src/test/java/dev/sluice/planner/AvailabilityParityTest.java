@@ -47,7 +47,7 @@ class AvailabilityParityTest {
     assertThat(restartableNodes(cluster)).containsExactly(0, 1, 2, 3, 4);
     assertThat(Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT).message())
         .contains(
-            "1 partition with replication factor <= min ISR will be unavailable for about 2m10s");
+            "1 partition with replication factor <= min ISR will be below min ISR for about 2m10s");
   }
 
   @Test

@@ -9,6 +9,7 @@ import dev.sluice.planner.model.RollPlan.Step;
 import dev.sluice.planner.policy.RollPolicy;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -23,12 +24,18 @@ class PlannerOracleTest {
 
   private record ModelPartition(Set<Integer> replicas, Set<Integer> isr, int minIsr) {
 
+    boolean goesOffline(Set<Integer> batch, Set<Integer> down) {
+      return !down.containsAll(isr)
+          && isr.stream().allMatch(id -> batch.contains(id) || down.contains(id));
+    }
+
     boolean allows(Set<Integer> batch, Set<Integer> down) {
-      if (replicas.size() <= minIsr) {
-        return true;
-      }
+
       Set<Integer> liveIsr = new TreeSet<>(isr);
       liveIsr.removeAll(down);
+      if (replicas.size() <= minIsr) {
+        return liveIsr.size() < 2 || !batch.containsAll(liveIsr);
+      }
       boolean belowMinIsr = liveIsr.size() < minIsr;
       Set<Integer> affected = new TreeSet<>(batch);
       affected.retainAll(belowMinIsr ? replicas : liveIsr);
@@ -56,6 +63,31 @@ class PlannerOracleTest {
   @Test
   void shouldPlanSafeAndNearOptimalBatches() {
     compareWithOracle(6_000, 1);
+  }
+
+  @Test
+  void shouldAllowStoppingExactlyTheSafeSets() {
+    for (long seed = 0; seed < 300; seed++) {
+      ModelCluster model = randomCluster(new SplittableRandom(seed));
+      model.down().forEach(model.cluster()::unresponsive);
+      var snapshot = model.cluster().snapshot();
+      for (long mask = 1; mask < 1L << model.nodeCount(); mask++) {
+        Set<Integer> ids = toSet(BitSet.valueOf(new long[] {mask}).stream().toArray());
+        Set<Integer> running = new TreeSet<>(ids);
+        running.removeAll(model.down());
+        boolean safe =
+            model.partitions().stream()
+                .allMatch(
+                    partition ->
+                        partition.allows(running, model.down())
+                            && (partition.replicas().size() == 1
+                                || !partition.goesOffline(running, model.down())));
+
+        assertThat(Planner.checkStop(ids, snapshot, RollPolicy.DEFAULT).isSafe())
+            .as("seed %d, nodes %s", seed, ids)
+            .isEqualTo(safe);
+      }
+    }
   }
 
   @Tag("acceptance")

@@ -44,6 +44,7 @@ final class ExternalRestartDetector {
         snapshot.reassignments(),
         recent ? lastRestartMessage : Optional.empty(),
         snapshot.missingAcls(),
+        snapshot.permanentErrors(),
         snapshot.estimatedChanges(),
         snapshot.unmanagedNodes());
   }

@@ -210,6 +210,8 @@ public final class RollLoop {
       case HaltReason.UpToDateNodeDown(int nodeId, _) ->
           logTails.put(nodeId, executor.logTail(nodeId));
       case HaltReason.MissingAcls _,
+          HaltReason.PermanentErrors _,
+          HaltReason.OutageForbidden _,
           HaltReason.RestartLoop _,
           HaltReason.UnmanagedNodes _,
           HaltReason.TooManyRestarts _,

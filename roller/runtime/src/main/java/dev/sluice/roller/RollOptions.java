@@ -16,4 +16,10 @@ public record RollOptions(
     Set<Integer> nodeIds,
     Optional<Integer> maxParallel,
     Optional<Instant> until,
-    boolean noResume) {}
+    boolean noResume) {
+
+  /** Returns whether a roll with these options continues the given unfinished one. */
+  public boolean resumes(RollRequest unfinished) {
+    return !noResume && reason.equals(unfinished.reason()) && nodeIds.equals(unfinished.nodeIds());
+  }
+}

@@ -1,5 +1,6 @@
 package dev.sluice.roller;
 
+import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.RollStage;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,9 +34,11 @@ public record RollReport(
    *
    * @param actions the actions, ordered by node ID
    */
-  public record Batch(Instant startedAt, RollStage stage, List<NodeAction> actions) {
+  public record Batch(
+      Instant startedAt, RollStage stage, List<NodeAction> actions, List<Outage> outages) {
     public Batch {
       actions = List.copyOf(actions);
+      outages = List.copyOf(outages);
     }
   }
 

@@ -20,11 +20,6 @@ public record RollRequest(Instant requestedAt, Optional<String> reason, Set<Inte
     nodeIds = Collections.unmodifiableSet(new TreeSet<>(nodeIds));
   }
 
-  /** Returns whether two requests are equal apart from their time. */
-  public boolean isEquivalentTo(RollRequest other) {
-    return reason.equals(other.reason) && nodeIds.equals(other.nodeIds);
-  }
-
   public boolean includes(int nodeId) {
     return nodeIds.isEmpty() || nodeIds.contains(nodeId);
   }

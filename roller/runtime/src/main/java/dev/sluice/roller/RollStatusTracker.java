@@ -120,7 +120,7 @@ public final class RollStatusTracker implements RollListener {
               pendingSince.put(id, batch.time());
             });
     if (batches.size() < MAX_BATCHES) {
-      batches.add(new Batch(batch.time(), batch.stage(), actions));
+      batches.add(new Batch(batch.time(), batch.stage(), actions, batch.outages()));
     }
     publish(batch, Optional.empty());
   }
@@ -173,7 +173,7 @@ public final class RollStatusTracker implements RollListener {
             batch.actions().stream()
                 .map(action -> action.nodeId() == nodeId ? update.apply(action) : action)
                 .toList();
-        batches.set(i, new Batch(batch.startedAt(), batch.stage(), updated));
+        batches.set(i, new Batch(batch.startedAt(), batch.stage(), updated, batch.outages()));
         return;
       }
     }

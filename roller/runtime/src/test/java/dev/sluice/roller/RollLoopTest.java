@@ -392,6 +392,7 @@ class RollLoopTest {
         policy.maxRestarts(),
         policy.maxReconfigurations(),
         policy.continueWithNodesDown(),
+        policy.forbidOutages(),
         policy.skippedNodes(),
         policy.exemptions(),
         maintenanceWindows,
@@ -409,6 +410,7 @@ class RollLoopTest {
         snapshot.reassignments(),
         snapshot.concurrentRoll(),
         snapshot.missingAcls(),
+        snapshot.permanentErrors(),
         snapshot.estimatedChanges(),
         Map.of());
   }

@@ -3,6 +3,7 @@ package dev.sluice.app.cli.audit;
 import static java.util.Objects.requireNonNull;
 
 import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.app.console.DurationConverter;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
@@ -20,20 +21,17 @@ import dev.sluice.audit.report.ReportJson;
 import dev.sluice.audit.report.ReportTable;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.format.DateTimeParseException;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
-import picocli.CommandLine.TypeConversionException;
 
 /** Implements {@code sluice audit}. */
 @Command(
@@ -224,20 +222,6 @@ public final class AuditCommand implements Callable<Integer> {
         Runtime.getRuntime().removeShutdownHook(hook);
       } catch (IllegalStateException e) {
         // The JVM is already shutting down and running this hook.
-      }
-    }
-  }
-
-  /** Parses durations such as {@code 90s} and {@code 1m30s}. */
-  static final class DurationConverter implements ITypeConverter<Duration> {
-
-    @Override
-    public Duration convert(String text) {
-      try {
-        return Duration.parse("PT" + text);
-      } catch (DateTimeParseException e) {
-        throw new TypeConversionException(
-            "'%s' is not a duration such as 90s or 1m30s".formatted(text));
       }
     }
   }

@@ -26,6 +26,7 @@ public final class RollCommand implements Runnable {
   @Override
   public void run() {
     throw new ParameterException(
-        commandSpec.commandLine(), "Missing subcommand: plan, run, serve, status or forget.");
+        commandSpec.commandLine(),
+        "Missing subcommand: plan, check, run, serve, status or forget.");
   }
 }

@@ -8,7 +8,6 @@ import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.RollSession;
 import dev.sluice.app.roller.api.RollPlanJson;
 import dev.sluice.app.roller.config.RollConfig;
-import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.cluster.RollRunner;
@@ -68,20 +67,25 @@ public final class RollPlanCommand implements Callable<Integer> {
       RollRunner runner, RollOptions options, OutputOption output, Terminal terminal)
       throws IOException, InterruptedException {
     var plan = runner.plan(options);
+    var unfinished = runner.unfinishedRoll();
     if (output.format() == OutputOption.Format.table) {
       terminal.out().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
-      RollTable.format(plan, options.nodeIds(), runner.nodes()).forEach(terminal.out()::println);
+      unfinished
+          .map(request -> RollTable.formatUnfinished(request, options))
+          .ifPresent(terminal.out()::println);
+      RollTable.format(plan, runner.nodes()).forEach(terminal.out()::println);
       if (plan.nextDecision() instanceof RollDecision.Done && options.reason().isEmpty()) {
         terminal.out().println("To restart nodes that have no detected changes, pass --reason.");
       }
     } else {
-      terminal.out().println(output.serialize(Json.toTree(RollPlanJson.of(plan, runner.nodes()))));
+      var json =
+          RollPlanJson.of(
+              plan,
+              unfinished.map(request -> RollPlanJson.Unfinished.of(request, options)),
+              runner.nodes());
+      terminal.out().println(output.serialize(Json.toTree(json)));
     }
     runner.verifyPlatform(options);
-    return plan.nextDecision() instanceof RollDecision.Halt(_, _, var reason)
-            && (reason instanceof HaltReason.MissingAcls
-                || reason instanceof HaltReason.ConfigRejected)
-        ? ExitStatus.HALTED_FOR_SAFETY
-        : ExitStatus.SUCCESS;
+    return plan.isBlocked() ? ExitStatus.HALTED_FOR_SAFETY : ExitStatus.SUCCESS;
   }
 }

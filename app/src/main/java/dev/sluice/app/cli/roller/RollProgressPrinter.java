@@ -14,7 +14,6 @@ import dev.sluice.roller.RollListener;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * Prints the progress of a roll: all nodes before each batch, and state changes and wait reasons in
@@ -25,18 +24,13 @@ public final class RollProgressPrinter implements RollListener {
   private static final int BAR_WIDTH = 20;
 
   private final Terminal terminal;
-  private final Set<Integer> selectedIds;
+
   private final Map<Integer, String> nodeStates = new HashMap<>();
   private String lastWaitKey = "";
   private int totalNodes;
 
   public RollProgressPrinter(Terminal terminal) {
-    this(terminal, Set.of());
-  }
-
-  RollProgressPrinter(Terminal terminal, Set<Integer> selectedIds) {
     this.terminal = terminal;
-    this.selectedIds = selectedIds;
   }
 
   @Override
@@ -67,7 +61,7 @@ public final class RollProgressPrinter implements RollListener {
   public void onBatchStarted(RollDecision.Execute act) {
     lastWaitKey = "";
     terminal.err().println();
-    RollTable.format(act.nodes(), selectedIds).forEach(terminal.err()::println);
+    RollTable.format(act.nodes()).forEach(terminal.err()::println);
     print(act, act.message());
     act.blocked().forEach(node -> RollTable.format(node).forEach(terminal.err()::println));
   }

@@ -21,6 +21,7 @@ import picocli.CommandLine.Spec.Target;
 final class RollRequestOptions {
 
   @Mixin private final RollConfigAndApprovalOptions configOptions;
+  @Mixin private final ForbidOutagesOption forbidOutages = new ForbidOutagesOption();
   @Mixin private final RollPlatformOptions platformOptions = new RollPlatformOptions();
 
   @Spec(Target.MIXEE)
@@ -51,7 +52,7 @@ final class RollRequestOptions {
   }
 
   RollConfig loadConfig(Terminal terminal) {
-    return configOptions.loadConfig(terminal, platformOptions::override);
+    return forbidOutages.applyTo(configOptions.loadConfig(terminal, platformOptions::override));
   }
 
   Optional<String> reason() {

@@ -148,7 +148,7 @@ public final class RollRunCommand implements Callable<Integer> {
     if (metricsFile != null) {
       listeners.add(new MetricsFileWriter(metricsFile, registry::scrape));
     }
-    listeners.add(new RollProgressPrinter(terminal, options.nodeIds()));
+    listeners.add(new RollProgressPrinter(terminal));
 
     var server = maybeStartServer(tracker, registry);
     server.ifPresent(listeners::add);
@@ -162,8 +162,7 @@ public final class RollRunCommand implements Callable<Integer> {
 
   private void confirm(RollRunner runner, RollOptions options)
       throws IOException, InterruptedException {
-    RollTable.format(runner.planRemaining(options), options.nodeIds(), runner.nodes())
-        .forEach(terminal.err()::println);
+    RollTable.format(runner.plan(options), runner.nodes()).forEach(terminal.err()::println);
     if (!ConfirmationPrompt.ask("Start the roll?", System.in, terminal.err())) {
       throw new CommandFailedException("The roll was not confirmed. Nothing was changed.");
     }
@@ -202,8 +201,7 @@ public final class RollRunCommand implements Callable<Integer> {
     if (output.format() == OutputOption.Format.table) {
       current.ifPresent(
           status -> {
-            RollTable.format(status.decision().nodes(), requestOptions.nodeIds())
-                .forEach(terminal.out()::println);
+            RollTable.format(status.decision().nodes()).forEach(terminal.out()::println);
             RollTable.formatConfigChanges(status.decision().nodes())
                 .forEach(terminal.out()::println);
             RollTable.format(status.report()).forEach(terminal.out()::println);

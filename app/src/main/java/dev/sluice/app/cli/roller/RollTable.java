@@ -6,17 +6,18 @@ import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.PartitionIsrStatus;
 import dev.sluice.planner.model.PlannerMessageFormat;
-import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.model.StopCheckResult;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollReport;
+import dev.sluice.roller.RollRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -34,14 +35,12 @@ public final class RollTable {
     return FRACTIONAL_SECONDS.matcher(line).replaceAll("$1Z");
   }
 
-  /** Formats the nodes. An empty selection stands for all nodes. */
-  static List<String> format(List<NodeAssessment> nodes, Set<Integer> selectedIds) {
-    return formatNodes(nodes, selectedIds, List.of());
+  static List<String> format(List<NodeAssessment> nodes) {
+    return formatNodes(nodes, List.of());
   }
 
   /** Includes the host and rack columns if any location is known. */
-  private static List<String> formatNodes(
-      List<NodeAssessment> nodes, Set<Integer> selectedIds, List<RollNode> clusterNodes) {
+  private static List<String> formatNodes(List<NodeAssessment> nodes, List<RollNode> clusterNodes) {
     var locations =
         clusterNodes.stream()
             .filter(node -> node.host().isPresent() || node.rack().isPresent())
@@ -65,20 +64,40 @@ public final class RollTable {
         row.addAll(locations.getOrDefault(node.nodeId(), List.of("-", "-")));
       }
       row.add(truncateTimestamps(node.state().message()));
-      row.add(truncateTimestamps(formatAction(node, selectedIds)));
+      row.add(truncateTimestamps(node.actionMessage()));
       rows.add(row);
     }
     return TableFormatter.format(rows);
   }
 
-  private static String formatAction(NodeAssessment node, Set<Integer> selectedIds) {
-    var action = node.requiredAction();
-    if (selectedIds.isEmpty() || selectedIds.contains(node.nodeId())) {
-      return action.message();
-    }
-    return action instanceof RequiredAction.None
-        ? "not selected"
-        : "not selected (" + action.message() + ")";
+  static String formatUnfinished(RollRequest request, RollOptions options) {
+    return truncateTimestamps(
+        "The roll of %s requested at %s (%s) is unfinished. %s"
+            .formatted(
+                request.nodeIds().isEmpty() ? "all nodes" : "nodes " + request.nodeIds(),
+                request.requestedAt(),
+                request.reason().map(reason -> "reason: " + reason).orElse("no reason"),
+                options.resumes(request)
+                    ? "This plan resumes it."
+                    : "This plan starts a new roll; to resume, pass the same --reason and --node."));
+  }
+
+  static List<String> format(StopCheckResult result) {
+    var lines = new ArrayList<>(List.of(result.message()));
+    result.nodes().stream()
+        .filter(NodeAssessment::isConfirmedDown)
+        .forEach(
+            node ->
+                lines.add(
+                    truncateTimestamps(
+                        "  node " + node.nodeId() + " is " + node.state().message())));
+    result.blocked().forEach(node -> lines.addAll(format(node)));
+    result.exempted().forEach(node -> lines.add("  exempt: " + node.message()));
+    result.outages().forEach(outage -> lines.add("  outage: " + outage.message()));
+    result
+        .permanentError()
+        .ifPresent(error -> lines.add("Waiting will not help: " + error.message()));
+    return lines;
   }
 
   /** Formats a blocked node, with each example partition on its own line. */
@@ -140,9 +159,8 @@ public final class RollTable {
     return lines;
   }
 
-  static List<String> format(RollPlan plan, Set<Integer> selectedIds, List<RollNode> clusterNodes) {
-    var lines =
-        new ArrayList<>(formatNodes(plan.nextDecision().nodes(), selectedIds, clusterNodes));
+  static List<String> format(RollPlan plan, List<RollNode> clusterNodes) {
+    var lines = new ArrayList<>(formatNodes(plan.nextDecision().nodes(), clusterNodes));
     lines.addAll(formatConfigChanges(plan.nextDecision().nodes()));
     lines.add("");
     switch (plan.nextDecision()) {
@@ -170,6 +188,7 @@ public final class RollTable {
                       .map(id -> "node " + id)
                       .collect(Collectors.joining(", ")),
                   PlannerMessageFormat.duration(step.estimatedDuration())));
+      step.outages().forEach(outage -> lines.add("     outage: " + outage.message()));
       step.conflicts().forEach(constraint -> lines.add("     " + constraint.message()));
     }
     plan.blocked().forEach(blocked -> lines.addAll(format(blocked)));
@@ -204,6 +223,11 @@ public final class RollTable {
     }
     if (!report.batches().isEmpty()) {
       lines.addAll(TableFormatter.format(rows));
+    }
+    for (int i = 0; i < report.batches().size(); i++) {
+      for (var outage : report.batches().get(i).outages()) {
+        lines.add("Outage announced for batch %d: %s".formatted(i + 1, outage.message()));
+      }
     }
     report
         .waitTimes()

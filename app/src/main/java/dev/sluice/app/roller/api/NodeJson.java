@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 public record NodeJson(
     int nodeId,
     List<String> roles,
+    boolean selected,
     String state,
     String reason,
     String requiredAction,
@@ -60,9 +61,10 @@ public record NodeJson(
     return new NodeJson(
         node.nodeId(),
         node.roles().stream().map(Json::label).toList(),
+        node.selected(),
         node.state().label(),
         node.state().message(),
-        node.requiredAction().message(),
+        node.actionMessage(),
         node.configChanges().stream().map(Config::of).toList());
   }
 }

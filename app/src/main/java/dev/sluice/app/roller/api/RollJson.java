@@ -63,12 +63,13 @@ public record RollJson(
   }
 
   /** A batch that has started. */
-  public record Batch(String at, String stage, List<NodeAction> nodes) {
+  public record Batch(String at, String stage, List<NodeAction> nodes, List<OutageJson> outages) {
     static Batch of(RollReport.Batch batch) {
       return new Batch(
           batch.startedAt().toString(),
           Json.label(batch.stage()),
-          batch.actions().stream().map(NodeAction::of).toList());
+          batch.actions().stream().map(NodeAction::of).toList(),
+          batch.outages().stream().map(OutageJson::of).toList());
     }
   }
 

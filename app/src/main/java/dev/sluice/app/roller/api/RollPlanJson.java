@@ -6,9 +6,13 @@ import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollState;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.RollOptions;
+import dev.sluice.roller.RollRequest;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The output of {@code sluice roll plan -o json}. */
@@ -17,7 +21,26 @@ public record RollPlanJson(
     String at,
     String next,
     List<LocatedNode> nodes,
-    @JsonUnwrapped Schedule schedule) {
+    @JsonUnwrapped Schedule schedule,
+    @Nullable Unfinished unfinishedRoll) {
+
+  /**
+   * A roll that is running or was interrupted.
+   *
+   * @param nodeIds empty for all nodes
+   * @param resumed whether the plan continues that roll
+   */
+  public record Unfinished(
+      String requestedAt, @Nullable String reason, Set<Integer> nodeIds, boolean resumed) {
+
+    public static Unfinished of(RollRequest request, RollOptions options) {
+      return new Unfinished(
+          request.requestedAt().toString(),
+          request.reason().orElse(null),
+          request.nodeIds(),
+          options.resumes(request));
+    }
+  }
 
   /** A node with its host and rack, where they are known. */
   public record LocatedNode(
@@ -43,7 +66,11 @@ public record RollPlanJson(
 
   /** A planned batch, with the required actions by node ID. */
   public record Step(
-      String stage, long estimateSeconds, Map<Integer, String> targets, List<String> conflicts) {
+      String stage,
+      long estimateSeconds,
+      Map<Integer, String> targets,
+      List<String> conflicts,
+      List<OutageJson> outages) {
     static Step of(RollPlan.Step step) {
       var targets = new LinkedHashMap<Integer, String>();
       step.targets().forEach((nodeId, action) -> targets.put(nodeId, action.message()));
@@ -51,17 +78,20 @@ public record RollPlanJson(
           Json.label(step.stage()),
           step.estimatedDuration().toSeconds(),
           targets,
-          step.conflicts().stream().map(conflict -> conflict.message()).toList());
+          step.conflicts().stream().map(conflict -> conflict.message()).toList(),
+          step.outages().stream().map(OutageJson::of).toList());
     }
   }
 
-  public static RollPlanJson of(RollPlan plan, List<RollNode> clusterNodes) {
+  public static RollPlanJson of(
+      RollPlan plan, Optional<Unfinished> unfinishedRoll, List<RollNode> clusterNodes) {
     var decision = plan.nextDecision();
     return new RollPlanJson(
         RollState.of(decision).label(),
         decision.time().toString(),
         decision.message(),
         decision.nodes().stream().map(node -> LocatedNode.of(node, clusterNodes)).toList(),
-        Schedule.of(plan));
+        Schedule.of(plan),
+        unfinishedRoll.orElse(null));
   }
 }

@@ -35,6 +35,10 @@ public record RollConfig(
     Path stateDir) {
 
   public RollConfig withConfigApprovals(ConfigApprovals approvals) {
+    return withPolicy(policy.withConfigApprovals(approvals));
+  }
+
+  public RollConfig withPolicy(RollPolicy newPolicy) {
     return new RollConfig(
         platform,
         kafka,
@@ -42,7 +46,7 @@ public record RollConfig(
         variables,
         recovery,
         comparison,
-        policy.withConfigApprovals(approvals),
+        newPolicy,
         loop,
         observationTimeout,
         stateDir);

@@ -42,6 +42,7 @@ final class RollPolicyConfigParser {
         policy.getInt("maxRestarts").orElse(defaults.maxRestarts()),
         policy.getInt("maxReconfigurations").orElse(defaults.maxReconfigurations()),
         policy.getBoolean("continueWithNodesDown").orElse(defaults.continueWithNodesDown()),
+        policy.getBoolean("forbidOutages").orElse(defaults.forbidOutages()),
         skippedNodeIds,
         parseExemptions(),
         parseMaintenanceWindows(),

@@ -25,9 +25,7 @@ class RollTableTest {
   void shouldExplainEmptyPlanAndMarkUnselectedNodes() {
     var done = new RollDecision.Done(Instant.EPOCH, List.of(readyNode(1), readyNode(2)), List.of());
 
-    assertThat(
-            RollTable.format(
-                new RollPlan(done, List.of(), Duration.ZERO, List.of()), Set.of(1), List.of()))
+    assertThat(RollTable.format(new RollPlan(done, List.of(), Duration.ZERO, List.of()), List.of()))
         .contains(
             "1     broker  ready  no action required",
             "2     broker  ready  not selected",
@@ -45,7 +43,7 @@ class RollTableTest {
     for (var planBlocked : List.of(blocked, List.<BlockedNode>of())) {
       assertThat(
               RollTable.format(
-                  new RollPlan(wait, List.of(), Duration.ZERO, planBlocked), Set.of(), List.of()))
+                  new RollPlan(wait, List.of(), Duration.ZERO, planBlocked), List.of()))
           .endsWith(
               "Next: wait, because all remaining actions are blocked",
               "  blocked: node 1 is needed to maintain min ISR for 9 partitions, including:",
@@ -57,6 +55,7 @@ class RollTableTest {
     return new NodeAssessment(
         id,
         Set.of(NodeRole.BROKER),
+        id == 1,
         new NodeState.Ready(),
         new RequiredAction.None(),
         Optional.empty(),

@@ -36,10 +36,7 @@ public record HaltSnapshot(
           case HaltReason.UpToDateNodeDown(int nodeId, _) -> Optional.of(nodeId);
           default -> Optional.empty();
         };
-    boolean blocked =
-        reason instanceof HaltReason.BlockedTimeout
-            || reason instanceof HaltReason.MissingAcls
-            || reason instanceof HaltReason.UnmanagedNodes;
+    boolean blocked = reason instanceof HaltReason.BlockedTimeout || endsWithItsCause(reason);
     return new HaltSnapshot(failedNodeId, blocked, requiredActions(decision));
   }
 
@@ -56,10 +53,18 @@ public record HaltSnapshot(
     boolean unblocked =
         blocked
             && !(decision instanceof RollDecision.Wait)
-            && !(decision instanceof RollDecision.Halt(_, _, HaltReason.MissingAcls _))
-            && !(decision instanceof RollDecision.Halt(_, _, HaltReason.UnmanagedNodes _));
+            && !(decision instanceof RollDecision.Halt(_, _, HaltReason reason)
+                && endsWithItsCause(reason));
 
     return recovered || unblocked || requiredActionsChanged(decision);
+  }
+
+  /** Returns whether the planner repeats the halt, without history, while its cause remains. */
+  private static boolean endsWithItsCause(HaltReason reason) {
+    return reason instanceof HaltReason.MissingAcls
+        || reason instanceof HaltReason.PermanentErrors
+        || reason instanceof HaltReason.OutageForbidden
+        || reason instanceof HaltReason.UnmanagedNodes;
   }
 
   /** A failed observation is not a change; otherwise every timeout would reset the retry limits. */

@@ -53,6 +53,19 @@ public sealed interface BlockReason {
     }
   }
 
+  /** The restart would cause an outage, which the policy forbids. */
+  record OutageForbidden(Outage outage) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.OUTAGE;
+    }
+
+    @Override
+    public String message() {
+      return "cannot stop without an outage: " + outage.message();
+    }
+  }
+
   /** The restart would leave too few caught-up voters. */
   record InsufficientVoters(List<Integer> caughtUpVoters, int voterCount) implements BlockReason {
     public InsufficientVoters {

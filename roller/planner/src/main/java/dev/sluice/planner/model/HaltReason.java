@@ -35,6 +35,32 @@ public sealed interface HaltReason {
     }
   }
 
+  /** Kafka keeps rejecting requests for a reason that waiting does not resolve. */
+  record PermanentErrors(List<String> errors) implements HaltReason {
+    public PermanentErrors {
+      errors = List.copyOf(errors);
+    }
+
+    @Override
+    public String message() {
+      return String.join("; ", errors);
+    }
+  }
+
+  /** The roll cannot finish without an outage that the policy forbids. */
+  record OutageForbidden(List<BlockedNode> blocked) implements HaltReason {
+    public OutageForbidden {
+      blocked = List.copyOf(blocked);
+    }
+
+    @Override
+    public String message() {
+      return "outages are forbidden"
+          + BlockedNode.formatSuffix(blocked)
+          + ". Add replicas or voters, or exempt the node from the outage rule.";
+    }
+  }
+
   /** The principal is not authorized to read what the safety checks need. */
   record MissingAcls(List<String> acls) implements HaltReason {
     public MissingAcls {

@@ -13,6 +13,7 @@ import java.util.Set;
 /**
  * The state and required action of one node.
  *
+ * @param selected whether the roll may act on the node
  * @param configDiff the difference from the desired configuration; empty if unknown
  * @param processStartedAt when the process started or, if it is not running, entered its current
  *     state; empty if the platform status is unknown. Compared with the value recorded before a
@@ -24,6 +25,7 @@ import java.util.Set;
 public record NodeAssessment(
     int nodeId,
     Set<NodeRole> roles,
+    boolean selected,
     NodeState state,
     RequiredAction requiredAction,
     Optional<ConfigDiff> configDiff,
@@ -70,6 +72,16 @@ public record NodeAssessment(
   /** Returns whether the node is known not to be serving. False if its state is unknown. */
   public boolean isConfirmedDown() {
     return state instanceof NodeState.NotRunning || state instanceof NodeState.NotReady;
+  }
+
+  /** Describes the required action, and says so if the roll excludes the node. */
+  public String actionMessage() {
+    if (selected) {
+      return requiredAction.message();
+    }
+    return requiredAction instanceof RequiredAction.None
+        ? "not selected"
+        : "not selected (" + requiredAction.message() + ")";
   }
 
   /** Returns a one-line summary of the state and the required action. */

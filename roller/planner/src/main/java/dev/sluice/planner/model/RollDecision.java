@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** The next step of a roll and the reason for it. */
 public sealed interface RollDecision {
@@ -81,6 +82,16 @@ public sealed interface RollDecision {
       if (targets.isEmpty()) {
         throw new IllegalArgumentException("A batch requires at least one node");
       }
+    }
+
+    public List<Outage> outages() {
+      return warnings.stream()
+          .flatMap(
+              warning ->
+                  warning instanceof AvailabilityWarning.ExpectedOutage expected
+                      ? Stream.of(expected.outage())
+                      : Stream.empty())
+          .toList();
     }
 
     public RequiredAction actionFor(int nodeId) {

@@ -26,6 +26,13 @@ public record RollPlan(
     blocked = List.copyOf(blocked);
   }
 
+  /** Returns whether the roll would halt now, or a selected node is blocked or unknown. */
+  public boolean isBlocked() {
+    return nextDecision instanceof RollDecision.Halt
+        || (nextDecision instanceof RollDecision.Wait wait && wait.reason().isBlocked())
+        || blocked.stream().anyMatch(node -> !(node.reason() instanceof BlockReason.Skipped));
+  }
+
   /**
    * A batch of actions that run concurrently.
    *
@@ -37,10 +44,12 @@ public record RollPlan(
       RollStage stage,
       SortedMap<Integer, RequiredAction> targets,
       Duration estimatedDuration,
-      List<BatchConflict> conflicts) {
+      List<BatchConflict> conflicts,
+      List<Outage> outages) {
     public Step {
       targets = Collections.unmodifiableSortedMap(new TreeMap<>(targets));
       conflicts = List.copyOf(conflicts);
+      outages = List.copyOf(outages);
     }
   }
 

@@ -18,6 +18,7 @@ import java.util.TreeSet;
  * @param maxReconfigurations the maximum number of dynamic config updates per node
  * @param continueWithNodesDown whether to continue while an up-to-date node is down, for cases
  *     where completing the roll fixes it
+ * @param forbidOutages whether to refuse restarts that cause an outage even in a healthy cluster
  * @param skippedNodes the IDs of the nodes that the roll excludes
  * @param exemptions the safety rules that the operator bypasses
  * @param maintenanceWindows the periods in which actions may start; empty means any time
@@ -31,6 +32,7 @@ public record RollPolicy(
     int maxRestarts,
     int maxReconfigurations,
     boolean continueWithNodesDown,
+    boolean forbidOutages,
     Set<Integer> skippedNodes,
     Set<Exemption> exemptions,
     List<MaintenanceWindow> maintenanceWindows,
@@ -44,6 +46,7 @@ public record RollPolicy(
           0,
           3,
           3,
+          false,
           false,
           Set.of(),
           Set.of(),
@@ -70,6 +73,7 @@ public record RollPolicy(
         maxRestarts,
         maxReconfigurations,
         continueWithNodesDown,
+        forbidOutages,
         skippedNodes,
         exemptions,
         maintenanceWindows,
@@ -85,6 +89,7 @@ public record RollPolicy(
         maxRestarts,
         maxReconfigurations,
         continueWithNodesDown,
+        forbidOutages,
         nodeIds,
         exemptions,
         maintenanceWindows,
@@ -100,11 +105,28 @@ public record RollPolicy(
         maxRestarts,
         maxReconfigurations,
         continueWithNodesDown,
+        forbidOutages,
         skippedNodes,
         exemptions,
         maintenanceWindows,
         estimates,
         approvals);
+  }
+
+  public RollPolicy withOutagesForbidden() {
+    return new RollPolicy(
+        timeouts,
+        maxParallel,
+        minIsrMargin,
+        maxRestarts,
+        maxReconfigurations,
+        continueWithNodesDown,
+        true,
+        skippedNodes,
+        exemptions,
+        maintenanceWindows,
+        estimates,
+        configApprovals);
   }
 
   public boolean isExempt(int nodeId, SafetyRule rule) {

@@ -4,11 +4,13 @@ import dev.sluice.planner.batching.BatchConstraints;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.PartitionIsrStatus;
 import dev.sluice.planner.snapshot.PartitionCursor;
 import dev.sluice.planner.snapshot.PartitionTable;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +26,7 @@ import java.util.TreeMap;
  */
 public final class PartitionSafety {
 
-  /** The maximum number of partitions listed in one block reason or warning. */
+  /** The maximum number of partitions listed in one block reason. */
   static final int MAX_EXAMPLES = 8;
 
   private final PartitionTable partitions;
@@ -116,24 +118,14 @@ public final class PartitionSafety {
         partition -> {
           if (partition.hasSpareReplica()) {
             reducedMarginCount += effectiveMargin(partition) < minIsrMargin ? 1 : 0;
-            int liveIsrSize = liveIsrSize(partition);
-            int slack = liveIsrSize - requiredIsrSize(partition);
-            checkPartition(partition, candidateIndexes, isrViolations, elrViolations);
-            int count =
-                slack < 1 ? 0 : collectIsrCandidates(partition, candidateIndexes, isrCandidates);
-            builder.addLimit(slack, isrCandidates, count);
+            checkPartition(partition, candidateIndexes, 1, isrViolations, elrViolations);
           }
+          int slack = liveIsrSize(partition) - requiredIsrSize(partition);
+          int count =
+              slack < 1 ? 0 : collectIsrCandidates(partition, candidateIndexes, isrCandidates);
+          builder.addLimit(slack, isrCandidates, count);
         });
-    blockReasons = new TreeMap<>();
-    isrViolations.examples.forEach(
-        (nodeId, examples) ->
-            addBlockReason(
-                nodeId, new BlockReason.InsufficientIsr(examples, isrViolations.count(nodeId))));
-    elrViolations.examples.forEach(
-        (nodeId, examples) ->
-            addBlockReason(
-                nodeId,
-                new BlockReason.EligibleLeaderReplica(examples, elrViolations.count(nodeId))));
+    blockReasons = toBlockReasons(isrViolations, elrViolations);
     constraints = builder;
     scannedCandidates = List.copyOf(candidates);
   }
@@ -142,29 +134,53 @@ public final class PartitionSafety {
     return partitions;
   }
 
-  /**
-   * Partitions that drop below min ISR in any restart order, because they have no spare replica.
-   *
-   * @param examples a sample of the partition names
-   */
-  public record UnavailablePartitions(List<String> examples, int count) {}
-
-  public UnavailablePartitions unavailableDuringRestart(Set<Integer> targets) {
-    List<String> examples = new ArrayList<>();
-    int[] count = {0};
-    int[] candidateIndexes = candidateIndexes(List.copyOf(targets));
-    if (partitions.countWithoutSpareReplica() > 0) {
-      partitions.forEach(
-          partition -> {
-            if (!partition.hasSpareReplica() && losesIsrMember(partition, candidateIndexes)) {
-              count[0]++;
-              if (examples.size() < MAX_EXAMPLES) {
-                examples.add(partition.topic() + "-" + partition.partition());
-              }
+  /** Returns the reasons that block stopping all the brokers at once, omitting unblocked ones. */
+  SortedMap<Integer, List<BlockReason>> blockReasonsTogether(List<Integer> brokers) {
+    int[] candidateIndexes = candidateIndexes(brokers);
+    int[] isrCandidates = new int[PartitionCursor.MAX_REPLICAS];
+    Violations isrViolations = new Violations();
+    Violations elrViolations = new Violations();
+    partitions.forEach(
+        partition -> {
+          int stopping = collectIsrCandidates(partition, candidateIndexes, isrCandidates);
+          if (partition.hasSpareReplica()) {
+            checkPartition(partition, candidateIndexes, stopping, isrViolations, elrViolations);
+          } else if (partition.replicaCount() > 1 && stopping == liveIsrSize(partition)) {
+            // Dropping below min ISR is unavoidable, but going offline is not.
+            for (int i = 0; i < stopping; i++) {
+              isrViolations.add(brokers.get(isrCandidates[i]), partition);
             }
-          });
+          }
+        });
+    return toBlockReasons(isrViolations, elrViolations);
+  }
+
+  /** Returns the effect of stopping the brokers on the partitions that have no spare replica. */
+  List<Outage> outages(List<Integer> brokers) {
+    if (brokers.isEmpty() || partitions.countWithoutSpareReplica() == 0) {
+      return List.of();
     }
-    return new UnavailablePartitions(examples, count[0]);
+    int[] candidateIndexes = candidateIndexes(brokers);
+    int[] isrCandidates = new int[PartitionCursor.MAX_REPLICAS];
+    Map<Outage.Type, List<String>> names = new EnumMap<>(Outage.Type.class);
+    Map<Outage.Type, Integer> counts = new EnumMap<>(Outage.Type.class);
+    partitions.forEach(
+        partition -> {
+          if (!partition.hasSpareReplica() && losesIsrMember(partition, candidateIndexes)) {
+            int stopping = collectIsrCandidates(partition, candidateIndexes, isrCandidates);
+            Outage.Type type =
+                stopping == liveIsrSize(partition)
+                    ? Outage.Type.OFFLINE
+                    : Outage.Type.UNDER_MIN_ISR;
+            if (counts.merge(type, 1, Integer::sum) <= Outage.MAX_PARTITIONS) {
+              names.computeIfAbsent(type, _ -> new ArrayList<>()).add(partition.name());
+            }
+          }
+        });
+    List<Outage> outages = new ArrayList<>();
+    names.forEach(
+        (type, listed) -> outages.add(new Outage(type, listed, counts.getOrDefault(type, 0))));
+    return outages;
   }
 
   private boolean losesIsrMember(PartitionCursor partition, int[] candidateIndexes) {
@@ -189,9 +205,12 @@ public final class PartitionSafety {
     return count;
   }
 
-  /** Returns the number of in-sync replicas that the partition must keep. */
+  /**
+   * Returns the number of in-sync replicas that the partition must keep. A partition without a
+   * spare replica cannot keep min ISR, but a batch must not take it offline.
+   */
   public int requiredIsrSize(PartitionCursor partition) {
-    return partition.minIsr() + effectiveMargin(partition);
+    return partition.hasSpareReplica() ? partition.minIsr() + effectiveMargin(partition) : 1;
   }
 
   public int liveIsrSize(PartitionCursor partition) {
@@ -241,6 +260,7 @@ public final class PartitionSafety {
   private void checkPartition(
       PartitionCursor partition,
       int[] candidateIndexes,
+      int stoppingIsrCount,
       Violations isrViolations,
       Violations elrViolations) {
     int liveIsrSize = liveIsrSize(partition);
@@ -251,7 +271,7 @@ public final class PartitionSafety {
         continue; // Starting a stopped node cannot shrink the ISR.
       }
       boolean shrinksIsr = isInSync(partition, i) && !offline[index];
-      int remaining = liveIsrSize - (shrinksIsr && serving[index] ? 1 : 0);
+      int remaining = liveIsrSize - (shrinksIsr && serving[index] ? stoppingIsrCount : 0);
       boolean insufficient = remaining < requiredIsrSize && (shrinksIsr || !confirmedDown[index]);
       if (insufficient) {
         isrViolations.add(nodeIds[index], partition);
@@ -270,8 +290,20 @@ public final class PartitionSafety {
     return Math.clamp(partition.replicaCount() - partition.minIsr() - 1, 0, minIsrMargin);
   }
 
-  private void addBlockReason(int nodeId, BlockReason blockReason) {
-    blockReasons.computeIfAbsent(nodeId, _ -> new ArrayList<>()).add(blockReason);
+  private static SortedMap<Integer, List<BlockReason>> toBlockReasons(
+      Violations isr, Violations elr) {
+    SortedMap<Integer, List<BlockReason>> reasons = new TreeMap<>();
+    isr.examples.forEach(
+        (id, examples) ->
+            reasons
+                .computeIfAbsent(id, _ -> new ArrayList<>())
+                .add(new BlockReason.InsufficientIsr(examples, isr.count(id))));
+    elr.examples.forEach(
+        (id, examples) ->
+            reasons
+                .computeIfAbsent(id, _ -> new ArrayList<>())
+                .add(new BlockReason.EligibleLeaderReplica(examples, elr.count(id))));
+    return reasons;
   }
 
   /** Counts the partitions that block each node and keeps a few examples. */

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -65,8 +66,8 @@ public final class QuorumSafety {
         || findVoter(status, nodeId).isPresent();
   }
 
-  /** Returns the reason why a running node cannot be restarted now, if any. */
-  Optional<BlockReason> checkRestart(NodeAssessment node) {
+  /** Returns the reason why a running node cannot stop now as part of the batch, if any. */
+  Optional<BlockReason> checkRestart(NodeAssessment node, Set<Integer> batch) {
     if (isLost() && node.isController() && node.isConfirmedDown()) {
       return Optional.empty();
     }
@@ -76,26 +77,27 @@ public final class QuorumSafety {
       case Known<QuorumStatus>(QuorumStatus status, _) when status.leader().isEmpty() ->
           Optional.of(new BlockReason.QuorumLost());
       case Known<QuorumStatus>(QuorumStatus status, _) ->
-          node.isController() ? checkMajority(status, node) : Optional.empty();
+          node.isController() ? checkMajority(status, node, batch) : Optional.empty();
     };
   }
 
   /** Returns whether the node is a voter in a quorum too small to stay available without it. */
-  public boolean losesQuorumOnRestart(NodeAssessment node) {
+  boolean losesQuorumOnRestart(NodeAssessment node) {
     return node.isController()
         && quorum instanceof Known<QuorumStatus>(QuorumStatus status, _)
         && status.voters().size() <= 2
         && findVoter(status, node.nodeId()).isPresent();
   }
 
-  private Optional<BlockReason> checkMajority(QuorumStatus status, NodeAssessment node) {
+  private Optional<BlockReason> checkMajority(
+      QuorumStatus status, NodeAssessment node, Set<Integer> batch) {
     Optional<Replica> voter = findVoter(status, node.nodeId());
     if (voter.isEmpty() || (node.isConfirmedDown() && !isWithinFetchTimeout(status, voter.get()))) {
       return Optional.empty(); // The node does not contribute to the majority.
     }
     SortedSet<Integer> remaining = caughtUpVoters(status);
     List<Integer> caughtUp = List.copyOf(remaining);
-    remaining.remove(node.nodeId());
+    remaining.removeAll(batch);
     int voterCount = status.voters().size();
     boolean safe =
         switch (voterCount) {

@@ -20,6 +20,7 @@ import java.util.TreeMap;
  * @param reassignments the reassignments in progress
  * @param concurrentRoll the name of another tool or operator that is restarting nodes
  * @param missingAcls missing cluster ACLs that make observations fail, so that retrying is futile
+ * @param permanentErrors authentication, authorization and version errors that have persisted
  * @param estimatedChanges by node ID, the destructive changes in the desired file of a node whose
  *     configuration cannot be read, relative to its running peers
  * @param unmanagedNodes by node ID, why a member of the cluster is not among the nodes
@@ -32,6 +33,7 @@ public record ClusterSnapshot(
     Observed<Reassignments> reassignments,
     Optional<String> concurrentRoll,
     List<String> missingAcls,
+    List<String> permanentErrors,
     Map<Integer, List<ConfigChange>> estimatedChanges,
     Map<Integer, String> unmanagedNodes) {
 
@@ -50,6 +52,7 @@ public record ClusterSnapshot(
         reassignments,
         concurrentRoll,
         List.of(),
+        List.of(),
         Map.of(),
         Map.of());
   }
@@ -61,6 +64,7 @@ public record ClusterSnapshot(
     Objects.requireNonNull(reassignments, "reassignments");
     Objects.requireNonNull(concurrentRoll, "concurrentRoll");
     missingAcls = List.copyOf(missingAcls);
+    permanentErrors = List.copyOf(permanentErrors);
     estimatedChanges = Map.copyOf(estimatedChanges);
     unmanagedNodes = Collections.unmodifiableMap(new TreeMap<>(unmanagedNodes));
     nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
@@ -85,6 +89,7 @@ public record ClusterSnapshot(
         reassignments.expireBefore(cutoff),
         concurrentRoll,
         missingAcls,
+        permanentErrors,
         estimatedChanges,
         unmanagedNodes);
   }
@@ -98,6 +103,7 @@ public record ClusterSnapshot(
         reassignments,
         concurrentRoll,
         missingAcls,
+        permanentErrors,
         estimatedChanges,
         unmanagedNodes);
   }
@@ -111,6 +117,7 @@ public record ClusterSnapshot(
         reassignments,
         concurrentRoll,
         missingAcls,
+        permanentErrors,
         estimatedChanges,
         reasons);
   }

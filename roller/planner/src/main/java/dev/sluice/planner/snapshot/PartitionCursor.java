@@ -66,7 +66,7 @@ public final class PartitionCursor {
 
   /**
    * Returns whether the replication factor exceeds min ISR. Otherwise every restart takes the
-   * partition below min ISR and waiting cannot help, so it does not block restarts.
+   * partition below min ISR and waiting cannot help, so min ISR does not block restarts.
    */
   public boolean hasSpareReplica() {
     return replicaCount > minIsr;

@@ -2,6 +2,7 @@ package dev.sluice.roller.cluster;
 
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.RollNode;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -13,6 +14,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.errors.AuthenticationException;
 
@@ -20,6 +22,7 @@ import org.apache.kafka.common.errors.AuthenticationException;
 public final class AdminClients implements AutoCloseable {
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration PROTOCOL_CHECK_DELAY = Duration.ofSeconds(2);
   private static final String REQUEST_TIMEOUT_MS = "3000";
 
   /**
@@ -119,6 +122,42 @@ public final class AdminClients implements AutoCloseable {
     return node.isBroker()
         ? brokers.config()
         : controllers.map(ConfiguredClient::config).orElse(controllerConfig);
+  }
+
+  /**
+   * Checks the security protocol of each client that gets no prompt response.
+   *
+   * @throws IOException if a listener is known to use another protocol
+   */
+  public void checkSecurityProtocols() throws IOException, InterruptedException {
+    checkSecurityProtocol(
+        brokers,
+        AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG,
+        "--command-config or kafka.properties");
+    if (controllers.isPresent()) {
+      checkSecurityProtocol(
+          controllers.get(),
+          AdminClientConfig.BOOTSTRAP_CONTROLLERS_CONFIG,
+          "--controller-command-config or kafka.controllerProperties");
+    }
+  }
+
+  private static void checkSecurityProtocol(
+      ConfiguredClient client, String bootstrapKey, String settings)
+      throws IOException, InterruptedException {
+    try {
+      var options = new DescribeClusterOptions().timeoutMs((int) PROTOCOL_CHECK_DELAY.toMillis());
+      get(client.admin().describeCluster(options).clusterId(), PROTOCOL_CHECK_DELAY);
+    } catch (ExecutionException | TimeoutException _) {
+      // Only a failure justifies the probe, because Kafka logs it as a failed authentication.
+      Optional<String> mismatch =
+          SecurityProtocolProbe.findMismatch(
+              String.valueOf(client.config().get(bootstrapKey)), client.config());
+      if (mismatch.isPresent()) {
+        throw new IOException(
+            "Cannot connect to Kafka: " + mismatch.get() + " in " + settings + ".");
+      }
+    }
   }
 
   /**

@@ -21,11 +21,15 @@ import org.apache.kafka.clients.admin.EndpointType;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.DescribeClusterRequest;
 import org.apache.kafka.common.requests.DescribeClusterResponse;
+import org.apache.kafka.common.requests.SaslHandshakeRequest;
+import org.apache.kafka.common.requests.SaslHandshakeResponse;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.internals.LogContext;
 
@@ -84,6 +88,41 @@ final class ApiVersionsProbe {
     if (!isConnectable(node, timeoutMs)) {
       return new Result.Refused();
     }
+    try {
+      return withClient(
+              node,
+              clientConfig,
+              timeoutMs,
+              client -> describeCluster(client, node, endpointType, timeoutMs))
+          .orElseGet(Result.TimedOut::new);
+    } catch (IOException _) {
+      return new Result.Refused();
+    }
+  }
+
+  /** Returns whether the listener offers SASL mechanisms. The client config must not use SASL. */
+  static boolean requiresSasl(Node node, Map<String, Object> clientConfig, int timeoutMs)
+      throws IOException {
+    var request = new SaslHandshakeRequest.Builder(new SaslHandshakeRequestData());
+    return withClient(
+            node,
+            clientConfig,
+            timeoutMs,
+            client ->
+                send(client, node, request, timeoutMs).responseBody()
+                        instanceof SaslHandshakeResponse response
+                    && !response.enabledMechanisms().isEmpty())
+        .orElse(false);
+  }
+
+  private interface Exchange<T> {
+    T run(NetworkClient client) throws IOException;
+  }
+
+  /** Connects and runs the exchange. Returns empty if connecting times out. */
+  private static <T> Optional<T> withClient(
+      Node node, Map<String, Object> clientConfig, int timeoutMs, Exchange<T> exchange)
+      throws IOException {
     AdminClientConfig config = new AdminClientConfig(clientConfig);
     LogContext logContext = new LogContext("[sluice-roller handshake] ");
     try (Metrics metrics = new Metrics();
@@ -97,11 +136,19 @@ final class ApiVersionsProbe {
                 logContext);
         NetworkClient client = createClient(selector, node, timeoutMs, logContext)) {
       return NetworkClientUtils.awaitReady(client, node, Time.SYSTEM, timeoutMs)
-          ? describeCluster(client, node, endpointType, timeoutMs)
-          : new Result.TimedOut();
-    } catch (IOException _) {
-      return new Result.Refused();
+          ? Optional.of(exchange.run(client))
+          : Optional.empty();
     }
+  }
+
+  private static ClientResponse send(
+      NetworkClient client, Node node, AbstractRequest.Builder<?> request, int timeoutMs)
+      throws IOException {
+    return NetworkClientUtils.sendAndReceive(
+        client,
+        client.newClientRequest(
+            node.idString(), request, Time.SYSTEM.milliseconds(), true, timeoutMs, null),
+        Time.SYSTEM);
   }
 
   private static Result describeCluster(
@@ -110,12 +157,7 @@ final class ApiVersionsProbe {
         new DescribeClusterRequest.Builder(
             new DescribeClusterRequestData().setEndpointType(endpointType.id()));
     try {
-      ClientResponse response =
-          NetworkClientUtils.sendAndReceive(
-              client,
-              client.newClientRequest(
-                  node.idString(), request, Time.SYSTEM.milliseconds(), true, timeoutMs, null),
-              Time.SYSTEM);
+      ClientResponse response = send(client, node, request, timeoutMs);
       return new Result.Responded(parseClusterInfo(response, endpointType));
     } catch (UnsupportedVersionException _) {
       return new Result.Responded(Optional.empty());

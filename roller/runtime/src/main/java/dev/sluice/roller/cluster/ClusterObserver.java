@@ -49,6 +49,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.ListPartitionReassignmentsOptions;
@@ -81,6 +82,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
   private final NodeListenerProbe listenerProbe;
   private final QuorumLossDetector quorumLossDetector = new QuorumLossDetector();
   private final MissingAclCollector missingAcls = new MissingAclCollector();
+  private final PermanentErrorDetector permanentErrors = new PermanentErrorDetector();
 
   /** Nodes that are configured as brokers or were seen as brokers. */
   private final Set<Integer> brokerIds = ConcurrentHashMap.newKeySet();
@@ -150,9 +152,10 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     this.clock = clock;
     this.unmanagedNodes =
         new UnmanagedNodeTracker(context.nodes(), context.unmanagedNodes(), context.request());
-    this.probeRunner = new ParallelProbeRunner(clock, context.timeout());
+    this.probeRunner = new ParallelProbeRunner(clock, context.timeout(), permanentErrors);
     this.partitionProbeRunner =
-        new ParallelProbeRunner(clock, context.timeout().multipliedBy(PARTITION_TIMEOUT_FACTOR));
+        new ParallelProbeRunner(
+            clock, context.timeout().multipliedBy(PARTITION_TIMEOUT_FACTOR), permanentErrors);
     this.listenerProbe = new NodeListenerProbe(context, missingAcls);
     context.nodes().stream().filter(RollNode::isBroker).map(RollNode::id).forEach(brokerIds::add);
   }
@@ -170,15 +173,28 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     if (!Planner.needsPartitions(baseSnapshot, history, policy)) {
       return Observation.of(baseSnapshot);
     }
+    return withPartitions(base, history);
+  }
+
+  /** Observes the cluster outside a roll, always including the partitions. */
+  ClusterSnapshot observeAll(RollPolicy policy) throws InterruptedException {
+    return withPartitions(observeWithoutPartitions(RollHistory.EMPTY, policy), RollHistory.EMPTY)
+        .snapshot();
+  }
+
+  private Observation withPartitions(BaseObservation base, RollHistory history)
+      throws InterruptedException {
+    ClusterSnapshot baseSnapshot = base.snapshot();
     return switch (base.registeredBrokers()) {
       case Missing<Map<Integer, Node>>(String reason) ->
           Observation.of(baseSnapshot.withPartitions(Observed.missing(reason)));
       case Known<Map<Integer, Node>>(Map<Integer, Node> brokers, _) ->
-          withPartitions(baseSnapshot, brokers.values());
+          withPartitions(baseSnapshot, brokers.values(), history);
     };
   }
 
-  private Observation withPartitions(ClusterSnapshot baseSnapshot, Collection<Node> brokers)
+  private Observation withPartitions(
+      ClusterSnapshot baseSnapshot, Collection<Node> brokers, RollHistory history)
       throws InterruptedException {
     Observed<PartitionProbe.Result> result =
         partitionProbeRunner
@@ -198,6 +214,10 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
             baseSnapshot.reassignments(),
             baseSnapshot.concurrentRoll(),
             baseSnapshot.missingAcls(),
+            Stream.concat(
+                    baseSnapshot.permanentErrors().stream(),
+                    permanentErrors.drain(history, clock.instant()).stream())
+                .toList(),
             baseSnapshot.estimatedChanges(),
             baseSnapshot.unmanagedNodes());
     return result instanceof Known<PartitionProbe.Result>(PartitionProbe.Result value, _)
@@ -283,6 +303,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
             activeReassignments,
             Optional.empty(),
             missingAcls.drain(),
+            permanentErrors.drain(history, clock.instant()),
             estimatedChanges(results, nodes),
             Map.of());
     return new BaseObservation(snapshot, registeredBrokers);
@@ -370,7 +391,9 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
   private ParallelProbeRunner.PendingProbe<NodeListenerProbe.Result> submitListenerProbe(
       RollNode node, long deadlineNanos) {
     return probeRunner.submit(
-        "listener of " + node.id(), deadlineNanos, () -> listenerProbe.probe(node));
+        PermanentErrorDetector.listenerKey(node.id()),
+        deadlineNanos,
+        () -> listenerProbe.probe(node));
   }
 
   private Map<Integer, Node> fetchBrokers() throws Exception {

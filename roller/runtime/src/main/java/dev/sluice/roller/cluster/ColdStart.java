@@ -135,7 +135,8 @@ public final class ColdStart {
   private static <T> Map<RollNode, Observed<T>> callAll(
       List<RollNode> nodes, Duration timeout, Function<RollNode, Callable<T>> call)
       throws InterruptedException {
-    try (var runner = new ParallelProbeRunner(Clock.systemUTC(), timeout)) {
+    try (var runner =
+        new ParallelProbeRunner(Clock.systemUTC(), timeout, new PermanentErrorDetector())) {
       long deadlineNanos = runner.newDeadlineNanos();
       var pending =
           nodes.stream()

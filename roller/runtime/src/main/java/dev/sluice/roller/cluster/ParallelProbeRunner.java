@@ -15,6 +15,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.apache.kafka.common.errors.IllegalSaslStateException;
+import org.apache.kafka.common.errors.SslAuthenticationException;
 
 /**
  * Runs probes concurrently on virtual threads with a shared deadline.
@@ -30,13 +32,20 @@ final class ParallelProbeRunner implements AutoCloseable {
   private final Map<String, Future<?>> inFlight = new ConcurrentHashMap<>();
   private final Clock clock;
   private final Duration timeout;
+  private final PermanentErrorDetector permanentErrors;
+
+  /** Creates a runner for probes that are not repeated. */
+  ParallelProbeRunner(Clock clock, Duration timeout) {
+    this(clock, timeout, new PermanentErrorDetector());
+  }
 
   /**
    * Creates a runner.
    *
    * @param timeout the timeout of one observation
    */
-  ParallelProbeRunner(Clock clock, Duration timeout) {
+  ParallelProbeRunner(Clock clock, Duration timeout, PermanentErrorDetector permanentErrors) {
+    this.permanentErrors = permanentErrors;
     this.clock = clock;
     this.timeout = timeout;
   }
@@ -78,13 +87,16 @@ final class ParallelProbeRunner implements AutoCloseable {
     try {
       T value = future.get(Math.max(0, deadlineNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
       inFlight.remove(key, future);
+      permanentErrors.onSuccess(key);
       return Observed.known(value, startedAt);
     } catch (TimeoutException _) {
       future.cancel(true);
       return Observed.missing("timed out after " + PlannerMessageFormat.duration(timeout));
     } catch (ExecutionException e) {
       inFlight.remove(key, future);
-      return Observed.missing(errorMessage(e.getCause() == null ? e : e.getCause()));
+      String message = errorMessage(e);
+      permanentErrors.onFailure(key, e, message, clock.instant());
+      return Observed.missing(message);
     }
   }
 
@@ -99,6 +111,11 @@ final class ParallelProbeRunner implements AutoCloseable {
     String message = String.valueOf(cause.getMessage()).strip().replace('\n', ' ');
     String description =
         message.isBlank() || message.equals("null") ? cause.getClass().getSimpleName() : message;
+    if (cause instanceof SslAuthenticationException && cause.getCause() != null) {
+      description += ": " + errorMessage(cause.getCause());
+    } else if (cause instanceof IllegalSaslStateException) {
+      description += ". Check security.protocol: the listener may not use SASL";
+    }
     return description.substring(0, Math.min(MAX_MESSAGE_CHARS, description.length()));
   }
 

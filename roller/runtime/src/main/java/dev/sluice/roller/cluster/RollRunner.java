@@ -5,8 +5,10 @@ import dev.sluice.planner.history.ManagedConfigs;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.model.StopCheckResult;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.CompositeRollListener;
+import dev.sluice.roller.JournalCodec;
 import dev.sluice.roller.RollCancellation;
 import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollListener;
@@ -19,12 +21,15 @@ import dev.sluice.roller.RollRequest;
 import dev.sluice.roller.RollStore;
 import java.io.IOException;
 import java.time.Clock;
+import java.time.DateTimeException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -90,35 +95,55 @@ public final class RollRunner {
     context.platform().verify(context.nodes(), effectivePolicy(request, options).skippedNodes());
   }
 
-  /** Computes the plan without changing the cluster. */
-  public RollPlan plan(RollOptions options) throws IOException, InterruptedException {
-    return plan(options, new RollRequest(clock.instant(), options.reason(), options.nodeIds()));
-  }
-
   /** Computes the plan of {@link #run}, which omits the restarts that a resumed roll has done. */
-  public RollPlan planRemaining(RollOptions options) throws IOException, InterruptedException {
-    var newRequest = new RollRequest(clock.instant(), options.reason(), options.nodeIds());
-    try (var _ = store.lock(_ -> {});
-        var journal = store.openJournal()) {
-      return plan(
-          options,
-          journal
-              .unfinishedRoll()
-              .map(RollJournal.UnfinishedRoll::request)
-              .filter(request -> !options.noResume() && request.isEquivalentTo(newRequest))
-              .orElse(newRequest));
-    }
-  }
-
-  private RollPlan plan(RollOptions options, RollRequest request)
-      throws IOException, InterruptedException {
+  public RollPlan plan(RollOptions options) throws IOException, InterruptedException {
     checkNodeIds(options);
+    var request =
+        unfinishedRoll()
+            .filter(options::resumes)
+            .orElseGet(() -> new RollRequest(clock.instant(), options.reason(), options.nodeIds()));
     try (var observer = new ClusterObserver(context.withRequest(request), clock)) {
       var policy = effectivePolicy(request, options);
       var managedConfigs = store.readManagedConfigs();
       var snapshot =
           observer.observe(RollHistory.EMPTY.withManagedConfigs(managedConfigs), policy).snapshot();
       return Planner.plan(snapshot, RollHistory.EMPTY, policy);
+    }
+  }
+
+  /** Returns the request of the latest roll unless it finished. Does not require the lock. */
+  public Optional<RollRequest> unfinishedRoll() throws IOException {
+    var codec = new JournalCodec();
+    try {
+      store.readJournal(codec::replay);
+    } catch (DateTimeException | IllegalArgumentException e) {
+      throw new IOException("Invalid entry in the roll journal: " + e.getMessage(), e);
+    }
+    return codec.unfinishedRoll().map(RollJournal.UnfinishedRoll::request);
+  }
+
+  /**
+   * Checks whether the nodes can be stopped together, without taking the lock.
+   *
+   * @param maxWait how long to repeat the check while waiting may help
+   * @param onWait receives each result that is followed by another check
+   * @throws IOException if a node ID is unknown
+   */
+  public StopCheckResult checkStop(
+      Set<Integer> nodeIds, Duration maxWait, Consumer<StopCheckResult> onWait)
+      throws IOException, InterruptedException {
+    checkNodesExist(nodeIds);
+    long startNanos = System.nanoTime();
+    try (var observer = new ClusterObserver(context, clock)) {
+      while (true) {
+        var result = Planner.checkStop(nodeIds, observer.observeAll(basePolicy), basePolicy);
+        var remaining = maxWait.minusNanos(System.nanoTime() - startNanos);
+        if (result.isSafe() || result.permanentError().isPresent() || !remaining.isPositive()) {
+          return result;
+        }
+        onWait.accept(result);
+        Thread.sleep(Collections.min(List.of(remaining, loopConfig.pollInterval())));
+      }
     }
   }
 
@@ -159,8 +184,7 @@ public final class RollRunner {
       throws IOException, InterruptedException {
     var newRequest = new RollRequest(clock.instant(), options.reason(), options.nodeIds());
     var unfinished = journal.unfinishedRoll();
-    var resumable =
-        unfinished.filter(roll -> !options.noResume() && roll.request().isEquivalentTo(newRequest));
+    var resumable = unfinished.filter(roll -> options.resumes(roll.request()));
     var request = resumable.map(RollJournal.UnfinishedRoll::request).orElse(newRequest);
     var history = resumable.map(RollJournal.UnfinishedRoll::history).orElse(RollHistory.EMPTY);
     var listeners = new ArrayList<>(platformListeners);
@@ -208,8 +232,18 @@ public final class RollRunner {
   }
 
   private void checkNodeIds(RollOptions options) throws IOException {
-    var knownIds = context.nodes().stream().map(RollNode::id).collect(Collectors.toSet());
+    checkNodesExist(options.nodeIds());
     for (var id : options.nodeIds()) {
+      if (basePolicy.skippedNodes().contains(id)) {
+        throw new IOException(
+            "Node %d is in --node, but the configuration skips it.".formatted(id));
+      }
+    }
+  }
+
+  private void checkNodesExist(Set<Integer> nodeIds) throws IOException {
+    var knownIds = context.nodes().stream().map(RollNode::id).collect(Collectors.toSet());
+    for (var id : nodeIds) {
       if (context.unmanagedNodes().containsKey(id)) {
         throw new IOException(
             "Cannot select node %d: %s.".formatted(id, context.unmanagedNodes().get(id)));

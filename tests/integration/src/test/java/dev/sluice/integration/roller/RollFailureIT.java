@@ -184,7 +184,7 @@ class RollFailureIT {
       awaitIsrSize(admin, "thin", 2);
 
       harness.configure(RollTestHarness.POLICY + "  startupTimeout: 10s\n");
-      var plan = harness.plan("--reason", "a test");
+      var plan = harness.plan(3, "--reason", "a test");
       var blocked = plan.path("blocked").toString();
       assertThat(blocked).contains("thin-0", "ISR {1, 2}", "; node 3 is ");
       assertThat(blocked).doesNotContain("single-0", "tight-0");
@@ -195,8 +195,8 @@ class RollFailureIT {
       try (var roll = harness.startRoll("--reason", "a test")) {
         assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
         assertThat(roll.output())
-            .containsSubsequence(
-                "with replication factor <= min ISR will be unavailable", "single-0, tight-0");
+            .containsPattern("will be offline for about \\w+: single-0")
+            .containsPattern("will be below min ISR for about \\w+: tight-0");
       }
     }
   }

@@ -77,6 +77,7 @@ record FaultSelection(
             3,
             3,
             random.oneIn(3),
+            false,
             Set.of(),
             Set.of(),
             List.of(),

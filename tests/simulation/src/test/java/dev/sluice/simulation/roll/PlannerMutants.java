@@ -401,6 +401,7 @@ final class PlannerMutants {
         snapshot.reassignments(),
         snapshot.concurrentRoll(),
         snapshot.missingAcls(),
+        snapshot.permanentErrors(),
         snapshot.estimatedChanges(),
         snapshot.unmanagedNodes());
   }

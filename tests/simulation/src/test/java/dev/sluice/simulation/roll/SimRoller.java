@@ -238,6 +238,7 @@ final class SimRoller {
         policy.maxRestarts(),
         policy.maxReconfigurations(),
         policy.continueWithNodesDown(),
+        policy.forbidOutages(),
         policy.skippedNodes(),
         exemptions,
         policy.maintenanceWindows(),

@@ -1,0 +1,67 @@
+package dev.sluice.planner;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class IncompleteObservationTest {
+
+  private final MockCluster cluster =
+      MockCluster.create().brokers(1, 2).unresponsive(2).agentUnavailable(2);
+
+  @Test
+  void shouldNotFinishWhileSelectedNodeIsUnknown() {
+    assertThat(Planner.plan(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT).isBlocked())
+        .isTrue();
+    assertThat(RollTestDriver.run(cluster).lastMessage())
+        .contains("halted", "node 2 is in an unknown state");
+  }
+
+  @Test
+  void shouldFinishWhileUnselectedNodeIsUnknown() {
+    var policy = RollPolicy.DEFAULT.withSkippedNodes(Set.of(2));
+
+    assertThat(
+            Planner.plan(cluster.allOutdated().snapshot(), RollHistory.EMPTY, policy).isBlocked())
+        .isFalse();
+    assertThat(RollTestDriver.run(cluster, policy).isDone()).isTrue();
+  }
+
+  @Test
+  void shouldHaltInsteadOfWaitingOnPermanentError() {
+    assertThat(decideWithError(RollHistory.EMPTY).message()).isEqualTo("halted: rejected");
+
+    cluster.outdated(1);
+    var batch = (RollDecision.Execute) decideWithError(RollHistory.EMPTY);
+    cluster.execute(batch);
+    cluster.advanceTime(Duration.ofSeconds(1));
+    assertThat(decideWithError(RollHistory.EMPTY.after(batch)).message())
+        .isEqualTo("halted: rejected");
+  }
+
+  private RollDecision decideWithError(RollHistory history) {
+    var base = cluster.snapshot();
+    var snapshot =
+        new ClusterSnapshot(
+            base.now(),
+            base.nodes(),
+            base.quorum(),
+            base.partitions(),
+            base.reassignments(),
+            Optional.empty(),
+            List.of(),
+            List.of("rejected"),
+            Map.of(),
+            Map.of());
+    return Planner.decide(snapshot, history, RollPolicy.DEFAULT);
+  }
+}
