@@ -610,6 +610,11 @@
     <!-- Runs every test. Declared last so that it overrides the integration profile. -->
     <profile>
       <id>acceptance</id>
+      <modules>
+        <module>tools/local-cluster/kafka-2.8</module>
+        <module>tools/local-cluster/kafka-3.6</module>
+        <module>tools/local-cluster/kafka-4.0</module>
+      </modules>
       <properties>
         <tests.excluded>none</tests.excluded>
         <!-- Acceptance tests measure latency, so they use the JVM's default compilers. -->

@@ -82,14 +82,21 @@ final class ClusterLauncher {
       Properties nodeProperties = new Properties();
       nodeProperties.putAll(properties.create(node, nodeDir.logDir()));
       PropertiesFile.write(nodeDir.propertiesFile(), nodeProperties);
-      List<String> quorumOptions =
-          node.hasRole(ProcessRole.CONTROLLER)
-              ? List.of("--initial-controllers", voters)
-              : List.of("--no-initial-controllers");
+
       Files.writeString(
           nodeDir.argumentsFile(),
-          JavaArguments.nodeArgumentFile(nodeDir, config, node, clusterId, quorumOptions));
+          JavaArguments.nodeArgumentFile(
+              nodeDir, config, node, clusterId, quorumOptions(node, voters)));
     }
+  }
+
+  private List<String> quorumOptions(LocalNodeConfig node, String voters) {
+    if (config.staticQuorum()) {
+      return List.of();
+    }
+    return node.hasRole(ProcessRole.CONTROLLER)
+        ? List.of("--initial-controllers", voters)
+        : List.of("--no-initial-controllers");
   }
 
   /**

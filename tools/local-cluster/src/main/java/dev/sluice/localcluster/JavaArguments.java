@@ -46,10 +46,7 @@ final class JavaArguments {
     }
     arguments.add("-Dsluice.server.log=" + dir.logFile());
     arguments.add("--class-path");
-    arguments.add(
-        Stream.concat(Stream.of(moduleLocation()), config.classpathOf(node).entries().stream())
-            .map(Path::toString)
-            .collect(Collectors.joining(File.pathSeparator)));
+    arguments.add(nodeClasspath(config.classpathOf(node)));
     arguments.add(NodeMain.class.getName());
     arguments.add(dir.propertiesFile().toString());
     arguments.add(clusterId);
@@ -58,6 +55,19 @@ final class JavaArguments {
       arguments.addAll(List.of("--release-version", config.metadataVersion()));
     }
     return arguments.stream().map(JavaArguments::quote).collect(Collectors.joining("\n", "", "\n"));
+  }
+
+  /** Returns the lines of a node's argument file with other Kafka JARs. */
+  static List<String> withClasspath(List<String> lines, KafkaClasspath classpath) {
+    List<String> updated = new ArrayList<>(lines);
+    updated.set(lines.indexOf(quote("--class-path")) + 1, quote(nodeClasspath(classpath)));
+    return updated;
+  }
+
+  private static String nodeClasspath(KafkaClasspath classpath) {
+    return Stream.concat(Stream.of(moduleLocation()), classpath.entries().stream())
+        .map(Path::toString)
+        .collect(Collectors.joining(File.pathSeparator));
   }
 
   /** Returns the command line of the supervisor, which needs only this module and the JDK. */

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param dir a cluster directory that is kept after shutdown, or null for a temporary one
  * @param classpath the Kafka JARs of nodes that do not specify their own
  * @param metadataVersion the initial {@code metadata.version}, or null for the controllers' latest
+ * @param staticQuorum whether the voters are fixed by {@code controller.quorum.voters}
  */
 public record LocalClusterConfig(
     List<LocalNodeConfig> nodes,
@@ -32,7 +33,8 @@ public record LocalClusterConfig(
     int heapMegabytes,
     @Nullable Path dir,
     KafkaClasspath classpath,
-    @Nullable String metadataVersion) {
+    @Nullable String metadataVersion,
+    boolean staticQuorum) {
 
   /** Sufficient for tests and demos. */
   private static final int DEFAULT_HEAP_MEGABYTES = 400;
@@ -83,7 +85,8 @@ public record LocalClusterConfig(
         DEFAULT_HEAP_MEGABYTES,
         null,
         KafkaClasspath.ofCurrentJvm(),
-        null);
+        null,
+        false);
   }
 
   /**
@@ -97,7 +100,15 @@ public record LocalClusterConfig(
     Map<String, String> updated = new HashMap<>(listeners);
     updated.put(name, securityProtocol);
     return new LocalClusterConfig(
-        nodes, updated, properties, nodeProperties, heapMegabytes, dir, classpath, metadataVersion);
+        nodes,
+        updated,
+        properties,
+        nodeProperties,
+        heapMegabytes,
+        dir,
+        classpath,
+        metadataVersion,
+        staticQuorum);
   }
 
   /** Sets a Kafka property on all nodes. */
@@ -105,7 +116,15 @@ public record LocalClusterConfig(
     Map<String, String> updated = new HashMap<>(properties);
     updated.put(name, value);
     return new LocalClusterConfig(
-        nodes, listeners, updated, nodeProperties, heapMegabytes, dir, classpath, metadataVersion);
+        nodes,
+        listeners,
+        updated,
+        nodeProperties,
+        heapMegabytes,
+        dir,
+        classpath,
+        metadataVersion,
+        staticQuorum);
   }
 
   /** Sets a Kafka property on one node. */
@@ -115,13 +134,29 @@ public record LocalClusterConfig(
     Map<Integer, Map<String, String>> updated = new HashMap<>(nodeProperties);
     updated.put(id, Map.copyOf(overrides));
     return new LocalClusterConfig(
-        nodes, listeners, properties, updated, heapMegabytes, dir, classpath, metadataVersion);
+        nodes,
+        listeners,
+        properties,
+        updated,
+        heapMegabytes,
+        dir,
+        classpath,
+        metadataVersion,
+        staticQuorum);
   }
 
   /** Sets the maximum heap of each node. */
   public LocalClusterConfig withHeapMegabytes(int megabytes) {
     return new LocalClusterConfig(
-        nodes, listeners, properties, nodeProperties, megabytes, dir, classpath, metadataVersion);
+        nodes,
+        listeners,
+        properties,
+        nodeProperties,
+        megabytes,
+        dir,
+        classpath,
+        metadataVersion,
+        staticQuorum);
   }
 
   /** Sets the cluster directory. It must be empty or missing, and is kept after shutdown. */
@@ -134,7 +169,8 @@ public record LocalClusterConfig(
         heapMegabytes,
         newDir,
         classpath,
-        metadataVersion);
+        metadataVersion,
+        staticQuorum);
   }
 
   /** Sets the Kafka JARs. The default is the classpath of the current JVM. */
@@ -147,13 +183,36 @@ public record LocalClusterConfig(
         heapMegabytes,
         dir,
         newClasspath,
-        metadataVersion);
+        metadataVersion,
+        staticQuorum);
   }
 
   /** Sets the initial {@code metadata.version}, such as {@code 3.9}. Every node must support it. */
   public LocalClusterConfig withMetadataVersion(String version) {
     return new LocalClusterConfig(
-        nodes, listeners, properties, nodeProperties, heapMegabytes, dir, classpath, version);
+        nodes,
+        listeners,
+        properties,
+        nodeProperties,
+        heapMegabytes,
+        dir,
+        classpath,
+        version,
+        staticQuorum);
+  }
+
+  /** Uses a static quorum, the only kind before Kafka 3.9. The default is a dynamic quorum. */
+  public LocalClusterConfig withStaticQuorum() {
+    return new LocalClusterConfig(
+        nodes,
+        listeners,
+        properties,
+        nodeProperties,
+        heapMegabytes,
+        dir,
+        classpath,
+        metadataVersion,
+        true);
   }
 
   KafkaClasspath classpathOf(LocalNodeConfig node) {

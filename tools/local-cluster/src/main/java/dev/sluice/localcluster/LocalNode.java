@@ -1,5 +1,7 @@
 package dev.sluice.localcluster;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -146,6 +148,12 @@ public final class LocalNode {
   /** Sets the given properties for the next start and keeps all others. */
   public void updateProperties(Map<String, String> changes) {
     dir.updateProperties(changes);
+  }
+
+  /** Sets the Kafka JARs for the next start, like installing a new version. */
+  public void updateClasspath(KafkaClasspath classpath) throws IOException {
+    Path file = dir.argumentsFile();
+    Files.write(file, JavaArguments.withClasspath(Files.readAllLines(file), classpath.validate()));
   }
 
   private ProcessStatus send(SupervisorCommand command, Duration timeout) {

@@ -33,18 +33,35 @@ final class NodeMain {
   public static void main(String[] args) throws Throwable {
     Thread.ofPlatform().daemon().name("supervisor-watch").start(NodeMain::haltWhenSupervisorExits);
     BrokerStateAgent.start(Path.of(args[0]).resolveSibling("agent.port"));
-    var lookup = MethodHandles.publicLookup();
-    int formatExitCode =
-        (int)
-            lookup
-                .findStatic(Class.forName("kafka.tools.StorageTool"), "execute", EXECUTE)
-                .invokeExact(formatOptions(args), System.out);
+    int formatExitCode = format(formatOptions(args));
     if (formatExitCode != 0) {
       System.exit(formatExitCode);
     }
-    lookup
+    MethodHandles.publicLookup()
         .findStatic(Class.forName("kafka.Kafka"), "main", MAIN)
         .invokeExact(new String[] {args[0]});
+  }
+
+  private static int format(String[] options) throws Throwable {
+    Class<?> tool = Class.forName("kafka.tools.StorageTool");
+    try {
+      return (int)
+          MethodHandles.publicLookup()
+              .findStatic(tool, "execute", EXECUTE)
+              .invokeExact(options, System.out);
+    } catch (NoSuchMethodException _) {
+      // Older versions have only a main method, which exits the JVM.
+      List<String> command =
+          new ArrayList<>(
+              List.of(
+                  JavaArguments.javaExecutable(),
+                  "-XX:TieredStopAtLevel=1",
+                  "--class-path",
+                  System.getProperty("java.class.path"),
+                  tool.getName()));
+      command.addAll(List.of(options));
+      return new ProcessBuilder(command).inheritIO().start().waitFor();
+    }
   }
 
   private static String[] formatOptions(String[] args) {

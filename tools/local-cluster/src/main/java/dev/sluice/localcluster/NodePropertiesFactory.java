@@ -57,15 +57,27 @@ final class NodePropertiesFactory {
           .keySet()
           .forEach(name -> listeners.add(listener(name, ports.extraListenerPort(name, node.id()))));
       properties.put("inter.broker.listener.name", CLIENT_LISTENER);
+      properties.put("advertised.listeners", String.join(",", listeners));
     }
     if (node.hasRole(ProcessRole.CONTROLLER)) {
       listeners.add(listener(CONTROLLER_LISTENER, ports.controllerPort(node.id())));
     }
     properties.put("listeners", String.join(",", listeners));
-    properties.put("advertised.listeners", String.join(",", listeners));
     properties.put("controller.listener.names", CONTROLLER_LISTENER);
     properties.put("listener.security.protocol.map", securityProtocolMap());
-    properties.put("controller.quorum.bootstrap.servers", controllerAddresses());
+    if (config.staticQuorum()) {
+      properties.put("controller.quorum.voters", staticVoters());
+    } else {
+      // Kafka rejects an advertised controller listener before 3.9.
+      properties.put("advertised.listeners", String.join(",", listeners));
+      properties.put("controller.quorum.bootstrap.servers", controllerAddresses());
+    }
+  }
+
+  private String staticVoters() {
+    return config.nodesWithRole(ProcessRole.CONTROLLER).stream()
+        .map(voter -> voter.id() + "@" + HOST + ":" + ports.controllerPort(voter.id()))
+        .collect(Collectors.joining(","));
   }
 
   private String securityProtocolMap() {

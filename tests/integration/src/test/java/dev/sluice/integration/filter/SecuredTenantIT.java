@@ -43,7 +43,7 @@ class SecuredTenantIT {
   private int revision;
 
   @ParameterizedTest
-  @EnumSource(KafkaVersion.class)
+  @EnumSource(names = {"V3_9", "V4_4"})
   void shouldServeCachedTopicIdsAfterReloadAndRestart(KafkaVersion version) throws Exception {
     try (var cluster = SecuredCluster.start(directory, version)) {
       for (var prefix : List.of("a.", "b.")) {

@@ -86,7 +86,7 @@ class SecuredRollIT {
 
   @Tag("acceptance")
   @ParameterizedTest
-  @EnumSource(KafkaVersion.class)
+  @EnumSource(names = {"V3_9", "V4_4"})
   void shouldNameMissingAclsUntilBrokerIsExempt(KafkaVersion version) throws Exception {
     try (var cluster = SecuredCluster.start(directory, version)) {
       var roller = new SecuredRoller(cluster, directory, USER);
@@ -119,7 +119,7 @@ class SecuredRollIT {
 
   @Tag("acceptance")
   @ParameterizedTest
-  @EnumSource(KafkaVersion.class)
+  @EnumSource(names = {"V3_9", "V4_4"})
   void shouldRollThroughBrokersWithMinimumAcls(KafkaVersion version) throws Exception {
     try (var cluster = SecuredCluster.start(directory, version)) {
       assertFullRoll(cluster, new SecuredRoller(cluster, directory, USER).grantMinimumAcls());

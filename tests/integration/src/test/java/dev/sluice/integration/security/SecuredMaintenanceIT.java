@@ -42,7 +42,7 @@ class SecuredMaintenanceIT {
 
   @Tag("acceptance")
   @ParameterizedTest
-  @EnumSource(KafkaVersion.class)
+  @EnumSource(names = {"V3_9", "V4_4"})
   void shouldLoseNothingDuringReloadsRestartsAndRoll(KafkaVersion brokerVersion) throws Exception {
     try (var cluster = SecuredCluster.start(directory, brokerVersion);
         var proxy = new SecuredProxyProcess(cluster, directory);
