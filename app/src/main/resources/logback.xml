@@ -15,6 +15,8 @@
   <logger name="io.netty" level="WARN"/>
   <logger name="com.networknt" level="WARN"/>
   <logger name="org.apache.kafka" level="WARN"/>
+  <!-- Repeats, on every retry, the errors that Sluice reports when the request fails. -->
+  <logger name="org.apache.kafka.clients.admin.internals.AdminMetadataManager" level="ERROR"/>
   <root level="${SLUICE_LOG_LEVEL:-INFO}">
     <appender-ref ref="console"/>
   </root>

@@ -5,6 +5,7 @@ import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.kubernetes.KubernetesRollContext;
 import dev.sluice.roller.cluster.AdminClients;
+import dev.sluice.roller.cluster.MetadataVersionProbe;
 import dev.sluice.roller.cluster.RollRunner;
 import java.io.IOException;
 import java.time.Duration;
@@ -48,6 +49,7 @@ public final class RollSession implements AutoCloseable {
       adminClients.checkSecurityProtocols();
       var clusterId = adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
       checkClusterId(clusterId);
+      MetadataVersionProbe.checkCompatibility(adminClients);
       var runner =
           new RollComponentsFactory(config, clusterId, kubernetes).createRunner(adminClients);
       return new RollSession(adminClients, kubernetes, runner);

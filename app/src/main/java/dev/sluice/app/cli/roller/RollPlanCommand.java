@@ -62,6 +62,13 @@ public final class RollPlanCommand implements Callable<Integer> {
     }
   }
 
+  /** Uses standard error if standard output is machine-readable. */
+  static void printMetadataVersionNotice(RollRunner runner, OutputOption output, Terminal terminal)
+      throws InterruptedException {
+    var writer = output.format() == OutputOption.Format.table ? terminal.out() : terminal.err();
+    runner.metadataVersionNotice().ifPresent(writer::println);
+  }
+
   /** Prints the plan and returns the exit status. */
   static int printPlan(
       RollRunner runner, RollOptions options, OutputOption output, Terminal terminal)
@@ -86,6 +93,7 @@ public final class RollPlanCommand implements Callable<Integer> {
       terminal.out().println(output.serialize(Json.toTree(json)));
     }
     runner.verifyPlatform(options);
+    printMetadataVersionNotice(runner, output, terminal);
     return plan.isBlocked() ? ExitStatus.HALTED_FOR_SAFETY : ExitStatus.SUCCESS;
   }
 }

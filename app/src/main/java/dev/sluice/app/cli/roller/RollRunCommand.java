@@ -153,8 +153,14 @@ public final class RollRunCommand implements Callable<Integer> {
     var server = maybeStartServer(tracker, registry);
     server.ifPresent(listeners::add);
     try {
-      return printOutcome(
-          runner.run(options, new CompositeRollListener(listeners), this::onRollStarted), tracker);
+      int exitStatus =
+          printOutcome(
+              runner.run(options, new CompositeRollListener(listeners), this::onRollStarted),
+              tracker);
+      if (exitStatus == ExitStatus.SUCCESS) {
+        RollPlanCommand.printMetadataVersionNotice(runner, output, terminal);
+      }
+      return exitStatus;
     } finally {
       server.ifPresent(RollStatusServer::close);
     }

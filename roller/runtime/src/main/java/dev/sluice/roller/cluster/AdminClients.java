@@ -17,9 +17,16 @@ import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.errors.AuthenticationException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Holds the Admin clients for a cluster's brokers and controllers during a roll. Thread-safe. */
 public final class AdminClients implements AutoCloseable {
+
+  static final String NO_CONTROLLER_CLIENT =
+      "access to a dedicated controller needs kafka.bootstrapControllers and metadata.version 3.7 or later";
+
+  private static final Logger LOG = LoggerFactory.getLogger(AdminClients.class);
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration PROTOCOL_CHECK_DELAY = Duration.ofSeconds(2);
@@ -33,7 +40,7 @@ public final class AdminClients implements AutoCloseable {
   private static final String REBOOTSTRAP_TRIGGER_MS = "10000";
 
   private final ConfiguredClient brokers;
-  private final Optional<ConfiguredClient> controllers;
+  private volatile Optional<ConfiguredClient> controllers;
   private final Map<String, Object> controllerConfig;
 
   private AdminClients(
@@ -105,6 +112,17 @@ public final class AdminClients implements AutoCloseable {
 
   Optional<Admin> controllers() {
     return controllers.map(ConfiguredClient::admin);
+  }
+
+  /** Closes the controller client, which would otherwise retry its bootstrap indefinitely. */
+  synchronized void disableControllerClient() {
+    Optional<Admin> client = controllers();
+    controllers = Optional.empty();
+    if (client.isPresent()) {
+      client.get().close(Duration.ZERO);
+      LOG.warn(
+          "Bootstrap controllers need metadata.version 3.7 or later; observing the controllers through the brokers instead");
+    }
   }
 
   /** Returns the client used to describe the metadata quorum. */

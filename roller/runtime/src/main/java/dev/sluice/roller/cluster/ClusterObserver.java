@@ -423,13 +423,19 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
 
   private Map<Integer, Node> fetchControllers() throws Exception {
     Optional<Admin> controllers = context.adminClients().controllers();
-    return controllers.isEmpty()
-        ? Map.of()
-        : ClusterMembershipProbe.describe(
-            controllers.get(),
-            new DescribeClusterOptions(),
-            context.clusterId(),
-            context.timeout());
+    if (controllers.isEmpty()) {
+      return Map.of();
+    }
+    try {
+      return ClusterMembershipProbe.describe(
+          controllers.get(), new DescribeClusterOptions(), context.clusterId(), context.timeout());
+    } catch (ExecutionException e) {
+      // No broker may have been running when metadata.version was checked.
+      if (e.getCause() instanceof UnsupportedVersionException) {
+        context.adminClients().disableControllerClient();
+      }
+      throw e;
+    }
   }
 
   private QuorumStatus fetchQuorum() throws Exception {

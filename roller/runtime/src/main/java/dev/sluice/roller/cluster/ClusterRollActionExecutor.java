@@ -102,7 +102,7 @@ public final class ClusterRollActionExecutor implements RollActionExecutor, Auto
         Admin admin =
             adminClients
                 .forNode(node)
-                .orElseThrow(() -> new IOException("kafka.bootstrapControllers is not set"));
+                .orElseThrow(() -> new IOException(AdminClients.NO_CONTROLLER_CLIENT));
         yield new DynamicConfigUpdater(admin, nodeId, reconfigurationTimeout, keyCatalog)
             .apply(operations);
       }

@@ -103,7 +103,7 @@ final class NodeListenerProbe {
     }
     Optional<Admin> admin = context.adminClients().forNode(node);
     if (admin.isEmpty()) {
-      return Observed.missing("kafka.bootstrapControllers is not set");
+      return Observed.missing(AdminClients.NO_CONTROLLER_CLIENT);
     }
     Instant observedAt = Instant.now();
     try {

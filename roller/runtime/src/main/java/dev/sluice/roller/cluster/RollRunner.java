@@ -147,6 +147,11 @@ public final class RollRunner {
     }
   }
 
+  /** Returns a message if {@code metadata.version} can be upgraded, or if the check failed. */
+  public Optional<String> metadataVersionNotice() throws InterruptedException {
+    return MetadataVersionProbe.upgradeNotice(context);
+  }
+
   /** Gives the caller access to the roll loop, so that it can stop the roll. */
   @FunctionalInterface
   public interface StartCallback {

@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a single observation, as used for planning, both discovers and probes a node. */
@@ -39,6 +41,22 @@ class ClusterObserverDiscoveryTest {
       assertThat(responsive instanceof Observed.Known<Boolean>(Boolean value, _) && value)
           .as("%s", responsive)
           .isTrue();
+    }
+  }
+
+  @Test
+  void shouldDescribeQuorumThroughBrokersWhenControllersAreTooOld() throws Exception {
+    try (var broker = new SyntheticClusterServer(1, 1);
+        var controller = new SyntheticClusterServer(1, 1)) {
+      controller.errors.put(ApiKeys.DESCRIBE_CLUSTER, Errors.UNSUPPORTED_VERSION);
+      try (var adminClients =
+              AdminClients.open(broker.address(), Optional.of(controller.address()), Map.of());
+          var observer = new ClusterObserver(context(adminClients), Clock.systemUTC())) {
+        var _ = observer.observe(RollHistory.EMPTY, RollPolicy.DEFAULT);
+
+        assertThat(observer.observe(RollHistory.EMPTY, RollPolicy.DEFAULT).snapshot().quorum())
+            .isInstanceOf(Observed.Known.class);
+      }
     }
   }
 

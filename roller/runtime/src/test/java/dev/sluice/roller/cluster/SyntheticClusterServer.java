@@ -255,7 +255,11 @@ final class SyntheticClusterServer implements AutoCloseable {
   }
 
   private ApiMessage describeCluster() {
-    var cluster = new DescribeClusterResponseData().setClusterId("generated").setControllerId(0);
+    var cluster =
+        new DescribeClusterResponseData()
+            .setErrorCode(errorCode(ApiKeys.DESCRIBE_CLUSTER))
+            .setClusterId("generated")
+            .setControllerId(0);
     for (int id = 0; id < BROKER_COUNT; id++) {
       cluster
           .brokers()
