@@ -7,7 +7,6 @@ import dev.sluice.app.roller.config.RollConfig.RecoveryConfig;
 import dev.sluice.kubernetes.KubernetesRollContext;
 import dev.sluice.kubernetes.KubernetesRollStore;
 import dev.sluice.localcluster.LocalClusterRollPlatform;
-import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.roller.FileRollStore;
 import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.Platform;
@@ -30,8 +29,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Properties;
-import java.util.TreeMap;
 import javax.management.remote.JMXServiceURL;
 
 /**
@@ -123,7 +120,8 @@ final class RollComponentsFactory {
       Platform platform,
       DiscoveredNodes nodes,
       LogRecoveryProbe defaultProbe,
-      DesiredConfigSource defaultSource) {
+      DesiredConfigSource defaultSource)
+      throws IOException {
     return new ClusterObserver.Context(
         clusterId,
         adminClients,
@@ -136,12 +134,19 @@ final class RollComponentsFactory {
         nodes.unmanaged());
   }
 
-  private LogRecoveryProbe recoveryProbe(LogRecoveryProbe defaultProbe) {
+  private LogRecoveryProbe recoveryProbe(LogRecoveryProbe defaultProbe) throws IOException {
     return switch (config.recovery()) {
-      case RecoveryConfig.Agent(var address, var timeout) ->
-          new HttpAgentProbe(node -> URI.create(expandVariables(address, node)), timeout);
-      case RecoveryConfig.Jmx(var address, var timeout) ->
-          new JmxProbe(node -> new JMXServiceURL(expandVariables(address, node)), timeout);
+      case RecoveryConfig.Agent(var address, var timeout, var security) ->
+          new HttpAgentProbe(
+              node -> URI.create(expandVariables(address, node)),
+              timeout,
+              new ProbeCredentialsLoader(security));
+      case RecoveryConfig.Jmx(var address, var timeout, var security, var registryTls) ->
+          new JmxProbe(
+              node -> new JMXServiceURL(expandVariables(address, node)),
+              timeout,
+              new ProbeCredentialsLoader(security),
+              registryTls);
       case RecoveryConfig.PlatformDefault _ -> defaultProbe;
     };
   }
@@ -169,22 +174,19 @@ final class RollComponentsFactory {
     return comparison
         .file()
         .<DesiredConfigSource>map(
-            name -> node -> readDesiredConfig(Path.of(expandVariables(name, node))))
+            name ->
+                new FileDesiredConfigSource(
+                    node -> Path.of(expandVariables(name, node)),
+                    Optional.empty(),
+                    comparison.ignoredKeys()))
         .orElse(defaultSource);
   }
 
   private DesiredConfigSource localConfigSource(Path dir) {
-    return node -> readDesiredConfig(LocalClusterRollPlatform.propertiesFile(dir, node.id()));
-  }
-
-  private Optional<DesiredConfig> readDesiredConfig(Path file) throws IOException {
-    var properties = new Properties();
-    try (var reader = Files.newBufferedReader(file)) {
-      properties.load(reader);
-    }
-    var values = new TreeMap<String, String>();
-    properties.forEach((key, value) -> values.put(key.toString(), value.toString()));
-    return Optional.of(new DesiredConfig(values, config.comparison().ignoredKeys()));
+    return new FileDesiredConfigSource(
+        node -> LocalClusterRollPlatform.propertiesFile(dir, node.id()),
+        Optional.of(node -> LocalClusterRollPlatform.startedPropertiesFile(dir, node.id())),
+        config.comparison().ignoredKeys());
   }
 
   private String expandVariables(String template, RollNode node) throws IOException {

@@ -153,6 +153,11 @@ public final class RollController {
     }
     var unfinished = journal.unfinishedRoll();
     if (decision instanceof RollDecision.Done && (unfinished.isEmpty() || journal.isHalted())) {
+      // Without fingerprints, the next edit of a dynamic config would restart the nodes.
+      var managedConfigs = journal.managedConfigs().after(decision);
+      if (!managedConfigs.equals(journal.managedConfigs())) {
+        journal.saveManagedConfigs(managedConfigs);
+      }
       health.reportLeading("idle: no action required");
       return;
     }

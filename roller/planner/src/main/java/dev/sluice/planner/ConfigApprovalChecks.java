@@ -50,7 +50,7 @@ final class ConfigApprovalChecks {
   Optional<HaltReason> beforeCompletion() {
     String keys = String.join(",", NodeAssessment.configKeys(selected, Action.CONFLICT));
     return keys.isEmpty()
-        ? Optional.empty()
+        ? unverifiedKeys()
         : Optional.of(
             new HaltReason.ConfigRejected(
                 "The desired value of "
@@ -58,7 +58,25 @@ final class ConfigApprovalChecks {
                     + " was not applied because a dynamic config overrides it."
                     + " Change the dynamic config with kafka-configs, or pass --overwrite-dynamic-config "
                     + keys
-                    + " (not possible for secrets, plugin configs and placeholders)."));
+                    + " (not possible for secrets, plugin configs and placeholders; add those to configuration.ignored)."));
+  }
+
+  private Optional<HaltReason> unverifiedKeys() {
+    List<Integer> nodeIds =
+        selected.stream()
+            .filter(node -> !NodeAssessment.configKeys(List.of(node), Action.UNVERIFIED).isEmpty())
+            .map(NodeAssessment::nodeId)
+            .toList();
+    return nodeIds.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new HaltReason.ConfigRejected(
+                "Cannot verify that nodes "
+                    + nodeIds
+                    + " use the desired value of "
+                    + String.join(", ", NodeAssessment.configKeys(selected, Action.UNVERIFIED))
+                    + ". Kafka does not report these values, and it is unknown whether they changed after the nodes started."
+                    + " Restart the nodes once with 'sluice roll run --reason TEXT', or add the keys to configuration.ignored."));
   }
 
   private Optional<String> destructiveChange(List<NodeAssessment> candidates) {
@@ -66,14 +84,14 @@ final class ConfigApprovalChecks {
     List<String> examples = new ArrayList<>();
     for (NodeAssessment node : candidates) {
       for (ConfigChange change : changesOf(node)) {
-        boolean unresolved = change.action() == Action.UNRESOLVED;
+        boolean unresolved = change.current() == null && change.desired() == null;
         if (change.destructive()
             && (!unresolved || node.requiredAction() instanceof RequiredAction.Restart)
             && !policy.configApprovals().allowsDestructive(change.key())
             && keys.add(change.key())) {
           String values =
               unresolved
-                  ? "to the unknown value of a placeholder"
+                  ? "to a value that cannot be compared"
                   : "from %s to %s"
                       .formatted(
                           Objects.toString(change.current(), "unset"),

@@ -6,6 +6,7 @@ import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.config.ConfigChange.Action;
 import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigFileChanges;
 import dev.sluice.planner.config.ConfigKeyCatalog;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
@@ -36,6 +37,7 @@ class ConfigApprovalChecksTest {
   private final MockCluster cluster = MockCluster.create().brokers(1, 2);
   private final Map<String, String> file = new TreeMap<>();
   private final Map<String, CurrentConfigEntry> actual = new TreeMap<>();
+  private ConfigFileChanges fileChanges = ConfigFileChanges.between(Map.of(), Map.of());
   private RollPolicy policy = RollPolicy.DEFAULT;
   private ManagedConfigs managed = ManagedConfigs.NONE;
 
@@ -59,6 +61,8 @@ class ConfigApprovalChecksTest {
     "unclean.leader.election.enable, true, num.partitions, 1, false",
     "log.flush.interval.ms, 10, num.partitions, 1, true",
     "log.dirs, '/a,/b', log.dirs, /a, true",
+    "node.id, 1, node.id, 2, true",
+    "process.roles, 'broker,controller', process.roles, broker, true",
     "log.dir, /a, log.dirs, '/a,/b', false"
   })
   void shouldRequireApprovalOnlyForDestructiveChange(
@@ -223,6 +227,18 @@ class ConfigApprovalChecksTest {
     assertThat(ConfigDiff.destructiveOnPeers(desired, List.of(defaults, updated), KEYS)).isEmpty();
   }
 
+  @Test
+  void shouldNotSucceedWhileValueCannotBeCompared() {
+    file.put("super.users", "User:a");
+    actual.put("super.users", new CurrentConfigEntry(null, Map.of(Source.STATIC, ""), true));
+    fileChanges = new ConfigFileChanges.Undetermined();
+    assertThat(decide().message())
+        .startsWith("halted")
+        .contains("[1]", "super.users", "--reason", "configuration.ignored");
+    cluster.allOutdated();
+    assertThat(decide()).isInstanceOf(RollDecision.Execute.class);
+  }
+
   private void approve(Set<String> overwrite, Set<String> destructive) {
     policy = policy.withConfigApprovals(new ConfigApprovals(overwrite, destructive));
   }
@@ -233,7 +249,8 @@ class ConfigApprovalChecksTest {
         CurrentConfig.of(actual, true, false),
         KEYS,
         managed.forNode(1),
-        policy.configApprovals());
+        policy.configApprovals(),
+        fileChanges);
   }
 
   /** Returns the first decision of a new roll in which node 1 has the configuration under test. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigFileChanges;
 import dev.sluice.planner.config.ConfigKeyCatalog;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
@@ -32,6 +33,7 @@ class ConfigParityTest {
   private final Map<String, String> desired = new TreeMap<>();
   private final Map<String, CurrentConfigEntry> actual = new TreeMap<>();
 
+  private final Map<String, String> loaded = new TreeMap<>();
   private ConfigApprovals approvals = ConfigApprovals.NONE;
 
   static ConfigKeyCatalog loadCatalog() {
@@ -63,7 +65,8 @@ class ConfigParityTest {
         CurrentConfig.of(actual, broker, controller),
         loadCatalog(),
         Set.of(),
-        approvals);
+        approvals,
+        ConfigFileChanges.between(loaded, desired));
   }
 
   private void allowOverwrite(String key) {
@@ -87,17 +90,22 @@ class ConfigParityTest {
   }
 
   @Test
-  @StrimziParity({
-    "3.4 custom property added",
-    "3.4 custom property removed",
-    "3.4 custom property kept",
-    "3.4 custom property changed"
-  })
-  void shouldIgnoreUnknownConfig() {
-    assertThat(withDesired("my.plugin.key", "1").brokerDiff()).isEqualTo(ConfigDiff.NONE);
-    assertThat(withCurrent("my.plugin.key", "2").brokerDiff()).isEqualTo(ConfigDiff.NONE);
+  @StrimziParity(
+      value = {
+        "3.4 custom property added",
+        "3.4 custom property removed",
+        "3.4 custom property kept",
+        "3.4 custom property changed"
+      },
+      difference = "The comparison itself detects the change and restarts the node.")
+  void shouldRestartWhenPluginConfigChanges() {
+    String key = "my.plugin.key";
+    assertThat(withDesired(key, "1").brokerDiff().restartKeys()).containsExactly(key);
+    loaded.put(key, "1");
+    assertThat(withCurrent(key, "").brokerDiff()).isEqualTo(ConfigDiff.NONE);
+    assertThat(withDesired(key, "2").brokerDiff().restartKeys()).containsExactly(key);
     desired.clear();
-    assertThat(brokerDiff()).isEqualTo(ConfigDiff.NONE);
+    assertThat(brokerDiff().restartKeys()).containsExactly(key);
   }
 
   @Test
@@ -168,23 +176,24 @@ class ConfigParityTest {
   }
 
   @Test
-  @StrimziParity({
-    "3.4 advertised listener on a broker",
-    "3.4 advertised listener on a controller",
-    "3.4 advertised listener on a combined node",
-    "3.4 advertised listener from nothing to default",
-    "3.4 advertised listener from non-default to default"
-  })
-  void shouldIgnoreIdentityConfigs() {
-    withDesired("advertised.listeners", "PLAIN://a:1")
-        .withDesired("node.id", "5")
-        .withCurrent("node.id", "6");
+  @StrimziParity(
+      value = {
+        "3.4 advertised listener on a broker",
+        "3.4 advertised listener on a controller",
+        "3.4 advertised listener on a combined node",
+        "3.4 advertised listener from nothing to default",
+        "3.4 advertised listener from non-default to default"
+      },
+      difference =
+          "A change restarts the node, unless a shared file leaves the key to the platform.")
+  void shouldRestartWhenAdvertisedListenersChange() {
+    String key = "advertised.listeners";
+    withCurrent(key, "PLAIN://a:1").withCurrent("node.id", "5").withCurrent("broker.id", "5");
     assertThat(brokerDiff()).isEqualTo(ConfigDiff.NONE);
-    assertThat(controllerDiff()).isEqualTo(ConfigDiff.NONE);
-    assertThat(combinedDiff()).isEqualTo(ConfigDiff.NONE);
-    desired.clear();
-    assertThat(withCurrent("advertised.listeners", "PLAIN://a:1").brokerDiff())
-        .isEqualTo(ConfigDiff.NONE);
+    assertThat(withDesired("node.id", "5").brokerDiff().restartKeys()).containsExactly(key);
+    withDesired(key, "PLAIN://b:1");
+    assertThat(List.of(brokerDiff(), controllerDiff(), combinedDiff()))
+        .allSatisfy(diff -> assertThat(diff.restartKeys()).containsExactly(key));
   }
 
   @Test
@@ -338,11 +347,11 @@ class ConfigParityTest {
   }
 
   @Test
-  void shouldNotCompareOrPrintSecrets() {
+  void shouldNotSetOrPrintSecrets() {
     String secret = "hunter2";
     ConfigDiff diff = withDesired("ssl.keystore.password", secret).brokerDiff();
     assertThat(diff.operations()).isEmpty();
-    assertThat(diff.unknownKeys()).containsExactly("ssl.keystore.password");
+    assertThat(diff.restartKeys()).containsExactly("ssl.keystore.password");
     ConfigOperation set =
         new ConfigOperation.Set("ssl.keystore.password", ConfigUpdateMode.PER_BROKER, secret, true);
     List<Object> printed = new ArrayList<>(List.of(set, set.message(), DesiredConfig.of(desired)));

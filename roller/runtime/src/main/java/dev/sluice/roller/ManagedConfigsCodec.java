@@ -4,9 +4,12 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.sluice.planner.config.ConfigFingerprint;
 import dev.sluice.planner.config.ManagedConfig;
 import dev.sluice.planner.history.ManagedConfigs;
 import java.io.IOException;
+import java.time.DateTimeException;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -27,26 +30,53 @@ public final class ManagedConfigsCodec {
         array.addObject().put("node", nodeId).put("key", config.key()).put("value", config.value());
       }
     }
+    configs
+        .fingerprints()
+        .forEach(
+            (nodeId, fingerprint) -> {
+              var digests =
+                  array
+                      .addObject()
+                      .put("node", nodeId)
+                      .put("processStartedAt", fingerprint.processStartedAt().toString())
+                      .putObject("digests");
+              fingerprint.digests().forEach(digests::put);
+            });
     return array.toString();
   }
 
   public static ManagedConfigs decode(String json) throws IOException {
     Map<Integer, Set<ManagedConfig>> byNode = new TreeMap<>();
+    Map<Integer, ConfigFingerprint> fingerprints = new TreeMap<>();
     try {
       for (JsonNode entry : new ObjectMapper().readTree(json)) {
+        if (entry.has("digests")) {
+          fingerprints.put(entry.required("node").asInt(), decodeFingerprint(entry));
+          continue;
+        }
         byNode
             .computeIfAbsent(entry.required("node").asInt(), _ -> new HashSet<>())
             .add(
                 new ManagedConfig(
                     entry.required("key").asText(), entry.required("value").asText()));
       }
-    } catch (JsonProcessingException | IllegalArgumentException e) {
+    } catch (JsonProcessingException | IllegalArgumentException | DateTimeException e) {
       throw new IOException(
           "Cannot parse "
               + FILE_NAME
               + " next to the roll journal. Delete it to treat all dynamic configs as set by the operator.",
           e);
     }
-    return new ManagedConfigs(byNode);
+    return new ManagedConfigs(byNode, fingerprints);
+  }
+
+  private static ConfigFingerprint decodeFingerprint(JsonNode entry) {
+    Map<String, String> digests = new TreeMap<>();
+    entry
+        .required("digests")
+        .properties()
+        .forEach(field -> digests.put(field.getKey(), field.getValue().asText()));
+    return new ConfigFingerprint(
+        Instant.parse(entry.required("processStartedAt").asText()), digests);
   }
 }

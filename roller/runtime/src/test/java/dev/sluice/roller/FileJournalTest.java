@@ -3,6 +3,7 @@ package dev.sluice.roller;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.planner.config.ConfigFingerprint;
 import dev.sluice.planner.config.ManagedConfig;
 import dev.sluice.planner.history.ManagedConfigs;
 import dev.sluice.planner.history.NodeHistory;
@@ -38,7 +39,13 @@ class FileJournalTest {
 
   @Test
   void shouldKeepManagedConfigsAcrossRolls() throws Exception {
-    var configs = new ManagedConfigs(Map.of(3, Set.of(new ManagedConfig("num.io.threads", "16"))));
+    var configs =
+        new ManagedConfigs(
+            Map.of(3, Set.of(new ManagedConfig("num.io.threads", "16"))),
+            Map.of(
+                3,
+                new ConfigFingerprint(
+                    Instant.ofEpochSecond(5, 7), Map.of("super.users", "digest"))));
     try (var journal = FileJournal.open(file())) {
       journal.saveManagedConfigs(configs);
     }

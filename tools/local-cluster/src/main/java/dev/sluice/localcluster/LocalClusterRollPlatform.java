@@ -74,6 +74,11 @@ public final class LocalClusterRollPlatform implements Platform {
     return nodeDir(clusterDir, nodeId).propertiesFile();
   }
 
+  /** Returns the copy of the properties file that a node last started with. */
+  public static Path startedPropertiesFile(Path clusterDir, int nodeId) {
+    return nodeDir(clusterDir, nodeId).startedPropertiesFile();
+  }
+
   @Override
   public String name() {
     return "local processes in " + clusterDir;

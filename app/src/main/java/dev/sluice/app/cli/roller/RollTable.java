@@ -1,6 +1,7 @@
 package dev.sluice.app.cli.roller;
 
 import dev.sluice.app.console.TableFormatter;
+import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
@@ -130,7 +131,7 @@ public final class RollTable {
         Stream.of(heading), examples.stream().map(partition -> "    " + partition.message()));
   }
 
-  /** Formats the config changes and drift of all nodes; empty if there are none. */
+  /** Formats the config changes and drift of all nodes, and says what was not compared. */
   static List<String> formatConfigChanges(List<NodeAssessment> nodes) {
     var rows = new ArrayList<List<String>>();
     for (var node : nodes) {
@@ -150,12 +151,28 @@ public final class RollTable {
                     + (change.destructive() ? " (destructive)" : "")));
       }
     }
-    if (rows.isEmpty()) {
-      return List.of();
+    var lines = new ArrayList<String>();
+    if (!rows.isEmpty()) {
+      rows.addFirst(
+          List.of("NODE", "CONFIG", "SCOPE", "CURRENT", "DESIRED", "RESULTING", "ACTION"));
+      lines.add("");
+      lines.addAll(TableFormatter.format(rows));
     }
-    rows.addFirst(List.of("NODE", "CONFIG", "SCOPE", "CURRENT", "DESIRED", "RESULTING", "ACTION"));
-    var lines = new ArrayList<>(TableFormatter.format(rows));
-    lines.addFirst("");
+    if (!NodeAssessment.configKeys(nodes, ConfigChange.Action.MAYBE_CHANGED).isEmpty()) {
+      lines.add(
+          "maybe_changed: Kafka does not report the value, and the desired file changed after the node started.");
+    }
+    var uncompared =
+        nodes.stream()
+            .filter(NodeAssessment::lacksDesiredConfig)
+            .map(NodeAssessment::nodeId)
+            .toList();
+    if (!uncompared.isEmpty()) {
+      lines.add(
+          "Configuration is not compared"
+              + (uncompared.size() == nodes.size() ? "" : " on nodes " + uncompared)
+              + ": no desired file is in use.");
+    }
     return lines;
   }
 

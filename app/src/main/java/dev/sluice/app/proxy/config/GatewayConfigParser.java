@@ -2,6 +2,7 @@ package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.app.config.ConfigValueParser;
+import dev.sluice.app.config.TlsConfigParser;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;

@@ -1,6 +1,7 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigTreeNode;
+import dev.sluice.app.config.TlsConfigParser;
 import dev.sluice.lifecycle.Readiness.Policy;
 import java.nio.file.Files;
 import java.nio.file.Path;

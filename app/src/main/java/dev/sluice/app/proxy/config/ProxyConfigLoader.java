@@ -4,6 +4,7 @@ import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.app.config.FileReadResult;
+import dev.sluice.app.config.TlsConfigParser;
 import dev.sluice.app.config.YamlDocument;
 import dev.sluice.proxy.config.ProxyConfig;
 import java.nio.file.Path;

@@ -4,6 +4,7 @@ import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.config.DuplicateNameDetector;
 import dev.sluice.app.config.SpellingSuggester;
+import dev.sluice.app.config.TlsConfigParser;
 import dev.sluice.protocol.Endpoint;
 import java.util.ArrayList;
 import java.util.HashSet;

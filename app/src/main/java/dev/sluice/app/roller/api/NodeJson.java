@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import dev.sluice.app.http.Json;
 import dev.sluice.planner.config.ConfigChange;
+import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
 import java.util.List;
@@ -17,6 +18,7 @@ public record NodeJson(
     String state,
     String reason,
     String requiredAction,
+    boolean configCompared,
     List<Config> configs) {
 
   /** A difference between the current and desired value of a config. */
@@ -65,6 +67,7 @@ public record NodeJson(
         node.state().label(),
         node.state().message(),
         node.actionMessage(),
+        node.configDiff().filter(ConfigDiff::compared).isPresent(),
         node.configChanges().stream().map(Config::of).toList());
   }
 }

@@ -99,9 +99,11 @@ public record RollConfig(
 
     Duration timeout();
 
-    record Agent(String address, Duration timeout) implements RecoveryConfig {}
+    record Agent(String address, Duration timeout, ProbeSecurityConfig security)
+        implements RecoveryConfig {}
 
-    record Jmx(String address, Duration timeout) implements RecoveryConfig {}
+    record Jmx(String address, Duration timeout, ProbeSecurityConfig security, boolean registryTls)
+        implements RecoveryConfig {}
 
     /** Uses the built-in agent for local processes and no probe on other platforms. */
     record PlatformDefault(Duration timeout) implements RecoveryConfig {}
@@ -112,7 +114,7 @@ public record RollConfig(
    *
    * @param file the desired properties file, whose path may contain placeholders; empty to use the
    *     platform's
-   * @param ignoredKeys the keys to exclude, in addition to the node's identity keys
+   * @param ignoredKeys the keys to exclude
    */
   public record ComparisonConfig(Optional<String> file, Set<String> ignoredKeys, boolean enabled) {}
 }

@@ -5,7 +5,6 @@ import dev.sluice.app.roller.config.RollConfig.AdminConfig;
 import dev.sluice.app.roller.config.RollConfig.ComparisonConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.app.roller.config.RollConfig.RecoveryConfig;
-import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.RollLoopConfig;
 import dev.sluice.roller.RollNode;
@@ -235,18 +234,23 @@ final class RollConfigParser {
   private RecoveryConfig parseRecovery() {
     var recovery = root.child("recovery");
     var timeout = recovery.getDuration("timeout").orElse(DEFAULT_PROBE_TIMEOUT);
+    var security = ProbeSecurityConfig.parse(recovery, directory);
+    boolean registryTls = recovery.child("tls").getBoolean("jmxRegistry").orElse(false);
     return recovery
         .getString("agent")
-        .<RecoveryConfig>map(address -> new RecoveryConfig.Agent(address, timeout))
+        .<RecoveryConfig>map(address -> new RecoveryConfig.Agent(address, timeout, security))
         .or(
             () ->
-                recovery.getString("jmx").map(address -> new RecoveryConfig.Jmx(address, timeout)))
+                recovery
+                    .getString("jmx")
+                    .map(
+                        address -> new RecoveryConfig.Jmx(address, timeout, security, registryTls)))
         .orElseGet(() -> new RecoveryConfig.PlatformDefault(timeout));
   }
 
   private ComparisonConfig parseComparison() {
     var section = root.child("configuration");
-    var ignored = new TreeSet<>(DesiredConfig.IDENTITY_KEYS);
+    var ignored = new TreeSet<String>();
     section.getStringList("ignored").ifPresent(ignored::addAll);
     return new ComparisonConfig(
         section.getPath("file", directory).map(Path::toString),

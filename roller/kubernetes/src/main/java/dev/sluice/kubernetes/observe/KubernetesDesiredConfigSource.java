@@ -14,13 +14,18 @@ import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.DesiredConfigSource;
 import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.ManagedFieldsEntry;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.Secret;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
@@ -59,7 +64,8 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
 
   private record CacheKey(boolean secret, String name) {}
 
-  private record CacheEntry(Map<String, String> data, long fetchedAtNanos) {}
+  private record CacheEntry(
+      Map<String, String> data, Optional<Instant> modifiedAt, long fetchedAtNanos) {}
 
   @Override
   public Optional<DesiredConfig> load(RollNode node) throws IOException {
@@ -117,7 +123,8 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
   }
 
   private DesiredConfig read(ConfigLocation source) throws IOException {
-    Map<String, String> data = fetchData(new CacheKey(source.secret(), source.name()));
+    CacheEntry resource = fetch(new CacheKey(source.secret(), source.name()));
+    Map<String, String> data = resource.data();
     String text = data.get(source.key());
     String location =
         "%s %s/%s"
@@ -136,40 +143,51 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
     }
     TreeMap<String, String> values = new TreeMap<>();
     properties.forEach((key, value) -> values.put(key.toString(), value.toString()));
-    return new DesiredConfig(values, ignoredKeys);
+    return new DesiredConfig(values, ignoredKeys, resource.modifiedAt());
   }
 
-  private Map<String, String> fetchData(CacheKey source) throws IOException {
+  private CacheEntry fetch(CacheKey source) throws IOException {
     CacheEntry cached = cache.get(source);
     if (cached != null && System.nanoTime() - cached.fetchedAtNanos() < CACHE_TTL.toNanos()) {
-      return cached.data();
+      return cached;
     }
     if (cache.size() >= MAX_CACHE_SIZE) {
       cache.clear();
     }
-    Map<String, String> data =
-        source.secret() ? readSecret(source.name()) : readConfigMap(source.name());
-    cache.put(source, new CacheEntry(data, System.nanoTime()));
-    return data;
+    CacheEntry entry = source.secret() ? readSecret(source.name()) : readConfigMap(source.name());
+    cache.put(source, entry);
+    return entry;
   }
 
-  private Map<String, String> readConfigMap(String name) throws IOException {
-    return api.get(ConfigMap.class, name)
-        .map(configMap -> requireNonNullElse(configMap.getData(), Map.<String, String>of()))
-        .orElseThrow(() -> notFound("ConfigMap", name));
+  /**
+   * Kubernetes records modification times only in the managed fields, which a client can remove.
+   */
+  private static CacheEntry toEntry(Map<String, String> data, ObjectMeta metadata) {
+    return new CacheEntry(
+        data,
+        metadata.getManagedFields().stream()
+            .map(ManagedFieldsEntry::getTime)
+            .filter(Objects::nonNull)
+            .map(Instant::parse)
+            .max(Comparator.naturalOrder()),
+        System.nanoTime());
   }
 
-  private Map<String, String> readSecret(String name) throws IOException {
-    Map<String, String> encoded =
-        api.get(Secret.class, name)
-            .map(secret -> requireNonNullElse(secret.getData(), Map.<String, String>of()))
-            .orElseThrow(() -> notFound("Secret", name));
+  private CacheEntry readConfigMap(String name) throws IOException {
+    ConfigMap configMap =
+        api.get(ConfigMap.class, name).orElseThrow(() -> notFound("ConfigMap", name));
+    return toEntry(requireNonNullElse(configMap.getData(), Map.of()), configMap.getMetadata());
+  }
+
+  private CacheEntry readSecret(String name) throws IOException {
+    Secret secret = api.get(Secret.class, name).orElseThrow(() -> notFound("Secret", name));
+    Map<String, String> encoded = requireNonNullElse(secret.getData(), Map.of());
     Map<String, String> decoded = new TreeMap<>();
     encoded.forEach(
         (key, value) ->
             decoded.put(
                 key, new String(Base64.getDecoder().decode(value), StandardCharsets.UTF_8)));
-    return decoded;
+    return toEntry(decoded, secret.getMetadata());
   }
 
   private IOException notFound(String kind, String name) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.kubernetes.SimApiServer;
 import dev.sluice.kubernetes.SimKubelet;
 import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.planner.config.ConfigFingerprint;
 import dev.sluice.planner.config.ManagedConfig;
 import dev.sluice.planner.history.HaltSnapshot;
 import dev.sluice.planner.history.ManagedConfigs;
@@ -62,7 +63,13 @@ class ConfigMapJournalTest {
 
   @Test
   void shouldKeepManagedConfigsAcrossRolls() throws Exception {
-    var configs = new ManagedConfigs(Map.of(3, Set.of(new ManagedConfig("num.io.threads", "16"))));
+    var configs =
+        new ManagedConfigs(
+            Map.of(3, Set.of(new ManagedConfig("num.io.threads", "16"))),
+            Map.of(
+                3,
+                new ConfigFingerprint(
+                    Instant.ofEpochSecond(5, 7), Map.of("super.users", "digest"))));
     var journal = open();
     journal.appendRequest(REQUEST);
     journal.saveManagedConfigs(configs);

@@ -31,7 +31,7 @@ public record ConfigChange(
   /** Returns the effect on a node that the roll excludes. */
   public ConfigChange skipped() {
     return switch (action) {
-      case SET, DELETE, RESTART ->
+      case SET, DELETE, RESTART, MAYBE_CHANGED ->
           new ConfigChange(
               key,
               desiredKey,
@@ -42,7 +42,7 @@ public record ConfigChange(
               desired,
               current,
               destructive);
-      case DRIFT, SHADOWED, CONFLICT, UNRESOLVED, SKIPPED -> this;
+      case DRIFT, SHADOWED, CONFLICT, UNRESOLVED, UNVERIFIED, SKIPPED -> this;
     };
   }
 
@@ -54,13 +54,23 @@ public record ConfigChange(
     DELETE,
     /** Restarts the node to load the value. */
     RESTART,
+    /**
+     * Restarts the node because it does not report the value and its file is newer than its
+     * process.
+     */
+    MAYBE_CHANGED,
+    /** Does nothing because the value cannot be compared, so the roll cannot succeed. */
+    UNVERIFIED,
     /** Keeps a dynamic value that Sluice did not set. */
     DRIFT,
     /** Keeps a cluster default that has no effect because the node has a per-broker value. */
     SHADOWED,
     /** Keeps a dynamic value although it hides a requested change, so the roll cannot succeed. */
     CONFLICT,
-    /** Does nothing because the value is a placeholder that the node resolves when it starts. */
+    /**
+     * Does nothing because the value is an unchanged placeholder that the node resolves when it
+     * starts.
+     */
     UNRESOLVED,
     /** Does nothing because the roll excludes the node. */
     SKIPPED

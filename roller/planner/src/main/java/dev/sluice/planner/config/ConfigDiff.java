@@ -2,6 +2,7 @@ package dev.sluice.planner.config;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -9,28 +10,29 @@ import java.util.Set;
  *
  * @param operations the dynamic updates to make
  * @param restartKeys keys that require a restart
- * @param unknownKeys keys that cannot be compared; never a reason to act
  * @param changes the effect on each setting that differs, including drift
  * @param managed the configs set by Sluice that the node still has
  * @param desiredClusterDefaults this node's desired value for each cluster-level setting
  * @param rejectedAtStartup dynamic thread counts that the node would reject if it started with the
  *     desired file
+ * @param fingerprint the unreported values of the running process, if they are known
+ * @param compared false if the node has no desired configuration
  */
 public record ConfigDiff(
     List<ConfigOperation> operations,
     List<String> restartKeys,
-    List<String> unknownKeys,
     List<ConfigChange> changes,
     Set<ManagedConfig> managed,
     Map<String, String> desiredClusterDefaults,
-    List<String> rejectedAtStartup) {
+    List<String> rejectedAtStartup,
+    Optional<ConfigFingerprint> fingerprint,
+    boolean compared) {
 
   public static final ConfigDiff NONE = of(List.of(), List.of());
 
   public ConfigDiff {
     operations = List.copyOf(operations);
     restartKeys = List.copyOf(restartKeys);
-    unknownKeys = List.copyOf(unknownKeys);
     changes = List.copyOf(changes);
     managed = Set.copyOf(managed);
     rejectedAtStartup = List.copyOf(rejectedAtStartup);
@@ -39,12 +41,13 @@ public record ConfigDiff(
 
   public static ConfigDiff of(List<ConfigOperation> operations, List<String> restartKeys) {
     return new ConfigDiff(
-        operations, restartKeys, List.of(), List.of(), Set.of(), Map.of(), List.of());
+        operations, restartKeys, List.of(), Set.of(), Map.of(), List.of(), Optional.empty(), true);
   }
 
   /** Returns the result for a node without a desired configuration, which keeps its overrides. */
   public static ConfigDiff notCompared(Set<ManagedConfig> managed) {
-    return new ConfigDiff(List.of(), List.of(), List.of(), List.of(), managed, Map.of(), List.of());
+    return new ConfigDiff(
+        List.of(), List.of(), List.of(), managed, Map.of(), List.of(), Optional.empty(), false);
   }
 
   /**
@@ -62,7 +65,8 @@ public record ConfigDiff(
                             peer.withoutBrokerOverrides(),
                             catalog,
                             Set.of(),
-                            ConfigApprovals.NONE)
+                            ConfigApprovals.NONE,
+                            new ConfigFileChanges.Undetermined())
                         .changes()
                         .stream()
                         .filter(ConfigChange::destructive)
@@ -71,8 +75,7 @@ public record ConfigDiff(
     return changesByPeer.stream()
         .limit(1)
         .flatMap(List::stream)
-        // Directories normally differ between nodes.
-        .filter(change -> !Set.of("log.dirs", "metadata.log.dir").contains(change.key()))
+        .filter(change -> !DestructiveConfigs.NODE_SPECIFIC_KEYS.contains(change.key()))
         .filter(
             change ->
                 changesByPeer.stream()
@@ -87,11 +90,12 @@ public record ConfigDiff(
     return new ConfigDiff(
         operations,
         restartKeys,
-        unknownKeys,
         changes.stream().map(ConfigChange::skipped).toList(),
         managed,
         desiredClusterDefaults,
-        rejectedAtStartup);
+        rejectedAtStartup,
+        fingerprint,
+        compared);
   }
 
   /**
@@ -104,7 +108,9 @@ public record ConfigDiff(
       CurrentConfig actual,
       ConfigKeyCatalog catalog,
       Set<ManagedConfig> managed,
-      ConfigApprovals approvals) {
-    return new ConfigDiffCalculator(desired, actual, catalog, managed, approvals).calculate();
+      ConfigApprovals approvals,
+      ConfigFileChanges fileChanges) {
+    return new ConfigDiffCalculator(desired, actual, catalog, managed, approvals, fileChanges)
+        .calculate();
   }
 }

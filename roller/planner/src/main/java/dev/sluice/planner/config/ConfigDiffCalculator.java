@@ -1,13 +1,15 @@
 package dev.sluice.planner.config;
 
 import dev.sluice.planner.config.ConfigChange.Action;
-import dev.sluice.planner.config.ConfigKeyInfo.ValueType;
 import dev.sluice.planner.config.CurrentConfigEntry.Source;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -25,14 +27,25 @@ final class ConfigDiffCalculator {
 
   private static final String MIN_ISR = "min.insync.replicas";
 
+  /** Configs that every role uses and that are not safe to update on a running node. */
+  private static final Set<String> RESTART_KEYS =
+      Set.of(
+          "listeners",
+          "config.providers",
+          "controller.quorum.voters",
+          "controller.quorum.bootstrap.servers");
+
+  private static final List<String> SECURITY_PREFIXES = List.of("listener.", "ssl.", "sasl.");
+
   private final DesiredConfig desired;
+  private final ConfigFileChanges fileChanges;
+  private final Set<String> editedKeys;
   private final CurrentConfig actual;
   private final ConfigKeyCatalog catalog;
   private final Set<ManagedConfig> managed;
   private final ConfigApprovals approvals;
   private final List<ConfigOperation> operations = new ArrayList<>();
   private final List<String> restartKeys = new ArrayList<>();
-  private final List<String> unknownKeys = new ArrayList<>();
   private final List<String> rejectedAtStartup = new ArrayList<>();
   private final List<ConfigChange> changes = new ArrayList<>();
   private final Map<String, String> desiredClusterDefaults = new TreeMap<>();
@@ -42,14 +55,19 @@ final class ConfigDiffCalculator {
       CurrentConfig actual,
       ConfigKeyCatalog catalog,
       Set<ManagedConfig> recorded,
-      ConfigApprovals approvals) {
+      ConfigApprovals approvals,
+      ConfigFileChanges fileChanges) {
+    this.fileChanges = fileChanges;
+    this.editedKeys = fileChanges instanceof ConfigFileChanges.Exact(var keys, _) ? keys : Set.of();
     this.desired = desired;
     this.actual = actual;
     this.catalog = catalog;
     this.approvals = approvals;
     this.managed = new HashSet<>(recorded);
     managed.removeIf(
-        config -> !config.value().equals(storedValue(config.key(), Source.DYNAMIC_BROKER)));
+        config ->
+            actual.described()
+                && !config.value().equals(storedValue(config.key(), Source.DYNAMIC_BROKER)));
   }
 
   ConfigDiff calculate() {
@@ -63,39 +81,123 @@ final class ConfigDiffCalculator {
                 keys.add(ConfigSynonyms.primary(key));
               }
             });
+    editedKeys.forEach(key -> keys.add(ConfigSynonyms.primary(key)));
+    // These come last because they depend on whether another key requires a restart.
+    var securityKeys = keys.stream().filter(this::isVisibleSecurityKey).toList();
+    securityKeys.forEach(keys::remove);
     keys.forEach(this::compare);
+    securityKeys.forEach(this::compare);
+    operations.sort(Comparator.comparing(ConfigOperation::key));
+    changes.sort(Comparator.comparing(ConfigChange::key));
+    Collections.sort(restartKeys);
     return new ConfigDiff(
         operations,
         restartKeys,
-        unknownKeys,
         changes,
         managed,
         desiredClusterDefaults,
-        rejectedAtStartup);
+        rejectedAtStartup,
+        fileChanges instanceof ConfigFileChanges.Exact(_, var fingerprint)
+            ? fingerprint
+            : Optional.empty(),
+        true);
   }
 
   private void compare(String key) {
     ConfigKeyInfo keyInfo = catalog.find(key).orElse(null);
-    if ((keyInfo != null && !appliesToNode(keyInfo)) || (desired.ignores(key) && isDynamic(key))) {
-      return;
-    }
     CurrentConfigEntry entry = actual.entries().get(key);
-    if (keyInfo != null
-        && keyInfo.valueType() != ValueType.SECRET
-        && (entry == null || !entry.sensitive())) {
-      new Setting(key, keyInfo).compare();
+    boolean hidden = catalog.mayBeSecret(key) || (entry != null && entry.sensitive());
+    if ((keyInfo != null && !hidden && !appliesToNode(keyInfo) && !RESTART_KEYS.contains(key))
+        || (desired.ignores(key) && isDynamic(key))
+        || (desired.leavesToPlatform(key) && !editedKeys.contains(key))) {
       return;
     }
-    // Secrets and plugin configs can be neither compared nor printed.
-    if (keyInfo != null && !desired.ignores(key)) {
-      unknownKeys.add(key);
-    }
-    if (entry != null && isDynamic(key)) {
-      Action action = approvals.allowsOverwrite(key) ? Action.CONFLICT : Action.DRIFT;
+    if (keyInfo != null && !hidden && actual.described()) {
+      new Setting(key, keyInfo).compare();
+    } else if (entry != null && isDynamic(key)) {
+      boolean requested = approvals.allowsOverwrite(key) || editedKeys.contains(key);
       changes.add(
           new ConfigChange(
-              key, key, action, entry.source(), entry.source(), null, null, null, false));
+              key,
+              key,
+              requested ? Action.CONFLICT : Action.DRIFT,
+              entry.source(),
+              entry.source(),
+              null,
+              null,
+              null,
+              false));
+    } else {
+      compareWithoutValue(key)
+          .ifPresent(
+              action ->
+                  changes.add(
+                      new ConfigChange(
+                          key,
+                          key,
+                          action,
+                          Source.STATIC,
+                          Source.STATIC,
+                          null,
+                          null,
+                          null,
+                          mayBeDestructive(key, action))));
     }
+  }
+
+  /**
+   * Compares a setting whose value cannot be read, and returns empty if it is unchanged. Kafka
+   * lists the names in a node's file even if it withholds their values.
+   */
+  private Optional<Action> compareWithoutValue(String key) {
+    var names = ConfigSynonyms.of(key).stream().filter(name -> !desired.ignores(name)).toList();
+    if (names.stream().anyMatch(name -> editedKeys.contains(name) || isAddedOrRemoved(name))) {
+      restartKeys.add(key);
+      return Optional.of(Action.RESTART);
+    }
+    if (names.stream().noneMatch(desired.values()::containsKey)) {
+      return Optional.empty();
+    }
+    return switch (fileChanges) {
+      case ConfigFileChanges.Exact _ -> Optional.empty();
+      case ConfigFileChanges.Undetermined _ -> Optional.of(Action.UNVERIFIED);
+      case ConfigFileChanges.Modified _ -> {
+        restartKeys.add(key);
+        yield Optional.of(Action.MAYBE_CHANGED);
+      }
+    };
+  }
+
+  private boolean isAddedOrRemoved(String key) {
+    return actual.described()
+        && desired.values().containsKey(key) != (storedValue(key, Source.STATIC) != null);
+  }
+
+  /** Assumes the worst about the old value after a known edit, and otherwise the default. */
+  private boolean mayBeDestructive(String key, Action action) {
+    String target = resolve(key, this::valueInFile);
+    if (action == Action.RESTART) {
+      return DestructiveConfigs.isDestructive(key, null, target);
+    }
+    String defaultValue = resolve(key, this::defaultValue);
+    return defaultValue != null
+        && !defaultValue.equals(target)
+        && !DestructiveConfigs.NODE_SPECIFIC_KEYS.contains(key)
+        && DestructiveConfigs.isDestructive(key, defaultValue, target);
+  }
+
+  private boolean isVisibleSecurityKey(String key) {
+    return SECURITY_PREFIXES.stream().anyMatch(key::startsWith) && !catalog.mayBeSecret(key);
+  }
+
+  /**
+   * A new keystore works only with its password, and a listener's settings only with the listener.
+   */
+  private boolean needsRestartToApply(String key) {
+    return RESTART_KEYS.contains(key)
+        || (isVisibleSecurityKey(key)
+            && restartKeys.stream()
+                .anyMatch(other -> other.equals("listeners") || catalog.mayBeSecret(other)));
   }
 
   private boolean appliesToNode(ConfigKeyInfo keyInfo) {
@@ -184,7 +286,7 @@ final class ConfigDiffCalculator {
       if (clusterLevel && !actual.broker()) {
         return;
       }
-      if (target != null && target.contains("${")) {
+      if (DesiredConfig.isPlaceholder(target)) {
         reportPlaceholder();
         return;
       }
@@ -220,7 +322,7 @@ final class ConfigDiffCalculator {
           fileValue == null && clusterValue != null && !approvals.allowsOverwrite(key);
       boolean updatable =
           keyInfo.updateMode() != ConfigUpdateMode.READ_ONLY
-              && (isDynamic(key) || valueInFile(key) != null);
+              && (isDynamic(key) || (valueInFile(key) != null && !needsRestartToApply(key)));
       if (brokerValue != null
           && target != null
           && !yieldsToCluster
@@ -263,10 +365,12 @@ final class ConfigDiffCalculator {
 
     /** Omits the values, because config providers usually supply secrets. */
     private void reportPlaceholder() {
-      unknownKeys.add(key);
-      Action action = Action.UNRESOLVED;
+      Action action;
       if (isDynamic(key)) {
-        action = isProtected() ? Action.DRIFT : Action.CONFLICT;
+        action =
+            isProtected() && !editedKeys.contains(desiredKey()) ? Action.DRIFT : Action.CONFLICT;
+      } else {
+        action = compareWithoutValue(key).orElse(Action.UNRESOLVED);
       }
       boolean destructive = !isDynamic(key) && DestructiveConfigs.isDestructive(key, current, null);
       changes.add(

@@ -55,6 +55,41 @@ public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> keys) {
     return new ConfigKeyCatalog(keys);
   }
 
+  /**
+   * Returns the catalog of the Kafka version that a node runs. A node reports every config that it
+   * defines, with its default, and reports all others as sensitive.
+   */
+  public ConfigKeyCatalog adaptTo(CurrentConfig node) {
+    if (!node.described()) {
+      return this;
+    }
+    SortedMap<String, ConfigKeyInfo> adapted = new TreeMap<>();
+    var unlisted =
+        new ConfigKeyInfo(
+            ConfigUpdateMode.READ_ONLY, ConfigKeyInfo.ValueType.TEXT, null, true, true);
+    node.entries()
+        .forEach(
+            (key, entry) -> {
+              if (!entry.sensitive() && !key.startsWith(LISTENER_PREFIX)) {
+                ConfigKeyInfo info = keys.getOrDefault(key, unlisted);
+                adapted.put(
+                    key,
+                    new ConfigKeyInfo(
+                        info.updateMode(),
+                        info.valueType(),
+                        entry.bySource().get(CurrentConfigEntry.Source.DEFAULT),
+                        info.forControllers(),
+                        info.forBrokers()));
+              }
+            });
+    return new ConfigKeyCatalog(adapted);
+  }
+
+  /** Returns whether a config is a password or, like a plugin's config, of unknown type. */
+  public boolean mayBeSecret(String key) {
+    return find(key).map(info -> info.valueType() == ConfigKeyInfo.ValueType.SECRET).orElse(true);
+  }
+
   /** Returns the definition of a config, ignoring a listener prefix. */
   Optional<ConfigKeyInfo> find(String key) {
     return Optional.ofNullable(keys.get(baseKey(key)));

@@ -29,7 +29,7 @@ public record ConfigKeyInfo(
     NUMBER,
     LIST,
     TEXT,
-    /** A sensitive value. Kafka does not return it, and it is never compared or printed. */
+    /** A sensitive value. Kafka does not return it, and it is never printed. */
     SECRET;
 
     /**

@@ -11,9 +11,18 @@ import java.util.TreeMap;
  * @param entries the result of DescribeConfigs, by config name
  * @param broker whether the node currently has the broker role
  * @param controller whether the node currently has the controller role
+ * @param described false if the node cannot be asked for its configuration, so that there are no
+ *     entries
  */
 public record CurrentConfig(
-    SortedMap<String, CurrentConfigEntry> entries, boolean broker, boolean controller) {
+    SortedMap<String, CurrentConfigEntry> entries,
+    boolean broker,
+    boolean controller,
+    boolean described) {
+
+  /** A dedicated controller that does not accept DescribeConfigs from the roller. */
+  public static final CurrentConfig UNDESCRIBED_CONTROLLER =
+      new CurrentConfig(new TreeMap<>(), false, true, false);
 
   public CurrentConfig {
     entries = Collections.unmodifiableSortedMap(new TreeMap<>(entries));
@@ -24,7 +33,7 @@ public record CurrentConfig(
 
   public static CurrentConfig of(
       Map<String, CurrentConfigEntry> entries, boolean broker, boolean controller) {
-    return new CurrentConfig(new TreeMap<>(entries), broker, controller);
+    return new CurrentConfig(new TreeMap<>(entries), broker, controller, true);
   }
 
   CurrentConfig withoutBrokerOverrides() {
@@ -35,6 +44,6 @@ public record CurrentConfig(
           bySource.remove(CurrentConfigEntry.Source.DYNAMIC_BROKER);
           return new CurrentConfigEntry(entry.value(), bySource, entry.sensitive());
         });
-    return new CurrentConfig(shared, broker, controller);
+    return new CurrentConfig(shared, broker, controller, described);
   }
 }

@@ -1,32 +1,31 @@
 package dev.sluice.planner.config;
 
+import java.time.Instant;
 import java.util.Collections;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The configuration that a node should have.
  *
  * @param values the values by config name
  * @param ignoredKeys config names, or prefixes ending in a dot, that are not compared
+ * @param modifiedAt when the file last changed, if known
  */
-public record DesiredConfig(SortedMap<String, String> values, Set<String> ignoredKeys) {
+public record DesiredConfig(
+    SortedMap<String, String> values, Set<String> ignoredKeys, Optional<Instant> modifiedAt) {
 
-  /** Configs that identify a node or are assigned by the platform. */
-  public static final Set<String> IDENTITY_KEYS =
-      Collections.unmodifiableSet(
-          new TreeSet<>(
-              List.of(
-                  "advertised.listeners",
-                  "broker.id",
-                  "broker.rack",
-                  "listeners",
-                  "node.id",
-                  "process.roles")));
+  /** Configs that a start script typically adds to a file that several nodes share. */
+  private static final Set<String> PER_NODE_KEYS =
+      Set.of("advertised.listeners", "broker.rack", "listeners", "process.roles");
+
+  /** Kafka copies whichever of these is set to the other. */
+  static final Set<String> ID_KEYS = Set.of("node.id", "broker.id");
 
   public DesiredConfig {
     values = Collections.unmodifiableSortedMap(new TreeMap<>(values));
@@ -34,7 +33,41 @@ public record DesiredConfig(SortedMap<String, String> values, Set<String> ignore
   }
 
   public static DesiredConfig of(Map<String, String> values) {
-    return new DesiredConfig(new TreeMap<>(values), IDENTITY_KEYS);
+    return new DesiredConfig(new TreeMap<>(values), Set.of(), Optional.empty());
+  }
+
+  /**
+   * Returns the values whose edit or removal DescribeConfigs might not reveal. For a dedicated
+   * controller that is all of them, because a later roll may have no access to its listener.
+   */
+  public Map<String, String> valuesToFingerprint(CurrentConfig current) {
+    Map<String, String> selected = new TreeMap<>();
+    values.forEach(
+        (key, value) -> {
+          CurrentConfigEntry entry = current.entries().get(key);
+          if (!current.broker()
+              || entry == null
+              || entry.sensitive()
+              || isPlaceholder(value)
+              || PER_NODE_KEYS.contains(key)) {
+            selected.put(key, value);
+          }
+        });
+    return selected;
+  }
+
+  static boolean isPlaceholder(@Nullable String value) {
+    return value != null && value.contains("${");
+  }
+
+  /**
+   * Returns whether the node gets this key from elsewhere. A file without a node ID is a shared
+   * template.
+   */
+  boolean leavesToPlatform(String key) {
+    return !values.containsKey(key)
+        && (ID_KEYS.contains(key)
+            || (PER_NODE_KEYS.contains(key) && Collections.disjoint(ID_KEYS, values.keySet())));
   }
 
   boolean ignores(String key) {

@@ -8,6 +8,10 @@ import org.jspecify.annotations.Nullable;
 /** Identifies config changes that can delete data or weaken durability. */
 final class DestructiveConfigs {
 
+  /** Configs for which neither another node's value nor the default says what a node uses now. */
+  static final Set<String> NODE_SPECIFIC_KEYS =
+      Set.of("log.dirs", "metadata.log.dir", "node.id", "broker.id", "process.roles");
+
   private DestructiveConfigs() {}
 
   /**
@@ -42,6 +46,9 @@ final class DestructiveConfigs {
       case "unclean.leader.election.enable", "log.cleaner.enable" -> !"false".equalsIgnoreCase(to);
       case "remote.log.storage.system.enable", "transaction.partition.verification.enable" ->
           !"true".equalsIgnoreCase(to);
+      // Placeholders are common here, and Kafka does not start with another node's data.
+      case "node.id", "broker.id" -> to != null;
+      case "process.roles" -> to != null && (from == null || !elements(to).equals(elements(from)));
       case "log.dirs" -> from == null || to == null || !elements(to).containsAll(elements(from));
       case "log.cleanup.policy", "log.message.timestamp.type", "metadata.log.dir" -> true;
       default -> false;

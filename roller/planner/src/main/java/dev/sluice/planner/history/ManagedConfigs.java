@@ -1,5 +1,7 @@
 package dev.sluice.planner.history;
 
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigFingerprint;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.config.ManagedConfig;
@@ -9,19 +11,24 @@ import dev.sluice.planner.model.RollDecision;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
 /**
  * The dynamic configs that Sluice set and may therefore change again. Kept from one roll to the
  * next. Holds at most two values per node and key: the stored one and the one being set.
+ *
+ * @param fingerprints the unreported values that each node was last known to run with
  */
-public record ManagedConfigs(Map<Integer, Set<ManagedConfig>> byNode) {
+public record ManagedConfigs(
+    Map<Integer, Set<ManagedConfig>> byNode, Map<Integer, ConfigFingerprint> fingerprints) {
 
-  public static final ManagedConfigs NONE = new ManagedConfigs(Map.of());
+  public static final ManagedConfigs NONE = new ManagedConfigs(Map.of(), Map.of());
 
   public ManagedConfigs {
     byNode = Map.copyOf(byNode);
+    fingerprints = Map.copyOf(fingerprints);
   }
 
   public Set<ManagedConfig> forNode(int nodeId) {
@@ -34,7 +41,12 @@ public record ManagedConfigs(Map<Integer, Set<ManagedConfig>> byNode) {
    */
   public ManagedConfigs after(RollDecision decision) {
     Map<Integer, Set<ManagedConfig>> next = new TreeMap<>();
+    Map<Integer, ConfigFingerprint> nextFingerprints = new TreeMap<>();
     for (NodeAssessment node : decision.nodes()) {
+      node.configDiff()
+          .flatMap(ConfigDiff::fingerprint)
+          .or(() -> Optional.ofNullable(fingerprints.get(node.nodeId())))
+          .ifPresent(fingerprint -> nextFingerprints.put(node.nodeId(), fingerprint));
       Set<ManagedConfig> configs = forNode(node.nodeId());
       if (node.configDiff().isPresent()) {
         Set<ManagedConfig> retained = toBeSet(node.configDiff().get().operations());
@@ -49,7 +61,7 @@ public record ManagedConfigs(Map<Integer, Set<ManagedConfig>> byNode) {
         next.put(node.nodeId(), configs);
       }
     }
-    return new ManagedConfigs(next);
+    return new ManagedConfigs(next, nextFingerprints);
   }
 
   private static Set<ManagedConfig> toBeSet(List<ConfigOperation> operations) {

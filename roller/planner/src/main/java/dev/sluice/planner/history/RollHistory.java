@@ -80,4 +80,18 @@ public record RollHistory(
   public Optional<Duration> averageRestartTime(int nodeId) {
     return forNode(nodeId).averageRestartTime();
   }
+
+  /**
+   * Returns when this roll restarted a node that now runs the given process. After the restart has
+   * completed, this is an upper bound.
+   */
+  public Optional<Instant> restartedAt(int nodeId, Instant processStartedAt) {
+    NodeHistory node = forNode(nodeId);
+    if (node.isReplacing(Optional.of(processStartedAt))) {
+      return Optional.empty();
+    }
+    return node.pendingRestart()
+        .map(NodeHistory.PendingRestart::startedAt)
+        .or(() -> lastActionAt.filter(_ -> node.completedRestarts() > 0));
+  }
 }

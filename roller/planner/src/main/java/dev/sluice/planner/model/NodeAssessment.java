@@ -99,4 +99,9 @@ public record NodeAssessment(
         .sorted()
         .toList();
   }
+
+  /** Returns whether the node is known to have no desired configuration. */
+  public boolean lacksDesiredConfig() {
+    return configDiff.filter(diff -> !diff.compared()).isPresent();
+  }
 }

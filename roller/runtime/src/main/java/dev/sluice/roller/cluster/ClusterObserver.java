@@ -9,7 +9,6 @@ import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigKeyCatalog;
 import dev.sluice.planner.config.CurrentConfig;
 import dev.sluice.planner.config.CurrentConfigEntry;
-import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
@@ -75,6 +74,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
 
   private final Context context;
   private final ConfigKeyCatalog keyCatalog = ConfigKeyCatalogLoader.load();
+  private final NodeConfigComparer configComparer;
   private final Clock clock;
   private final UnmanagedNodeTracker unmanagedNodes;
   private final ParallelProbeRunner probeRunner;
@@ -153,6 +153,8 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     this.unmanagedNodes =
         new UnmanagedNodeTracker(context.nodes(), context.unmanagedNodes(), context.request());
     this.probeRunner = new ParallelProbeRunner(clock, context.timeout(), permanentErrors);
+    this.configComparer =
+        new NodeConfigComparer(context.clusterId(), context.configSource(), keyCatalog, clock);
     this.partitionProbeRunner =
         new ParallelProbeRunner(
             clock, context.timeout().multipliedBy(PARTITION_TIMEOUT_FACTOR), permanentErrors);
@@ -480,7 +482,12 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
         results.recovery(),
         responsive,
         brokers.map(nodes -> roles.contains(NodeRole.BROKER) && isFenced(nodes, node)),
-        configDiff(node, roles, NodeListenerProbe.configOf(results.listener()), history, policy));
+        configComparer.compare(
+            node,
+            currentConfig(results, roles),
+            results.platform(),
+            history,
+            policy.configApprovals()));
   }
 
   /**
@@ -566,33 +573,16 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     return platform.withRestartRequests(requests);
   }
 
-  private Observed<ConfigDiff> configDiff(
-      RollNode node,
-      Set<NodeRole> roles,
-      Observed<Map<String, CurrentConfigEntry>> entries,
-      RollHistory history,
-      RollPolicy policy) {
-    try {
-      Optional<DesiredConfig> desired = context.configSource().load(node);
-      if (desired.isEmpty()) {
-        return Observed.known(
-            ConfigDiff.notCompared(history.managedConfigs().forNode(node.id())), clock.instant());
-      }
-      return entries.map(
-          currentEntries ->
-              ConfigDiff.between(
-                  desired.get(),
-                  CurrentConfig.of(
-                      currentEntries,
-                      roles.contains(NodeRole.BROKER),
-                      roles.contains(NodeRole.CONTROLLER)),
-                  keyCatalog,
-                  history.managedConfigs().forNode(node.id()),
-                  policy.configApprovals()));
-    } catch (IOException e) {
-      return Observed.missing(
-          "cannot read the desired configuration: " + ParallelProbeRunner.errorMessage(e));
+  private Observed<CurrentConfig> currentConfig(NodeProbeResults results, Set<NodeRole> roles) {
+    boolean broker = roles.contains(NodeRole.BROKER);
+    if (!broker
+        && context.adminClients().forNode(results.node()).isEmpty()
+        && results.platform() instanceof Known<PlatformStatus>(PlatformStatus process, Instant at)
+        && process.isRunning()) {
+      return Observed.known(CurrentConfig.UNDESCRIBED_CONTROLLER, at);
     }
+    return NodeListenerProbe.configOf(results.listener())
+        .map(entries -> CurrentConfig.of(entries, broker, roles.contains(NodeRole.CONTROLLER)));
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.sluice.roller.cluster;
 import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.roller.RollNode;
 import java.io.IOException;
+import java.util.Map;
 import java.util.Optional;
 
 /** Supplies the desired config of each node. Queried on every observation. */
@@ -19,4 +20,9 @@ public interface DesiredConfigSource {
    * @throws IOException if the config cannot be read
    */
   Optional<DesiredConfig> load(RollNode node) throws IOException;
+
+  /** Returns the values that the node started with, if the platform keeps a copy of them. */
+  default Optional<Map<String, String>> loadedValues(RollNode node) throws IOException {
+    return Optional.empty();
+  }
 }

@@ -6,6 +6,7 @@ import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.RollNode;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -19,6 +20,7 @@ import javax.management.ObjectName;
 import javax.management.remote.JMXConnector;
 import javax.management.remote.JMXConnectorFactory;
 import javax.management.remote.JMXServiceURL;
+import javax.rmi.ssl.SslRMIClientSocketFactory;
 
 /**
  * Reads a node's log recovery status over JMX.
@@ -37,6 +39,8 @@ public final class JmxProbe implements LogRecoveryProbe {
   private final Map<Integer, FutureTask<LogRecoveryStatus>> inFlight = new ConcurrentHashMap<>();
   private final AddressResolver addressResolver;
   private final Duration timeout;
+  private final ProbeCredentials.Source credentialsSource;
+  private final boolean registryTls;
 
   /** Locates a node's JMX endpoint. */
   @FunctionalInterface
@@ -46,6 +50,21 @@ public final class JmxProbe implements LogRecoveryProbe {
   }
 
   public JmxProbe(AddressResolver addressResolver, Duration timeout) {
+    this(addressResolver, timeout, () -> ProbeCredentials.NONE, false);
+  }
+
+  /**
+   * Creates a probe that authenticates.
+   *
+   * @param registryTls whether the RMI registry also uses TLS
+   */
+  public JmxProbe(
+      AddressResolver addressResolver,
+      Duration timeout,
+      ProbeCredentials.Source credentialsSource,
+      boolean registryTls) {
+    this.credentialsSource = credentialsSource;
+    this.registryTls = registryTls;
     this.addressResolver = addressResolver;
     this.timeout = timeout;
   }
@@ -63,7 +82,7 @@ public final class JmxProbe implements LogRecoveryProbe {
       throw new IOException(
           "JMX query timed out after " + PlannerMessageFormat.duration(timeout), e);
     } catch (ExecutionException e) {
-      throw new IOException("JMX query failed: " + e.getCause(), e);
+      throw ProbeFailures.translate("the JMX agent", e);
     }
   }
 
@@ -82,7 +101,8 @@ public final class JmxProbe implements LogRecoveryProbe {
   /** Queries the node. JNDI is acceptable here because the operator configures the URL. */
   @SuppressWarnings("BanJNDI")
   private LogRecoveryStatus query(RollNode node) throws IOException, JMException {
-    try (JMXConnector connector = JMXConnectorFactory.connect(addressResolver.resolve(node))) {
+    try (JMXConnector connector =
+        JMXConnectorFactory.connect(addressResolver.resolve(node), environment())) {
       MBeanServerConnection connection = connector.getMBeanServerConnection();
       try {
         int state = readGauge(connection, new ObjectName(BROKER_STATE));
@@ -98,6 +118,27 @@ public final class JmxProbe implements LogRecoveryProbe {
         throw e;
       }
     }
+  }
+
+  private Map<String, Object> environment() throws IOException {
+    ProbeCredentials credentials = credentialsSource.load();
+    Map<String, Object> environment = new HashMap<>();
+    credentials
+        .username()
+        .ifPresent(
+            username ->
+                environment.put(
+                    JMXConnector.CREDENTIALS,
+                    new String[] {username, credentials.secret().orElse("")}));
+    if (credentials.sslContext().isPresent()) {
+      RmiTlsSocketFactory.use(credentials.sslContext().get());
+      // The server chooses the transport. Refuse plaintext before the password is sent.
+      environment.put("jmx.remote.x.check.stub", "true");
+      if (registryTls) {
+        environment.put("com.sun.jndi.rmi.factory.socket", new SslRMIClientSocketFactory());
+      }
+    }
+    return environment;
   }
 
   private static int sumGauges(MBeanServerConnection connection, String pattern)

@@ -102,6 +102,7 @@ class RollDynamicConfigIT {
   void shouldChangeClusterMinIsrOnlyInApprovedRollOfAllNodes() throws Exception {
     try (var cluster = startCluster()) {
       var expected = cluster.dynamicConfigs();
+      roll(0, "run"); // Saves the fingerprints.
       cluster.kafka().nodes().forEach(node -> node.updateProperties(Map.of(MIN_ISR, "3")));
       cluster
           .kafka()
@@ -123,6 +124,7 @@ class RollDynamicConfigIT {
   @Tag("acceptance")
   void shouldNotStartNodeWithConfigThatWouldDeleteRecords() throws Exception {
     try (var cluster = startCluster()) {
+      roll(0, "run"); // Saves the fingerprints.
       var broker = cluster.kafka().node(3);
       broker.updateProperties(Map.of(THREADS, "16"));
       roll(0, "run");

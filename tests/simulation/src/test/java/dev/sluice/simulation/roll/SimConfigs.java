@@ -2,6 +2,7 @@ package dev.sluice.simulation.roll;
 
 import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigFileChanges;
 import dev.sluice.planner.config.ConfigKeyCatalog;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
@@ -139,12 +140,15 @@ final class SimConfigs {
           new CurrentConfigEntry(
               values.isEmpty() ? null : values.values().iterator().next(), values, false));
     }
+    Map<String, String> loaded = new TreeMap<>();
+    nodeConfig.loaded.forEach((key, value) -> loaded.put(key, value.toString()));
     return ConfigDiff.between(
         DesiredConfig.of(desired),
         CurrentConfig.of(entries, node.broker, node.controller),
         KEYS,
         history.managedConfigs().forNode(node.id),
-        policy.configApprovals());
+        policy.configApprovals(),
+        ConfigFileChanges.between(loaded, desired));
   }
 
   /** Applies the dynamic updates of a decision and checks what it changes. */

@@ -1,6 +1,5 @@
-package dev.sluice.app.proxy.config;
+package dev.sluice.app.config;
 
-import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.proxy.tls.AllowDenyList;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.KeyStoreConfig;
@@ -15,11 +14,12 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Parses the {@code tls} section of a gateway, a target cluster or the management API.
+ * Parses the {@code tls} section of a gateway, a target cluster, a recovery probe or the management
+ * API.
  *
  * <p>An unreadable file is only a warning, so that it does not affect other virtual clusters.
  */
-final class TlsConfigParser {
+public final class TlsConfigParser {
 
   private static final List<String> PEM_EXTENSIONS = List.of(".pem", ".crt");
 
@@ -27,7 +27,7 @@ final class TlsConfigParser {
   private final String consequence;
 
   /** Creates a parser for the TLS sections of virtual clusters. */
-  TlsConfigParser(Path directory) {
+  public TlsConfigParser(Path directory) {
     this(directory, "the virtual cluster cannot start");
   }
 
@@ -37,13 +37,13 @@ final class TlsConfigParser {
    * @param directory the base for relative paths
    * @param consequence describes the effect of an unreadable file in warnings
    */
-  TlsConfigParser(Path directory, String consequence) {
+  public TlsConfigParser(Path directory, String consequence) {
     this.directory = directory;
     this.consequence = consequence;
   }
 
   /** Returns the TLS settings, or empty if the parent has no {@code tls} key. */
-  Optional<TlsConfig> parse(ConfigTreeNode parent) {
+  public Optional<TlsConfig> parse(ConfigTreeNode parent) {
     if (!parent.has("tls")) {
       return Optional.empty();
     }
@@ -114,7 +114,7 @@ final class TlsConfigParser {
                 : KeyStoreConfig.Type.PKCS12);
   }
 
-  private Optional<PasswordSource> parsePassword(ConfigTreeNode section) {
+  public Optional<PasswordSource> parsePassword(ConfigTreeNode section) {
     return parseFile(section, "passwordFile")
         .<PasswordSource>map(PasswordSource.FromFile::new)
         .or(() -> section.getString("password").map(PasswordSource.Inline::new));

@@ -1,0 +1,79 @@
+package dev.sluice.app.roller;
+
+import dev.sluice.planner.config.DesiredConfig;
+import dev.sluice.roller.RollNode;
+import dev.sluice.roller.cluster.DesiredConfigSource;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Reads desired node configs from properties files.
+ *
+ * @param loadedFile locates a copy of the file that the node started with, if the platform keeps
+ *     one
+ */
+record FileDesiredConfigSource(
+    FileLocator desiredFile, Optional<FileLocator> loadedFile, Set<String> ignoredKeys)
+    implements DesiredConfigSource {
+
+  @FunctionalInterface
+  interface FileLocator {
+    Path locate(RollNode node) throws IOException;
+  }
+
+  @Override
+  public Optional<DesiredConfig> load(RollNode node) throws IOException {
+    var file = desiredFile.locate(node);
+    // Read the time last, so that it covers a concurrent edit.
+    var values = read(file);
+    return Optional.of(new DesiredConfig(values, ignoredKeys, Optional.of(changedAt(file))));
+  }
+
+  @Override
+  public Optional<Map<String, String>> loadedValues(RollNode node) throws IOException {
+    return loadedFile.isEmpty()
+        ? Optional.empty()
+        : Optional.of(read(loadedFile.get().locate(node)));
+  }
+
+  private static SortedMap<String, String> read(Path file) throws IOException {
+    var properties = new Properties();
+    try (var reader = Files.newBufferedReader(file)) {
+      properties.load(reader);
+    }
+    var values = new TreeMap<String, String>();
+    properties.forEach((key, value) -> values.put(key.toString(), value.toString()));
+    return values;
+  }
+
+  /**
+   * Prefers the inode change time, which {@code mv} and {@code rsync -a} do not preserve, and
+   * includes symbolic links.
+   */
+  private static Instant changedAt(Path file) throws IOException {
+    var attribute =
+        file.getFileSystem().supportedFileAttributeViews().contains("unix")
+            ? "unix:ctime"
+            : "lastModifiedTime";
+    var times = new ArrayList<FileTime>();
+    times.add((FileTime) Files.getAttribute(file, attribute));
+    for (Path path = file.toAbsolutePath(); path != null; path = path.getParent()) {
+      if (Files.isSymbolicLink(path)) {
+        times.add((FileTime) Files.getAttribute(path, attribute, LinkOption.NOFOLLOW_LINKS));
+      }
+    }
+    return Collections.max(times).toInstant();
+  }
+}

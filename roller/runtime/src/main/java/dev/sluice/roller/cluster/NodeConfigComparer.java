@@ -1,0 +1,140 @@
+package dev.sluice.roller.cluster;
+
+import dev.sluice.planner.config.ConfigApprovals;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigFileChanges;
+import dev.sluice.planner.config.ConfigFingerprint;
+import dev.sluice.planner.config.ConfigKeyCatalog;
+import dev.sluice.planner.config.CurrentConfig;
+import dev.sluice.planner.config.DesiredConfig;
+import dev.sluice.planner.config.ManagedConfig;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.RollNode;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.time.Clock;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.crypto.SecretKeyFactory;
+import javax.crypto.spec.PBEKeySpec;
+
+/** Gathers the inputs for comparing a node with its desired config. Use only on the roll thread. */
+final class NodeConfigComparer {
+
+  /** OWASP's recommendation for PBKDF2 with SHA-512. Changing it invalidates saved fingerprints. */
+  private static final int SECRET_ITERATIONS = 210_000;
+
+  private static final int DIGEST_BITS = 96;
+  private static final int MAX_CACHED_DIGESTS = 10_000;
+
+  /**
+   * Shared because hashing is slow by design, and {@code roll serve} creates an observer for every
+   * poll.
+   */
+  private static final Map<List<String>, String> DIGESTS = new ConcurrentHashMap<>();
+
+  private final String clusterId;
+  private final DesiredConfigSource source;
+  private final ConfigKeyCatalog catalog;
+  private final Clock clock;
+
+  NodeConfigComparer(
+      String clusterId, DesiredConfigSource source, ConfigKeyCatalog catalog, Clock clock) {
+    this.clusterId = clusterId;
+    this.source = source;
+    this.catalog = catalog;
+    this.clock = clock;
+  }
+
+  Observed<ConfigDiff> compare(
+      RollNode node,
+      Observed<CurrentConfig> current,
+      Observed<PlatformStatus> platform,
+      RollHistory history,
+      ConfigApprovals approvals) {
+    Set<ManagedConfig> managed = history.managedConfigs().forNode(node.id());
+    try {
+      Optional<DesiredConfig> desired = source.load(node);
+      if (desired.isEmpty()) {
+        return Observed.known(ConfigDiff.notCompared(managed), clock.instant());
+      }
+      Optional<ConfigFileChanges> exact =
+          source
+              .loadedValues(node)
+              .map(loaded -> ConfigFileChanges.between(loaded, desired.get().values()));
+      return current.map(
+          config ->
+              ConfigDiff.between(
+                  desired.get(),
+                  config,
+                  catalog.adaptTo(config),
+                  managed,
+                  approvals,
+                  exact.orElseGet(
+                      () -> detectChanges(node.id(), desired.get(), config, platform, history))));
+    } catch (IOException e) {
+      return Observed.missing(
+          "cannot read the desired configuration: " + ParallelProbeRunner.errorMessage(e));
+    }
+  }
+
+  private ConfigFileChanges detectChanges(
+      int nodeId,
+      DesiredConfig desired,
+      CurrentConfig current,
+      Observed<PlatformStatus> platform,
+      RollHistory history) {
+    if (!(platform instanceof Observed.Known<PlatformStatus>(PlatformStatus process, _))
+        || !process.isRunning()
+        || process.since().equals(PlatformStatus.UNKNOWN_SINCE)) {
+      return new ConfigFileChanges.Undetermined();
+    }
+    Map<String, String> digests = new TreeMap<>();
+    desired
+        .valuesToFingerprint(current)
+        .forEach((key, value) -> digests.put(key, digest(key, value.strip())));
+    return ConfigFileChanges.detect(
+        new ConfigFingerprint(process.since(), digests),
+        Optional.ofNullable(history.managedConfigs().fingerprints().get(nodeId)),
+        // No restart could catch up with a time in the future.
+        desired.modifiedAt().filter(time -> !time.isAfter(clock.instant())),
+        history.restartedAt(nodeId, process.since()));
+  }
+
+  /**
+   * Salts with the key and the cluster ID, which is random, so that a value shared by all nodes is
+   * hashed once.
+   */
+  private String digest(String key, String value) {
+    if (DIGESTS.size() >= MAX_CACHED_DIGESTS) {
+      DIGESTS.clear();
+    }
+    String salt = clusterId + "/" + key;
+    return DIGESTS.computeIfAbsent(
+        List.of(salt, value),
+        _ -> pbkdf2(value, salt, catalog.mayBeSecret(key) ? SECRET_ITERATIONS : 1));
+  }
+
+  private static String pbkdf2(String value, String salt, int iterations) {
+    var spec =
+        new PBEKeySpec(
+            value.toCharArray(), salt.getBytes(StandardCharsets.UTF_8), iterations, DIGEST_BITS);
+    try {
+      return Base64.getEncoder()
+          .encodeToString(
+              SecretKeyFactory.getInstance("PBKDF2WithHmacSHA512")
+                  .generateSecret(spec)
+                  .getEncoded());
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("PBKDF2 is not available", e);
+    }
+  }
+}

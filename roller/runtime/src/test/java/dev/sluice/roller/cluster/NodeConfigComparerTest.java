@@ -1,0 +1,205 @@
+package dev.sluice.roller.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.planner.config.ConfigApprovals;
+import dev.sluice.planner.config.ConfigChange;
+import dev.sluice.planner.config.ConfigChange.Action;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigKeyCatalog;
+import dev.sluice.planner.config.CurrentConfig;
+import dev.sluice.planner.config.CurrentConfigEntry;
+import dev.sluice.planner.config.CurrentConfigEntry.Source;
+import dev.sluice.planner.config.DesiredConfig;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RestartReason;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.roller.ManagedConfigsCodec;
+import dev.sluice.roller.RollNode;
+import java.time.Clock;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class NodeConfigComparerTest {
+  private static final ConfigKeyCatalog CATALOG = ConfigKeyCatalogLoader.load();
+  private static final RollNode NODE = new RollNode(1, Set.of(NodeRole.BROKER), Optional.empty());
+  private static final Instant START = Instant.parse("2020-01-01T00:00:00Z");
+  private static final String USERS = "super.users";
+  private static final CurrentConfigEntry HIDDEN =
+      new CurrentConfigEntry(null, Map.of(Source.STATIC, ""), true);
+
+  private final SortedMap<String, String> file = new TreeMap<>(Map.of(USERS, "User:alice"));
+  private final Map<String, CurrentConfigEntry> entries = new TreeMap<>(Map.of(USERS, HIDDEN));
+  private Set<String> ignored = Set.of();
+  private Optional<Instant> modifiedAt = Optional.of(START.minusSeconds(60));
+  private Instant startedAt = START;
+  private RollHistory history = RollHistory.EMPTY;
+  private boolean described = true;
+
+  @Test
+  void shouldRestartOnceForNewerFileEvenIfNodeClockIsBehind() {
+    modifiedAt = Optional.of(START.plusSeconds(60));
+    assertThat(actions()).containsExactly(Action.MAYBE_CHANGED);
+    requestRestart();
+    assertThat(compare().restartKeys()).as("before the restart happens").containsExactly(USERS);
+    startedAt = START.plusSeconds(30);
+    finishRoll();
+    assertThat(actions()).isEmpty();
+  }
+
+  @Test
+  void shouldPreferFingerprintToFileTime() {
+    finishRoll();
+    assertThat(ManagedConfigsCodec.encode(history.managedConfigs()))
+        .contains(USERS)
+        .doesNotContain("alice");
+    file.put(USERS, "");
+    assertThat(actions()).containsExactly(Action.RESTART);
+    file.put(USERS, "User:alice");
+    modifiedAt = Optional.of(START.plusSeconds(60));
+    assertThat(actions()).isEmpty();
+    startedAt = START.plusSeconds(30);
+    assertThat(actions()).as("another process").containsExactly(Action.MAYBE_CHANGED);
+  }
+
+  @Test
+  void shouldReportUnverifiedUntilRestartedOrIgnored() {
+    modifiedAt = Optional.of(Instant.MAX);
+    finishRoll();
+    assertThat(actions()).containsExactly(Action.UNVERIFIED);
+    ignored = Set.of("super.");
+    assertThat(actions()).isEmpty();
+    ignored = Set.of();
+    requestRestart();
+    startedAt = START.plusSeconds(130);
+    finishRoll();
+    assertThat(actions()).isEmpty();
+  }
+
+  @Test
+  void shouldDetectAddedAndRemovedKeysWithoutFingerprint() {
+    file.clear();
+    file.put("my.plugin", "1");
+    assertThat(compare().restartKeys()).containsExactly("my.plugin", USERS);
+  }
+
+  @Test
+  void shouldCompareControllerThatCannotBeDescribed() {
+    described = false;
+    file.put("max.connections", "5");
+    finishRoll();
+    assertThat(actions()).isEmpty();
+    file.remove("max.connections");
+    file.put("metadata.log.dir", "/other");
+    assertThat(compare().restartKeys()).containsExactly("max.connections", "metadata.log.dir");
+    assertThat(compare().changes())
+        .extracting(ConfigChange::destructive)
+        .containsExactly(false, true);
+  }
+
+  @Test
+  void shouldUseKeysAndDefaultsOfNodeVersion() {
+    entries.put(
+        "num.recovery.threads.per.data.dir",
+        new CurrentConfigEntry("1", Map.of(Source.STATIC, "1", Source.DEFAULT, "1"), false));
+    entries.put("log.message.format.version", new CurrentConfigEntry("3.0", Source.STATIC));
+    file.put("log.message.format.version", "2.8");
+    file.put("cordoned.log.dirs", "/a");
+    assertThat(compare().restartKeys())
+        .containsExactly("cordoned.log.dirs", "log.message.format.version");
+    assertThat(compare().operations()).isEmpty();
+  }
+
+  @Test
+  void shouldRestartOnlyForEditedPlaceholder() {
+    entries.put("num.partitions", new CurrentConfigEntry("3", Source.STATIC));
+    file.put("num.partitions", "${env:A}");
+    finishRoll();
+    assertThat(compare().restartKeys()).isEmpty();
+    file.put("num.partitions", "${env:B}");
+    assertThat(compare().restartKeys()).containsExactly("num.partitions");
+  }
+
+  @Test
+  void shouldNotSetKeystoreWithoutItsNewPassword() {
+    entries.put("ssl.keystore.location", new CurrentConfigEntry("/old", Source.STATIC));
+    file.put("ssl.keystore.location", "/new");
+    assertThat(compare().operations()).hasSize(1);
+    file.put("ssl.keystore.password", "secret");
+    assertThat(compare().operations()).isEmpty();
+    assertThat(compare().restartKeys())
+        .containsExactly("ssl.keystore.location", "ssl.keystore.password");
+  }
+
+  private void requestRestart() {
+    RequiredAction restart =
+        new RequiredAction.Restart(List.of(new RestartReason.StaticConfigChanged(List.of(USERS))));
+    history =
+        history.after(
+            new RollDecision.Execute(
+                START.plusSeconds(120),
+                assess(),
+                RollStage.BROKER,
+                new TreeMap<>(Map.of(1, restart)),
+                List.of(),
+                List.of(),
+                List.of()));
+  }
+
+  private void finishRoll() {
+    history =
+        RollHistory.EMPTY.withManagedConfigs(
+            history.managedConfigs().after(new RollDecision.Done(START, assess(), List.of())));
+  }
+
+  private List<NodeAssessment> assess() {
+    return List.of(
+        new NodeAssessment(
+            1,
+            NODE.roles(),
+            new NodeState.Ready(),
+            new RequiredAction.None(),
+            Optional.of(compare()),
+            Optional.of(startedAt),
+            0,
+            false,
+            NodeAssessment.RestartStatus.NONE));
+  }
+
+  private List<Action> actions() {
+    return compare().changes().stream().map(ConfigChange::action).toList();
+  }
+
+  private ConfigDiff compare() {
+    var current =
+        described ? CurrentConfig.of(entries, true, false) : CurrentConfig.UNDESCRIBED_CONTROLLER;
+    var process = new PlatformStatus(ProcessState.RUNNING, startedAt, true, "", "", "", List.of());
+    var result =
+        new NodeConfigComparer(
+                "cluster",
+                _ -> Optional.of(new DesiredConfig(file, ignored, modifiedAt)),
+                CATALOG,
+                Clock.systemUTC())
+            .compare(
+                NODE,
+                Observed.known(current, START),
+                Observed.known(process, START),
+                history,
+                ConfigApprovals.NONE);
+    return ((Observed.Known<ConfigDiff>) result).value();
+  }
+}

@@ -1,0 +1,109 @@
+package dev.sluice.integration.roller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.integration.fixture.CommandPlatformConfig;
+import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.integration.fixture.RollTestHarness;
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.LocalClusterRollPlatform;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Changes configs that Kafka does not report, without a revision command or access to the
+ * controller.
+ */
+@Tag("acceptance")
+class RollHiddenConfigIT {
+  @TempDir private Path dir;
+
+  @ParameterizedTest
+  @EnumSource(names = {"V3_9", "V4_4"})
+  void shouldRestartOnceForEachChange(KafkaVersion version) throws Exception {
+    var config =
+        LocalClusterConfig.isolated(1, 1)
+            .withClasspath(version.classpath())
+            .withProperty("super.users", "User:alice;User:bob")
+            .withProperty("ssl.key.password", "hunter2")
+            .withProperty("old.plugin.key", "1")
+            .withProperty("config.providers", "file")
+            .withProperty(
+                "config.providers.file.class",
+                "org.apache.kafka.common.config.provider.FileConfigProvider")
+            .withProperty(
+                "num.partitions",
+                "${file:" + Files.writeString(dir.resolve("values"), "n=3") + ":n}");
+    try (var harness = RollTestHarness.start(config, dir)) {
+      var kafka = harness.kafka();
+      var broker =
+          kafka.nodes().stream()
+              .filter(node -> node.brokerAddress().isPresent())
+              .findFirst()
+              .orElseThrow();
+      var controller =
+          kafka.nodes().stream().filter(node -> node.id() != broker.id()).findFirst().orElseThrow();
+      var yaml =
+          CommandPlatformConfig.yaml(kafka, dir).replaceAll(" +revision:.*\n", "")
+              + RollTestHarness.POLICY
+              + "stateDir: state\nkafka: { bootstrapServers: '"
+              + kafka.bootstrapServers()
+              + "' }\n";
+      Files.writeString(dir.resolve("roll.yaml"), yaml);
+      assertThat(roll("plan")).contains("Configuration is not compared");
+      Files.writeString(
+          dir.resolve("roll.yaml"),
+          yaml + "configuration: { file: '" + kafka.dir() + "/server-{id}/server.properties' }\n");
+      assertThat(roll("plan"))
+          .contains("nothing to do")
+          .containsPattern("num.partitions .* unresolved");
+
+      broker.updateProperties(Map.of("super.users", "User:alice"));
+      assertThat(roll("run")).contains("super.users");
+      assertThat(harness.startCounts()).isEqualTo(Map.of(broker.id(), 2, controller.id(), 1));
+
+      broker.updateProperties(
+          Map.of(
+              "ssl.key.password",
+              "hunter3",
+              "listener.name.other.plain.sasl.jaas.config",
+              "hunter4",
+              "broker.rack",
+              "moved",
+              "listeners",
+              broker.properties().getProperty("listeners").replaceAll("//[^:]+:", "//:")));
+      var file = LocalClusterRollPlatform.propertiesFile(kafka.dir(), broker.id());
+      Files.writeString(file, Files.readString(file).replace("old.plugin.key", "new.plugin.key"));
+      controller.updateProperties(Map.of("super.users", "User:alice"));
+      assertThat(roll("run"))
+          .contains(
+              "changed: super.users",
+              "changed: broker.rack, listener.name.other.plain.sasl.jaas.config, listeners, new.plugin.key, old.plugin.key, ssl.key.password");
+
+      broker.updateProperties(Map.of("log.cleaner.backoff.ms", "1234"));
+      assertThat(roll("run")).contains("set log.cleaner.backoff.ms");
+      assertThat(harness.startCounts()).isEqualTo(Map.of(broker.id(), 3, controller.id(), 2));
+      assertThat(
+              harness.readJournal()
+                  + Files.readString(
+                      dir.resolve("state/" + kafka.clusterId() + "/managed-configs.json")))
+          .doesNotContain("hunter", "alice");
+    }
+  }
+
+  private String roll(String command) throws Exception {
+    try (var process =
+        SluiceProcess.start("roll", command, "-c", dir.resolve("roll.yaml").toString())) {
+      assertThat(process.awaitExit(Duration.ofMinutes(2))).as(process.output()).isZero();
+      assertThat(process.output()).doesNotContain("hunter", "alice");
+      return process.stdout();
+    }
+  }
+}
