@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,7 +58,8 @@ class SecuredRecoveryProbeTest {
 
   @BeforeEach
   void writeCredentials() throws IOException {
-    CA.issue("localhost", "localhost").writeKeyStore(dir.resolve("node.p12"), "PKCS12", "changeit");
+    CA.issue("localhost", "dns:localhost")
+        .writeKeyStore(dir.resolve("node.p12"), "PKCS12", "changeit");
     CA.root().writeTrustStore(dir.resolve("trust.jks"), "JKS", "changeit");
     CA.root().writeCertificateChain(dir.resolve("ca.crt"));
     writeClientKey(CA);
@@ -158,10 +160,10 @@ class SecuredRecoveryProbeTest {
   }
 
   private static void assertRejected(LogRecoveryProbe probe, String message) {
-    assertThatThrownBy(() -> probe.probe(NODE))
+    assertThatThrownBy(() -> probe.checkCredentials(List.of(NODE)))
         .hasMessageContaining(message)
         .hasMessageNotContaining("hunter2")
-        .hasCauseInstanceOf(AuthenticationException.class);
+        .hasRootCauseInstanceOf(AuthenticationException.class);
   }
 
   private void writeClientKey(TestCertificateAuthority authority) {

@@ -155,7 +155,7 @@ final class ConfigDiffCalculator {
       restartKeys.add(key);
       return Optional.of(Action.RESTART);
     }
-    if (names.stream().noneMatch(desired.values()::containsKey)) {
+    if (Collections.disjoint(names, desired.values().keySet())) {
       return Optional.empty();
     }
     return switch (fileChanges) {

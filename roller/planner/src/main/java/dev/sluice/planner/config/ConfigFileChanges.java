@@ -1,6 +1,7 @@
 package dev.sluice.planner.config;
 
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -59,7 +60,10 @@ public sealed interface ConfigFileChanges {
       return restartedAt.isPresent() ? unchanged : new Undetermined();
     }
     // systemd and Kubernetes round the start time down to a second.
-    Instant latestStart = startedAt.getNano() == 0 ? startedAt.plusSeconds(1) : startedAt;
+    Instant latestStart =
+        startedAt.equals(startedAt.truncatedTo(ChronoUnit.SECONDS))
+            ? startedAt.plusSeconds(1)
+            : startedAt;
     Instant loadedAt = restartedAt.filter(latestStart::isBefore).orElse(latestStart);
     return modifiedAt.get().isBefore(loadedAt) ? unchanged : new Modified();
   }

@@ -41,6 +41,7 @@ final class NodeListenerProbe {
   private final ClusterObserver.Context context;
   private final MissingAclCollector missingAcls;
   private final Map<Integer, String> addresses = new ConcurrentHashMap<>();
+  private final Map<Integer, String> advertisedAddresses = new HashMap<>();
   private final Map<Integer, Instant> unresponsiveSince = new HashMap<>();
 
   NodeListenerProbe(ClusterObserver.Context context, MissingAclCollector missingAcls) {
@@ -152,7 +153,7 @@ final class NodeListenerProbe {
                 + "s");
   }
 
-  /** Records addresses from cluster metadata for nodes that have none yet. */
+  /** Records addresses from cluster metadata for nodes that have none yet or have moved. */
   void addDiscoveredAddresses(
       Observed<Map<Integer, Node>> brokers, Observed<Map<Integer, Node>> controllers) {
     for (RollNode node : context.nodes()) {
@@ -161,7 +162,12 @@ final class NodeListenerProbe {
           instanceof Known<Map<Integer, Node>>(Map<Integer, Node> nodes, _)) {
         Node registered = nodes.get(node.id());
         if (registered != null && !registered.isEmpty()) {
-          addresses.putIfAbsent(registered.id(), registered.host() + ":" + registered.port());
+          String address = registered.host() + ":" + registered.port();
+          String previous = advertisedAddresses.put(node.id(), address);
+          // Follow a change of advertised.listeners, unless the node has another address
+          // configured.
+          addresses.merge(
+              node.id(), address, (current, _) -> current.equals(previous) ? address : current);
         }
       }
     }

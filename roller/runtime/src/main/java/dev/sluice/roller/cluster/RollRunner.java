@@ -98,6 +98,7 @@ public final class RollRunner {
   /** Computes the plan of {@link #run}, which omits the restarts that a resumed roll has done. */
   public RollPlan plan(RollOptions options) throws IOException, InterruptedException {
     checkNodeIds(options);
+    context.recoveryProbe().checkCredentials(context.nodes());
     var request =
         unfinishedRoll()
             .filter(options::resumes)
@@ -172,6 +173,7 @@ public final class RollRunner {
   public RollOutcome run(RollOptions options, RollListener listener, StartCallback startCallback)
       throws IOException, InterruptedException {
     checkNodeIds(options);
+    context.recoveryProbe().checkCredentials(context.nodes());
     var cancellation = new RollCancellation();
     try (var _ = store.lock(cancellation::cancel);
         var journal = store.openJournal()) {

@@ -171,6 +171,7 @@ class NodeConfigComparerTest {
         new NodeAssessment(
             1,
             NODE.roles(),
+            true,
             new NodeState.Ready(),
             new RequiredAction.None(),
             Optional.of(compare()),
