@@ -89,7 +89,8 @@ final class RollComponentsFactory {
       case PlatformConfig.Command(var commands) ->
           createContext(
               adminClients,
-              new CommandPlatform(commands, config.variables()),
+              new CommandPlatform(
+                  commands, config.variables(), config.stateDir().resolve(clusterId)),
               nodeResolver.discover(adminClients),
               LogRecoveryProbe.NONE,
               DesiredConfigSource.NONE);

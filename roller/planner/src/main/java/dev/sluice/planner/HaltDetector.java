@@ -3,6 +3,7 @@ package dev.sluice.planner;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.NodeHistory.PendingRestart;
+import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RestartProgress;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.HaltReason;
@@ -14,6 +15,7 @@ import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,7 +36,8 @@ final class HaltDetector {
   }
 
   Optional<HaltReason> detect() {
-    return findFirst(this::checkRestartTimeout)
+    return checkFailedSteps()
+        .or(() -> findFirst(this::checkRestartTimeout))
         .or(() -> findFirst(this::checkRestartLoop))
         .or(() -> findFirst(this::checkRestartLimit))
         .or(() -> findFirst(this::checkNodeDown))
@@ -44,6 +47,32 @@ final class HaltDetector {
   private Optional<HaltReason> findFirst(
       java.util.function.Function<NodeAssessment, Optional<HaltReason>> check) {
     return nodes.stream().map(check).flatMap(Optional::stream).findFirst();
+  }
+
+  private Optional<HaltReason> checkFailedSteps() {
+    List<String> failures = new ArrayList<>();
+    for (NodeAssessment node : nodes) {
+      history
+          .maintenance()
+          .forNode(node.nodeId())
+          .filter(NodeMaintenance::isFailed)
+          .ifPresent(step -> failures.add(describeFailure(step, node.state())));
+    }
+    return failures.isEmpty()
+        ? Optional.empty()
+        : Optional.of(new HaltReason.StepsFailed(failures));
+  }
+
+  private static String describeFailure(NodeMaintenance step, NodeState state) {
+    if (!step.expectsDowntime()) {
+      return step.message();
+    }
+    return step.message()
+        + "; node "
+        + step.nodeId()
+        + (state instanceof NodeState.NotRunning
+            ? " was left stopped"
+            : " was stopped by this roll and is now " + state.message());
   }
 
   private Optional<HaltReason> checkRestartTimeout(NodeAssessment node) {

@@ -1,11 +1,13 @@
 package dev.sluice.planner;
 
 import dev.sluice.planner.batching.BatchSolver;
+import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.AvailabilityWarning;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.NodeState;
@@ -95,7 +97,21 @@ final class NextStepPlanner {
     return stages.restartsBrokers() || !restartingNodes().isEmpty();
   }
 
+  Optional<HaltReason> configRejection() {
+    return configChecks.beforeAction();
+  }
+
   RollDecision decide() {
+    // Even a halt waits, so that the other nodes of the batch are not left stopped.
+    SortedMap<Integer, MaintenanceStep> activeSteps = new TreeMap<>();
+    for (NodeMaintenance node : history.maintenance().unfinished()) {
+      if (node.isActive()) {
+        activeSteps.put(node.nodeId(), node.step());
+      }
+    }
+    if (!activeSteps.isEmpty()) {
+      return waitFor(new WaitReason.MaintenanceInProgress(activeSteps));
+    }
     Optional<HaltReason> halt = new HaltDetector(snapshot.now(), nodes, history, policy).detect();
     if (halt.isPresent()) {
       return halt(halt.get());
@@ -230,12 +246,23 @@ final class NextStepPlanner {
     blocked.addAll(stages.blocked());
     blocked.addAll(unmanagedNodes());
     for (RollStage stage : RollStage.values()) {
-      Optional<RollDecision> action = actionForStage(stage, stages.candidatesFor(stage));
+      Optional<RollDecision> action = actionForStage(stage, nextCandidates(stage));
       if (action.isPresent()) {
         return action;
       }
     }
     return Optional.empty();
+  }
+
+  /** Finishes the nodes whose maintenance has begun before restarting other healthy nodes. */
+  private List<NodeAssessment> nextCandidates(RollStage stage) {
+    List<NodeAssessment> candidates = stages.candidatesFor(stage);
+    if (stage == RollStage.RECONFIGURE || history.maintenance().unfinished().isEmpty()) {
+      return candidates;
+    }
+    return candidates.stream()
+        .filter(node -> !node.isReady() || history.maintenance().awaitsBatch(node.nodeId()))
+        .toList();
   }
 
   private Optional<RollDecision> actionForStage(RollStage stage, List<NodeAssessment> candidates) {
@@ -266,7 +293,9 @@ final class NextStepPlanner {
     for (NodeAssessment node : candidates) {
       List<BlockReason> reasons =
           new ArrayList<>(blockReasons.getOrDefault(node.nodeId(), List.of()));
-      if (stage == RollStage.ACTIVE_CONTROLLER) {
+      // A node that became the active controller during its beforeStop hook keeps its turn.
+      if (stage == RollStage.ACTIVE_CONTROLLER
+          && !history.maintenance().awaitsBatch(node.nodeId())) {
         checkOtherControllers().ifPresent(reasons::add);
       }
       if (stage == RollStage.NOT_READY && !(node.state() instanceof NodeState.NotReady)) {
@@ -407,6 +436,11 @@ final class NextStepPlanner {
   }
 
   private RollDecision halt(HaltReason reason) {
-    return new RollDecision.Halt(snapshot.now(), nodes, reason);
+    return new RollDecision.Halt(
+        snapshot.now(),
+        nodes,
+        history.actionFailures().isEmpty()
+            ? reason
+            : new HaltReason.ActionsFailed(reason, new TreeMap<>(history.actionFailures())));
   }
 }

@@ -4,6 +4,7 @@ import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.NodeHistory.PendingRestart;
+import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RestartProgress;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.NodeAssessment;
@@ -63,6 +64,7 @@ final class NodeClassifier {
         node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)
             ? Optional.of(platform.since())
             : Optional.empty();
+
     return new NodeAssessment(
         node.id(),
         node.roles(),
@@ -79,12 +81,17 @@ final class NodeClassifier {
             .pendingRestart()
             .map(
                 pendingRestart ->
-                    restartStatus(pendingRestart, nodeHistory, state, processStartedAt))
+                    expectsDowntime(node)
+                        ? RestartStatus.IN_PROGRESS
+                        : restartStatus(pendingRestart, nodeHistory, state, processStartedAt))
             .orElse(RestartStatus.NONE));
   }
 
   private NodeState classify(NodeStatus node, NodeHistory nodeHistory, int outOfSyncCount) {
     return switch (node.platform()) {
+      case Known<PlatformStatus>(PlatformStatus platform, _)
+          when !platform.isRunning() && expectsDowntime(node) ->
+          new NodeState.NotRunning("stopped by this roll", platform.since());
       case Missing<PlatformStatus>(String reason) ->
           new NodeState.Unknown("cannot read the process status: " + reason);
       case Known<PlatformStatus>(PlatformStatus platform, _) when hasClockSkew(platform) ->
@@ -93,6 +100,14 @@ final class NodeClassifier {
           classifyRunning(node, platform, nodeHistory, outOfSyncCount);
       case Known<PlatformStatus>(PlatformStatus platform, _) -> classifyNotRunning(platform);
     };
+  }
+
+  private boolean expectsDowntime(NodeStatus node) {
+    return history
+        .maintenance()
+        .forNode(node.id())
+        .filter(NodeMaintenance::expectsDowntime)
+        .isPresent();
   }
 
   private boolean hasClockSkew(PlatformStatus platform) {
@@ -231,7 +246,7 @@ final class NodeClassifier {
     List<String> unknownReasons = new ArrayList<>();
     switch (node.platform()) {
       case Known<PlatformStatus>(PlatformStatus platform, _) -> {
-        addPlatformReasons(platform, nodeHistory, reasons);
+        addPlatformReasons(node.id(), platform, nodeHistory, reasons);
         if (hasClockSkew(platform) && !platform.restartRequests().isEmpty()) {
           // The node may already have restarted since the request.
           unknownReasons.add(clockSkewMessage(platform));
@@ -261,6 +276,12 @@ final class NodeClassifier {
     if (state instanceof NodeState.NotReady(String detail, _)) {
       reasons.add(new RestartReason.NotServing(detail));
     }
+    if (reasons.isEmpty() && history.maintenance().awaitsBatch(node.id())) {
+      Instant since = history.maintenance().forNode(node.id()).orElseThrow().since();
+      reasons.add(
+          new RestartReason.Requested(
+              PlatformStatus.RestartTrigger.BY_HAND, "unfinished maintenance", since));
+    }
     if (!reasons.isEmpty()) {
       return new RequiredAction.Restart(reasons);
     }
@@ -272,8 +293,8 @@ final class NodeClassifier {
         : new RequiredAction.Undetermined(String.join("; ", unknownReasons));
   }
 
-  private static void addPlatformReasons(
-      PlatformStatus platform, NodeHistory nodeHistory, List<RestartReason> reasons) {
+  private void addPlatformReasons(
+      int nodeId, PlatformStatus platform, NodeHistory nodeHistory, List<RestartReason> reasons) {
     if (!platform.runningRevision().equals(platform.desiredRevision())) {
       reasons.add(
           new RestartReason.RevisionChanged(
@@ -284,8 +305,12 @@ final class NodeClassifier {
           new RestartReason.Requested(request.trigger(), request.detail(), request.requestedAt());
       boolean fulfilled =
           platform.isRunning()
-              && (platform.localSince().isAfter(request.requestedAt())
-                  || nodeHistory.wasRestartedFor(reason, platform));
+              && history
+                  .maintenance()
+                  .fulfillsRequest(
+                      nodeId,
+                      platform.localSince().isAfter(request.requestedAt())
+                          || nodeHistory.wasRestartedFor(reason, platform));
       if (!fulfilled) {
         reasons.add(reason);
       }

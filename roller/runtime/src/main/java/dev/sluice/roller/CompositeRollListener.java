@@ -4,6 +4,7 @@ import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -48,5 +49,10 @@ public record CompositeRollListener(List<RollListener> listeners) implements Rol
   @Override
   public void onRollEnded(RollOutcome outcome) {
     listeners.forEach(listener -> listener.onRollEnded(outcome));
+  }
+
+  @Override
+  public void onNodeEvent(Instant time, String message) {
+    listeners.forEach(listener -> listener.onNodeEvent(time, message));
   }
 }

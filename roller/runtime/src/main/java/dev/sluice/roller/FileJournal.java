@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import java.io.IOException;
@@ -136,6 +137,16 @@ public final class FileJournal implements RollJournal {
   @Override
   public void appendBatch(RollDecision.Execute batch, RollHistory before, RollHistory after) {
     append(JournalCodec.encodeBatch(batch, before, after));
+  }
+
+  @Override
+  public void appendStep(NodeMaintenance transition) {
+    append(JournalCodec.encodeStep(transition));
+  }
+
+  @Override
+  public void appendFailure(int nodeId, String message, Instant at) {
+    append(JournalCodec.encodeFailure(nodeId, message, at));
   }
 
   @Override

@@ -4,13 +4,18 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +62,40 @@ public final class JournalCodec {
     return entry;
   }
 
+  public static ObjectNode encodeStep(NodeMaintenance node) {
+    ObjectNode entry =
+        encodeNodeEvent("step", node.nodeId(), node.message(), node.since())
+            .put("status", node.status().name());
+    ArrayNode remaining = entry.putArray("remaining");
+    node.remaining().forEach(step -> remaining.add(step.name()));
+    node.restart().ifPresent(restart -> entry.set("remembered", RollHistoryCodec.encode(restart)));
+    return entry;
+  }
+
+  private static NodeMaintenance decodeStep(JsonNode entry) {
+    List<MaintenanceStep> remaining = new ArrayList<>();
+    entry.path("remaining").forEach(step -> remaining.add(MaintenanceStep.valueOf(step.asText())));
+    return new NodeMaintenance(
+        entry.path("nodeId").asInt(),
+        remaining,
+        NodeMaintenance.Status.valueOf(entry.path("status").asText()),
+        Instant.parse(entry.path("at").asText()),
+        Optional.ofNullable(entry.get("remembered")).map(RollHistoryCodec::decodePendingRestart),
+        entry.path("message").asText());
+  }
+
+  public static ObjectNode encodeFailure(int nodeId, String message, Instant at) {
+    return encodeNodeEvent("failure", nodeId, message, at);
+  }
+
+  private static ObjectNode encodeNodeEvent(String kind, int nodeId, String message, Instant at) {
+    return JSON.objectNode()
+        .put(KIND_FIELD, kind)
+        .put("at", at.toString())
+        .put("nodeId", nodeId)
+        .put("message", message);
+  }
+
   public static ObjectNode encodeOutcome(RollOutcome outcome, Instant at) {
     return JSON.objectNode()
         .put(KIND_FIELD, "ended")
@@ -72,29 +111,32 @@ public final class JournalCodec {
 
   /** Applies the next journal entry. */
   public void replay(JsonNode entry) {
-    UnfinishedRoll previous = unfinishedRoll;
+
     switch (entry.path(KIND_FIELD).asText()) {
       case "asked" -> unfinishedRoll = new UnfinishedRoll(decodeRequest(entry), RollHistory.EMPTY);
-      case "acts" -> {
-        if (previous != null) {
-          unfinishedRoll =
-              new UnfinishedRoll(
-                  previous.request(),
-                  RollHistoryCodec.applyDelta(previous.history(), entry.path("remembered")));
-        }
-      }
+      case "acts" ->
+          updateHistory(history -> RollHistoryCodec.applyDelta(history, entry.path("remembered")));
+      case "step" -> updateHistory(history -> history.afterStep(decodeStep(entry)));
+      case "failure" ->
+          updateHistory(
+              history ->
+                  history.withActionFailure(
+                      entry.path("nodeId").asInt(), entry.path("message").asText()));
       case "ended" -> {
         switch (entry.path("how").asText()) {
           case "finished" -> unfinishedRoll = null;
-          case "halted" ->
-              unfinishedRoll =
-                  previous == null
-                      ? null
-                      : new UnfinishedRoll(previous.request(), RollHistory.EMPTY);
+          case "halted" -> updateHistory(RollHistory::afterHalt);
           default -> {} // A stopped roll keeps its history.
         }
       }
       default -> {} // Other kinds of entries are not needed to resume.
+    }
+  }
+
+  private void updateHistory(UnaryOperator<RollHistory> update) {
+    if (unfinishedRoll != null) {
+      unfinishedRoll =
+          new UnfinishedRoll(unfinishedRoll.request(), update.apply(unfinishedRoll.history()));
     }
   }
 

@@ -46,4 +46,9 @@ public interface Platform {
 
   /** Returns the last lines of a node's log, or an empty list if the platform has none. */
   List<String> logTail(RollNode node, int maxLines);
+
+  /** Returns the executor that replaces {@link #restart} if a restart takes several steps. */
+  default Optional<StepExecutor> stepExecutor(List<RollNode> nodes) {
+    return Optional.empty();
+  }
 }

@@ -13,6 +13,16 @@ public interface RollActionExecutor {
    */
   List<ActionResult> execute(RollDecision.Execute batch) throws InterruptedException;
 
+  /** Returns, once each, the results of actions that ended after {@link #execute} returned. */
+  default List<ActionResult> pollLateResults() throws InterruptedException {
+    return List.of();
+  }
+
+  /** Returns the executor for restarts if they take several steps. */
+  default Optional<StepExecutor> stepExecutor() {
+    return Optional.empty();
+  }
+
   /** Runs a preferred leader election for the partitions on a best-effort basis. */
   void electPreferredLeaders(List<Observation.NonPreferredLeader> partitions)
       throws InterruptedException;

@@ -55,7 +55,12 @@ final class RollHistoryCodec {
             entry ->
                 nodes.put(Integer.valueOf(entry.getKey()), decodeNodeHistory(entry.getValue())));
     return new RollHistory(
-        nodes, readInstant(delta, "lastActed"), readInstant(delta, "blockedSince"));
+        nodes,
+        readInstant(delta, "lastActed"),
+        readInstant(delta, "blockedSince"),
+        before.managedConfigs(),
+        before.maintenance(),
+        before.actionFailures());
   }
 
   private static ObjectNode encode(NodeHistory nodeHistory) {
@@ -106,7 +111,7 @@ final class RollHistoryCodec {
         Duration.parse(json.path("returning").asText()));
   }
 
-  private static ObjectNode encode(PendingRestart pending) {
+  static ObjectNode encode(PendingRestart pending) {
     ObjectNode json = JSON.objectNode();
     json.put("at", pending.startedAt().toString());
     putInstant(json, "process", pending.processStartedAt());
@@ -115,7 +120,7 @@ final class RollHistoryCodec {
     return json;
   }
 
-  private static PendingRestart decodePendingRestart(JsonNode json) {
+  static PendingRestart decodePendingRestart(JsonNode json) {
     return new PendingRestart(
         Instant.parse(json.path("at").asText()),
         readInstant(json, "process"),

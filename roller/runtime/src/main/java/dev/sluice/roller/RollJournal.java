@@ -1,6 +1,7 @@
 package dev.sluice.roller;
 
 import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import java.io.Closeable;
@@ -30,14 +31,19 @@ public interface RollJournal extends Closeable {
   /** Records a batch before it is executed. */
   void appendBatch(RollDecision.Execute batch, RollHistory before, RollHistory after);
 
+  /** Records a maintenance step before its command starts or after it has ended. */
+  void appendStep(NodeMaintenance transition);
+
+  /** Records why a restart or config update failed. */
+  void appendFailure(int nodeId, String message, Instant at);
+
   /** Records that a roll finished, halted or stopped. */
   void appendOutcome(RollOutcome outcome, Instant at);
 
   /**
    * A roll that can be resumed.
    *
-   * @param history the history so far; empty after a halt, because the operator is expected to have
-   *     intervened
+   * @param history the history so far; see {@link RollHistory#afterHalt}
    */
   record UnfinishedRoll(RollRequest request, RollHistory history) {}
 }

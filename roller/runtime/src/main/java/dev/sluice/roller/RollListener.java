@@ -4,6 +4,7 @@ import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -32,6 +33,9 @@ public interface RollListener {
   /** Called after a batch is executed. Its nodes may not be ready yet. */
   default void onBatchExecuted(
       RollDecision.Execute batch, List<RollActionExecutor.ActionResult> results) {}
+
+  /** Called when a maintenance step starts or ends, or an action fails in the background. */
+  default void onNodeEvent(Instant time, String message) {}
 
   /** Called when the roll has finished, halted or stopped. */
   default void onRollEnded(RollOutcome outcome) {}

@@ -1,19 +1,25 @@
 package dev.sluice.roller;
 
+import dev.sluice.planner.MaintenancePlanner;
 import dev.sluice.planner.Planner;
+import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.roller.RollActionExecutor.ActionResult;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -28,11 +34,14 @@ import java.util.stream.Collectors;
  */
 public final class RollLoop {
 
+  private static final int MAX_FAILURE_CHARS = 1_000;
+
   private final ClusterStateSource observer;
   private final RollActionExecutor executor;
   private final RollJournal journal;
   private final RollListener listener;
   private final RollLoopConfig config;
+  private final MaintenanceRunner maintenance;
   private final ExternalRestartDetector externalRestartDetector;
   private final Set<Integer> electedSinceRestart = new HashSet<>();
   private final CountDownLatch stopLatch = new CountDownLatch(1);
@@ -49,6 +58,7 @@ public final class RollLoop {
     this.journal = journal;
     this.listener = listener;
     this.config = config;
+    this.maintenance = new MaintenanceRunner(executor.stepExecutor(), journal, listener);
     this.externalRestartDetector = new ExternalRestartDetector(config.externalRestartCooldown());
   }
 
@@ -67,10 +77,17 @@ public final class RollLoop {
    */
   public RollOutcome run(RollHistory initialHistory, RollPolicy policy)
       throws InterruptedException {
-    RollHistory history = initialHistory.withManagedConfigs(journal.managedConfigs());
+    RollHistory history =
+        initialHistory
+            .withManagedConfigs(journal.managedConfigs())
+            .withMaintenanceSteps(maintenance.steps());
     while (true) {
       long startNanos = System.nanoTime();
+      // Polling first ensures that no step relies on an observation from before the last one ended.
+      var stepResults = maintenance.poll(history);
       Observation observation = observe(history, policy);
+      history = maintenance.advance(stepResults, observation.snapshot(), history, policy);
+      history = recordLateFailures(history, observation.snapshot().now());
       RollDecision decision = Planner.decide(observation.snapshot(), history, policy);
       publishPlan(observation, history, policy);
       listener.onDecision(observation, decision);
@@ -84,17 +101,18 @@ public final class RollLoop {
         }
         case RollDecision.Halt halt -> {
           return complete(
-              new RollOutcome.Halted(halt, collectLogTails(halt.reason())), decision.time());
+              new RollOutcome.Halted(halt, collectLogTails(halt.reason().condition())),
+              decision.time());
         }
         case RollDecision.Wait hold when canStop(hold) && shouldStop(decision.time()) -> {
-          return complete(new RollOutcome.Stopped(stopReason), decision.time());
+          return complete(stopped(history), decision.time());
         }
         case RollDecision.Wait hold -> {
           history = history.after(hold);
           awaitNextPoll(startNanos);
         }
         case RollDecision.Execute _ when shouldStop(decision.time()) -> {
-          return complete(new RollOutcome.Stopped(stopReason), decision.time());
+          return complete(stopped(history), decision.time());
         }
         case RollDecision.Execute batch -> {
           if (recheck(batch, history, policy)) {
@@ -141,13 +159,64 @@ public final class RollLoop {
 
   private RollHistory executeBatch(RollDecision.Execute batch, RollHistory before)
       throws InterruptedException {
+    List<NodeMaintenance> steps = MaintenancePlanner.begin(batch, before);
+    if (steps.stream().anyMatch(node -> node.step() == MaintenanceStep.BEFORE_STOP)) {
+      return maintenance.apply(steps, before); // The batch is decided again after the hooks.
+    }
     RollHistory after = before.after(batch);
     maybeSaveManagedConfigs(after);
     journal.appendBatch(batch, before, after);
     electedSinceRestart.removeAll(batch.targets().keySet());
     listener.onBatchStarted(batch);
-    listener.onBatchExecuted(batch, executor.execute(batch));
+    after = maintenance.apply(steps, after);
+    List<ActionResult> results =
+        steps.isEmpty()
+            ? executor.execute(batch)
+            : steps.stream()
+                .map(node -> new ActionResult(node.nodeId(), Optional.empty()))
+                .toList();
+    for (ActionResult result : results) {
+      after = recordFailure(result, after, batch.time());
+    }
+    listener.onBatchExecuted(batch, results);
     return after;
+  }
+
+  private RollHistory recordLateFailures(RollHistory before, Instant now)
+      throws InterruptedException {
+    RollHistory history = before;
+    for (ActionResult result : executor.pollLateResults()) {
+      history = recordFailure(result, history, now);
+      describeFailure(result).ifPresent(message -> listener.onNodeEvent(now, message));
+    }
+    return history;
+  }
+
+  private RollHistory recordFailure(ActionResult result, RollHistory history, Instant now) {
+    Optional<String> message = describeFailure(result);
+    if (message.isEmpty()) {
+      return history;
+    }
+    journal.appendFailure(result.nodeId(), message.get(), now);
+    return history.withActionFailure(result.nodeId(), message.get());
+  }
+
+  private static Optional<String> describeFailure(ActionResult result) {
+    return result
+        .failure()
+        .map(cause -> cause.substring(0, Math.min(cause.length(), MAX_FAILURE_CHARS)))
+        .map(cause -> "action on node " + result.nodeId() + " failed: " + cause);
+  }
+
+  private RollOutcome stopped(RollHistory history) {
+    List<String> clauses = new ArrayList<>(List.of(stopReason));
+    clauses.addAll(new TreeMap<>(history.actionFailures()).values());
+    history
+        .maintenance()
+        .unfinished()
+        .forEach(
+            node -> clauses.add("the maintenance of node " + node.nodeId() + " is unfinished"));
+    return new RollOutcome.Stopped(String.join("; ", clauses));
   }
 
   private void maybeSaveManagedConfigs(RollHistory history) {
@@ -178,7 +247,8 @@ public final class RollLoop {
 
   /** Defers a stop until restarted nodes have returned. */
   private static boolean canStop(RollDecision.Wait hold) {
-    return !(hold.reason() instanceof WaitReason.RestartInProgress);
+    return !(hold.reason() instanceof WaitReason.RestartInProgress
+        || hold.reason() instanceof WaitReason.MaintenanceInProgress);
   }
 
   private boolean shouldStop(Instant now) {
@@ -212,6 +282,8 @@ public final class RollLoop {
       case HaltReason.MissingAcls _,
           HaltReason.PermanentErrors _,
           HaltReason.OutageForbidden _,
+          HaltReason.StepsFailed _,
+          HaltReason.ActionsFailed _,
           HaltReason.RestartLoop _,
           HaltReason.UnmanagedNodes _,
           HaltReason.TooManyRestarts _,

@@ -202,6 +202,7 @@ public final class RollStatusTracker implements RollListener {
               .findFirst()
               .map(BlockedNode::message)
               .orElse("all remaining actions are blocked");
+      case WaitReason.MaintenanceInProgress _ -> reason.message();
       case WaitReason.OutOfWindow _ -> "no maintenance window is open";
       case WaitReason.ConcurrentRoll(String description) -> description;
     };

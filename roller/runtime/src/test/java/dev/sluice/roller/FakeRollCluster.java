@@ -47,6 +47,10 @@ final class FakeRollCluster implements ClusterStateSource, RollActionExecutor {
 
   boolean reportsHostTime;
 
+  /** If present, restarts have no effect and return this. */
+  Optional<List<ActionResult>> ineffectiveResults = Optional.empty();
+
+  final List<ActionResult> lateResults = new ArrayList<>();
   Runnable beforeExecute = () -> {};
   Runnable afterObserve = () -> {};
 
@@ -130,6 +134,9 @@ final class FakeRollCluster implements ClusterStateSource, RollActionExecutor {
   @Override
   public List<ActionResult> execute(RollDecision.Execute batch) {
     beforeExecute.run();
+    if (ineffectiveResults.isPresent()) {
+      return ineffectiveResults.get();
+    }
     List<ActionResult> results = new ArrayList<>();
     batch
         .targets()
@@ -151,5 +158,12 @@ final class FakeRollCluster implements ClusterStateSource, RollActionExecutor {
   @Override
   public List<String> logTail(int nodeId) {
     return List.of("log tail of node " + nodeId);
+  }
+
+  @Override
+  public List<ActionResult> pollLateResults() {
+    var results = List.copyOf(lateResults);
+    lateResults.clear();
+    return results;
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
 import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.WaitReason;
@@ -19,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.DayOfWeek;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -35,6 +37,9 @@ class RollLoopTest {
 
   private static final RollLoopConfig FAST_POLLING =
       new RollLoopConfig(Duration.ofMillis(1), Duration.ofMinutes(2), Optional.empty());
+
+  private static final RollActionExecutor.ActionResult SUDO_FAILURE =
+      new RollActionExecutor.ActionResult(2, Optional.of("sudo: a password is required"));
 
   private final FakeRollCluster cluster = new FakeRollCluster();
   private final List<RollDecision> decisions = new ArrayList<>();
@@ -142,6 +147,42 @@ class RollLoopTest {
 
     assertThat(halted.logTails()).containsOnlyKeys(2);
     assertThat(cluster.actions).containsExactly("restart 2");
+  }
+
+  @Test
+  void shouldHaltWithCauseWhenRestartKeepsFailing() throws Exception {
+    cluster.ineffectiveResults = Optional.of(List.of(SUDO_FAILURE));
+
+    assertThat(roll().message())
+        .isEqualTo(
+            "halted: gave up on node 2 after 3 restart attempts; last error: action on node 2 failed: sudo: a password is required");
+  }
+
+  @Test
+  void shouldRememberLateFailureAcrossCrashAndHalt() throws Exception {
+    cluster.ineffectiveResults = Optional.of(List.of());
+    cluster.beforeExecute =
+        () -> {
+          cluster.lateResults.add(SUDO_FAILURE);
+          cluster.beforeExecute =
+              () -> {
+                throw new IllegalStateException("Simulated roller crash");
+              };
+        };
+    assertThatThrownBy(this::roll).hasMessage("Simulated roller crash");
+    cluster.beforeExecute = () -> {};
+
+    assertThat(roll().message()).endsWith("sudo: a password is required");
+    assertThat(roll().message()).endsWith("sudo: a password is required");
+  }
+
+  @Test
+  void shouldForgetFailureOnceNodeIsUpToDate() throws Exception {
+    cluster.lateResults.add(SUDO_FAILURE);
+    cluster.beforeExecute =
+        () -> cluster.failingNode = Optional.of(3).filter(_ -> !restarts().isEmpty());
+
+    assertThat(roll().message()).contains("node 3 did not become ready").doesNotContain("sudo");
   }
 
   @Test
@@ -347,7 +388,17 @@ class RollLoopTest {
             }
 
             @Override
-            public void appendOutcome(RollOutcome outcome, java.time.Instant at) {
+            public void appendStep(NodeMaintenance transition) {
+              throw new UncheckedIOException(new IOException("No space left on device"));
+            }
+
+            @Override
+            public void appendFailure(int nodeId, String message, Instant at) {
+              throw new UncheckedIOException(new IOException("No space left on device"));
+            }
+
+            @Override
+            public void appendOutcome(RollOutcome outcome, Instant at) {
               throw new UncheckedIOException(new IOException("No space left on device"));
             }
 

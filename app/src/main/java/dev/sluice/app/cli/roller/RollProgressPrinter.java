@@ -11,6 +11,7 @@ import dev.sluice.planner.model.WaitReason;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollActionExecutor;
 import dev.sluice.roller.RollListener;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -77,6 +78,11 @@ public final class RollProgressPrinter implements RollListener {
     }
   }
 
+  @Override
+  public void onNodeEvent(Instant time, String message) {
+    terminal.err().println(RollTable.truncateTimestamps(time + " " + message));
+  }
+
   private void print(RollDecision decision, String message) {
     terminal
         .err()
@@ -124,7 +130,10 @@ public final class RollProgressPrinter implements RollListener {
               .map(node -> node.nodeId() + node.reason().getClass().getSimpleName())
               .toList()
               .toString();
-      case WaitReason.OutOfWindow _, WaitReason.ConcurrentRoll _ -> reason.message();
+      case WaitReason.MaintenanceInProgress _,
+          WaitReason.OutOfWindow _,
+          WaitReason.ConcurrentRoll _ ->
+          reason.message();
     };
   }
 }

@@ -201,6 +201,7 @@ public final class RollStatusCommand implements Callable<Integer> {
                 field -> targets.add("node " + field.getKey() + ": " + field.getValue().asText()));
         yield String.join("; ", targets);
       }
+      case "step", "failure" -> entry.path("message").asText();
       case "ended" -> withState(entry.path("how").asText(), entry.path("sentence").asText());
       default -> entry.path("kind").asText();
     };

@@ -5,12 +5,14 @@ import dev.sluice.app.roller.config.RollConfig.AdminConfig;
 import dev.sluice.app.roller.config.RollConfig.ComparisonConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.app.roller.config.RollConfig.RecoveryConfig;
+import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.RollLoopConfig;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform;
 import dev.sluice.roller.platform.CommandPlatform.Commands;
 import dev.sluice.roller.platform.CommandTemplate;
+import dev.sluice.roller.platform.StepCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,6 +37,7 @@ final class RollConfigParser {
   private static final Duration DEFAULT_SHUTDOWN_TIMEOUT = Duration.ofMinutes(10);
   private static final Duration DEFAULT_STATUS_TIMEOUT = Duration.ofSeconds(8);
   private static final Duration DEFAULT_OBSERVATION_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration DEFAULT_HOOK_TIMEOUT = Duration.ofMinutes(30);
   private static final Duration DEFAULT_PROBE_TIMEOUT = Duration.ofSeconds(3);
 
   private final ConfigTreeNode root;
@@ -140,14 +143,37 @@ final class RollConfigParser {
                 parseTemplate(command, "revision"),
                 parseTemplate(command, "log"),
                 command.getDuration("statusTimeout").orElse(DEFAULT_STATUS_TIMEOUT),
-                command.getDuration("restartTimeout").orElse(DEFAULT_SHUTDOWN_TIMEOUT))));
+                command.getDuration("restartTimeout").orElse(DEFAULT_SHUTDOWN_TIMEOUT),
+                parseHooks(command))));
+  }
+
+  private static Map<MaintenanceStep, StepCommand> parseHooks(ConfigTreeNode command) {
+    var section = command.child("hooks");
+    if (section.has("whileStopped") && !command.has("stop")) {
+      section.error("whileStopped", "requires stop and start commands instead of restart");
+    }
+    var hooks = new TreeMap<MaintenanceStep, StepCommand>();
+    parseHook(section.child("beforeStop"))
+        .ifPresent(hook -> hooks.put(MaintenanceStep.BEFORE_STOP, hook));
+    parseHook(section.child("whileStopped"))
+        .ifPresent(hook -> hooks.put(MaintenanceStep.WHILE_STOPPED, hook));
+    parseHook(section.child("afterReady"))
+        .ifPresent(hook -> hooks.put(MaintenanceStep.AFTER_READY, hook));
+    return hooks;
+  }
+
+  private static Optional<StepCommand> parseHook(ConfigTreeNode hook) {
+    var timeout = hook.getDuration("timeout").orElse(DEFAULT_HOOK_TIMEOUT);
+    return parseTemplate(hook, "command").map(template -> new StepCommand(template, timeout));
   }
 
   private static Optional<CommandTemplate> parseTemplate(ConfigTreeNode command, String key) {
-    return command
-        .getStringList(key)
-        .filter(words -> !words.isEmpty() && !words.getFirst().isBlank())
-        .map(CommandTemplate::new);
+    var words = command.getStringList(key).filter(list -> !list.isEmpty());
+    if (words.isPresent() && words.get().getFirst().isBlank()) {
+      command.error(key, "must start with the name of a program");
+      return Optional.empty();
+    }
+    return words.map(CommandTemplate::new);
   }
 
   private Optional<AdminConfig> parseKafka() {

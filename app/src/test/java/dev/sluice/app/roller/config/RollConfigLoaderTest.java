@@ -76,6 +76,23 @@ class RollConfigLoaderTest {
   }
 
   @Test
+  void shouldRejectStepsThatPlatformCannotRun() {
+    var hooks = "hooks: { whileStopped: { command: [patch] } }, ";
+
+    assertThat(issues(COMMAND_CONFIG.replace("status:", hooks + "status:")))
+        .anyMatch(issue -> issue.contains("whileStopped: requires stop and start"));
+    assertThat(issues(PROCESS_CONFIG.replace("dir:", hooks + "dir:")))
+        .anyMatch(issue -> issue.contains("hooks"));
+    assertThat(issues(COMMAND_CONFIG.replace("restart:", "start:")))
+        .anyMatch(issue -> issue.contains("set both stop and start"));
+    assertThat(
+            issues(
+                COMMAND_CONFIG.replace(
+                    "status:", "hooks: { afterReady: { command: [''] } }, status:")))
+        .anyMatch(issue -> issue.contains("must start with the name of a program"));
+  }
+
+  @Test
   void shouldParsePolicy() {
     var policy =
         loadValid(

@@ -11,6 +11,7 @@ import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.model.ResourceNames;
 import dev.sluice.planner.history.HaltSnapshot;
 import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.JournalCodec;
@@ -130,6 +131,16 @@ public final class ConfigMapJournal implements RollJournal {
   }
 
   @Override
+  public void appendStep(NodeMaintenance transition) {
+    append(JournalCodec.encodeStep(transition));
+  }
+
+  @Override
+  public void appendFailure(int nodeId, String message, Instant at) {
+    append(JournalCodec.encodeFailure(nodeId, message, at));
+  }
+
+  @Override
   public void appendOutcome(RollOutcome outcome, Instant at) {
     append(JournalCodec.encodeOutcome(outcome, at));
   }
@@ -148,13 +159,15 @@ public final class ConfigMapJournal implements RollJournal {
     return entries.stream()
         .filter(entry -> entry.path(KIND_FIELD).asText().equals(HALT_SNAPSHOT_KIND))
         .reduce((_, later) -> later)
+        // Earlier versions stored messages, which would look like a change and end the halt.
+        .filter(entry -> entry.has("actionCodes"))
         .map(ConfigMapJournal::decodeHaltSnapshot);
   }
 
   private static HaltSnapshot decodeHaltSnapshot(JsonNode entry) {
     SortedMap<Integer, String> requiredActions = new TreeMap<>();
     entry
-        .path("needs")
+        .path("actionCodes")
         .properties()
         .forEach(
             field ->
@@ -172,7 +185,7 @@ public final class ConfigMapJournal implements RollJournal {
             .put(KIND_FIELD, HALT_SNAPSHOT_KIND)
             .put("blocked", snapshot.blocked());
     snapshot.failedNodeId().ifPresent(nodeId -> entry.put("culprit", nodeId));
-    ObjectNode requiredActions = entry.putObject("needs");
+    ObjectNode requiredActions = entry.putObject("actionCodes");
     snapshot
         .requiredActions()
         .forEach((id, action) -> requiredActions.put(Integer.toString(id), action));

@@ -1,13 +1,19 @@
 package dev.sluice.planner.history;
 
+import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.model.RollDecision;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The state of the cluster after a halt. An unattended roller starts a new roll only when the cause
@@ -15,7 +21,8 @@ import java.util.TreeMap;
  *
  * @param failedNodeId the node that caused the halt; empty if no node's recovery would resolve it
  * @param blocked whether the roll halted because all actions were blocked
- * @param requiredActions the required actions by node ID, omitting nodes that require none
+ * @param requiredActions the codes of the required actions by node ID, omitting nodes that require
+ *     none
  */
 public record HaltSnapshot(
     Optional<Integer> failedNodeId, boolean blocked, SortedMap<Integer, String> requiredActions) {
@@ -29,7 +36,8 @@ public record HaltSnapshot(
    *
    * @param decision a decision made after the halt, with an empty history
    */
-  public static HaltSnapshot of(HaltReason reason, RollDecision decision) {
+  public static HaltSnapshot of(HaltReason haltReason, RollDecision decision) {
+    HaltReason reason = haltReason.condition();
     Optional<Integer> failedNodeId =
         switch (reason) {
           case HaltReason.RestartTimedOut(int nodeId, _, _) -> Optional.of(nodeId);
@@ -81,13 +89,13 @@ public record HaltSnapshot(
     return !before.equals(after);
   }
 
-  /** Describes the required actions by node ID, omitting nodes that require none. */
+  /** Returns the codes of the required actions by node ID, omitting nodes that require none. */
   public static SortedMap<Integer, String> requiredActions(RollDecision decision) {
     SortedMap<Integer, String> requiredActions = new TreeMap<>();
     for (NodeAssessment node : decision.nodes()) {
       if (node.requiredAction() instanceof RequiredAction.Restart
           || node.requiredAction() instanceof RequiredAction.Reconfigure) {
-        requiredActions.put(node.nodeId(), node.requiredAction().message());
+        requiredActions.put(node.nodeId(), code(node.requiredAction()));
       }
     }
     if (decision instanceof RollDecision.Halt(_, _, HaltReason.ConfigRejected _)) {
@@ -96,11 +104,45 @@ public record HaltSnapshot(
         if (!node.configChanges().isEmpty()) {
           requiredActions.merge(
               node.nodeId(),
-              "config rejected",
+              "ConfigRejected",
               (requiredAction, suffix) -> requiredAction + "; " + suffix);
         }
       }
     }
     return requiredActions;
+  }
+
+  /** The codes are persisted, so they must not depend on wording or contain secrets. */
+  private static String code(RequiredAction action) {
+    Stream<String> codes =
+        switch (action) {
+          case RequiredAction.Restart(var reasons) -> reasons.stream().map(HaltSnapshot::code);
+          case RequiredAction.Reconfigure(var operations) ->
+              operations.stream().map(HaltSnapshot::code);
+          case RequiredAction.None _, RequiredAction.Undetermined _ -> Stream.empty();
+        };
+    return codes.sorted().collect(Collectors.joining(";"));
+  }
+
+  private static String code(RestartReason reason) {
+    return reason.kind()
+        + ":"
+        + switch (reason) {
+          case RestartReason.RevisionChanged(String running, String desired) ->
+              running + ">" + desired;
+          case RestartReason.StaticConfigChanged(var keys) -> String.join(",", new TreeSet<>(keys));
+          case RestartReason.ReconfigurationFailed(var keys) ->
+              String.join(",", new TreeSet<>(keys));
+          case RestartReason.Requested(_, _, Instant at) -> at.toString();
+          case RestartReason.NotServing _ -> "";
+        };
+  }
+
+  private static String code(ConfigOperation operation) {
+    return switch (operation) {
+      case ConfigOperation.Set set ->
+          "Set:" + set.scope() + ":" + set.key() + (set.secret() ? "" : "=" + set.value());
+      case ConfigOperation.Delete delete -> "Delete:" + delete.scope() + ":" + delete.key();
+    };
   }
 }

@@ -140,6 +140,17 @@ public record NodeHistory(
         : Optional.of(totalRestartTime.dividedBy(completedRestarts));
   }
 
+  /** Replaces the pending restart and measures its progress from the given time. */
+  NodeHistory withPendingRestart(Optional<PendingRestart> restart, Instant time) {
+    return withProgress(
+        restart.map(
+            pending ->
+                new PendingRestart(
+                    time, pending.processStartedAt(), pending.reasons(), pending.outOfSyncCount())),
+        Optional.of(RestartProgress.none(time)),
+        Optional.empty());
+  }
+
   private NodeHistory withRestartStarted(
       NodeAssessment node, List<RestartReason> reasons, Instant time) {
     SortedMap<String, Integer> counts = new TreeMap<>(restarts);

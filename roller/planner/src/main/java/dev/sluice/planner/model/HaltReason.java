@@ -1,12 +1,56 @@
 package dev.sluice.planner.model;
 
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** The reason why a roll halted. */
 public sealed interface HaltReason {
 
   String message();
+
+  /** Returns the condition that halted the roll, without the errors that preceded it. */
+  default HaltReason condition() {
+    return this;
+  }
+
+  /** Hooks or other maintenance steps failed. */
+  record StepsFailed(List<String> failures) implements HaltReason {
+    public StepsFailed {
+      failures = List.copyOf(failures);
+    }
+
+    @Override
+    public String message() {
+      return String.join("; ", failures)
+          + ". Fix the cause and run the same command again to retry.";
+    }
+  }
+
+  /**
+   * The roll halted after restarts or config updates had failed.
+   *
+   * @param failures the last error by node ID
+   */
+  record ActionsFailed(HaltReason condition, SortedMap<Integer, String> failures)
+      implements HaltReason {
+    public ActionsFailed {
+      failures = Collections.unmodifiableSortedMap(new TreeMap<>(failures));
+    }
+
+    @Override
+    public String message() {
+      String summary =
+          condition instanceof TooManyRestarts(int nodeId, _, int attempts)
+                  && failures.containsKey(nodeId)
+              ? "gave up on node %d after %s"
+                  .formatted(nodeId, PlannerMessageFormat.count(attempts, "restart attempt"))
+              : condition.message();
+      return summary + "; last error: " + String.join("; ", failures.values());
+    }
+  }
 
   /** A restarted node stopped making progress before it became ready. */
   record RestartTimedOut(int nodeId, NodeState state, Duration stalledFor) implements HaltReason {

@@ -1,7 +1,10 @@
 package dev.sluice.planner.model;
 
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** The reason why a roll is waiting. */
@@ -32,6 +35,20 @@ public sealed interface WaitReason {
                               ? " has not stopped yet"
                               : " is " + node.state().message()))
               .collect(Collectors.joining("; "));
+    }
+  }
+
+  /** Nodes are in the given maintenance steps. */
+  record MaintenanceInProgress(SortedMap<Integer, MaintenanceStep> steps) implements WaitReason {
+    public MaintenanceInProgress {
+      steps = Collections.unmodifiableSortedMap(new TreeMap<>(steps));
+    }
+
+    @Override
+    public String message() {
+      return steps.entrySet().stream()
+          .map(entry -> entry.getValue().description() + " of node " + entry.getKey())
+          .collect(Collectors.joining(", "));
     }
   }
 

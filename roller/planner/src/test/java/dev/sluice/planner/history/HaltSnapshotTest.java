@@ -11,6 +11,7 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests when a halted roll may start again without the operator. */
@@ -58,5 +59,13 @@ class HaltSnapshotTest {
     HaltSnapshot haltSnapshot =
         HaltSnapshot.of(new HaltReason.RestartLoop(0, REASON), decide(cluster));
     assertThat(haltSnapshot.isResolved(decide(cluster.configUnreadable(true, 0)))).isFalse();
+  }
+
+  @Test
+  void shouldPersistCodesInsteadOfMessages() {
+    MockCluster cluster = MockCluster.create().brokers(0, 1).readOnlyKeys(0, "num.partitions");
+
+    assertThat(HaltSnapshot.requiredActions(decide(cluster)))
+        .isEqualTo(Map.of(0, "KeysDiffer:num.partitions"));
   }
 }

@@ -9,6 +9,7 @@ import dev.sluice.roller.Observation;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollActionExecutor;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.StepExecutor;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -49,6 +50,8 @@ public final class ClusterRollActionExecutor implements RollActionExecutor, Auto
   private final AdminClients adminClients;
   private final Platform platform;
   private final Map<Integer, RollNode> nodes = new LinkedHashMap<>();
+  private final Map<Future<Optional<String>>, Integer> nodeIdByLateAction = new LinkedHashMap<>();
+  private final Duration batchTimeout;
   private final Duration reconfigurationTimeout;
   private final ConfigKeyCatalog keyCatalog = ConfigKeyCatalogLoader.load();
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
@@ -64,6 +67,16 @@ public final class ClusterRollActionExecutor implements RollActionExecutor, Auto
       Platform platform,
       List<RollNode> nodes,
       Duration reconfigurationTimeout) {
+    this(adminClients, platform, nodes, reconfigurationTimeout, BATCH_TIMEOUT);
+  }
+
+  ClusterRollActionExecutor(
+      AdminClients adminClients,
+      Platform platform,
+      List<RollNode> nodes,
+      Duration reconfigurationTimeout,
+      Duration batchTimeout) {
+    this.batchTimeout = batchTimeout;
     this.adminClients = adminClients;
     this.platform = platform;
     this.reconfigurationTimeout = reconfigurationTimeout;
@@ -81,12 +94,33 @@ public final class ClusterRollActionExecutor implements RollActionExecutor, Auto
                     nodeId,
                     executor.submit(
                         () -> executeAction(nodeId, action, expectedSince(batch, nodeId)))));
-    long deadlineNanos = System.nanoTime() + BATCH_TIMEOUT.toNanos();
+    long deadlineNanos = System.nanoTime() + batchTimeout.toNanos();
     List<ActionResult> results = new ArrayList<>();
     for (var entry : futures.entrySet()) {
-      results.add(new ActionResult(entry.getKey(), awaitFailure(entry.getValue(), deadlineNanos)));
+      results.add(
+          new ActionResult(
+              entry.getKey(), awaitFailure(entry.getKey(), entry.getValue(), deadlineNanos)));
     }
     return results;
+  }
+
+  @Override
+  public List<ActionResult> pollLateResults() throws InterruptedException {
+    List<ActionResult> results = new ArrayList<>();
+    for (var action : new LinkedHashMap<>(nodeIdByLateAction).entrySet()) {
+      if (action.getKey().isDone()) {
+        int nodeId = action.getValue();
+        nodeIdByLateAction.remove(action.getKey());
+        results.add(
+            new ActionResult(nodeId, awaitFailure(nodeId, action.getKey(), System.nanoTime())));
+      }
+    }
+    return results;
+  }
+
+  @Override
+  public Optional<StepExecutor> stepExecutor() {
+    return platform.stepExecutor(List.copyOf(nodes.values()));
   }
 
   private Optional<String> executeAction(
@@ -111,12 +145,13 @@ public final class ClusterRollActionExecutor implements RollActionExecutor, Auto
     };
   }
 
-  private static Optional<String> awaitFailure(Future<Optional<String>> future, long deadlineNanos)
-      throws InterruptedException {
+  private Optional<String> awaitFailure(
+      int nodeId, Future<Optional<String>> future, long deadlineNanos) throws InterruptedException {
     try {
       return future.get(Math.max(0, deadlineNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
     } catch (TimeoutException _) {
-      return Optional.empty(); // Still running; later observations track its progress.
+      nodeIdByLateAction.put(future, nodeId);
+      return Optional.empty();
     } catch (ExecutionException e) {
       return Optional.of(ParallelProbeRunner.errorMessage(e));
     }

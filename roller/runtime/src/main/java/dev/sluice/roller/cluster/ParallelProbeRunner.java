@@ -116,7 +116,12 @@ final class ParallelProbeRunner implements AutoCloseable {
     } else if (cause instanceof IllegalSaslStateException) {
       description += ". Check security.protocol: the listener may not use SASL";
     }
-    return description.substring(0, Math.min(MAX_MESSAGE_CHARS, description.length()));
+    // The cause of a failed command is at the end.
+    return description.length() <= MAX_MESSAGE_CHARS
+        ? description
+        : description.substring(0, MAX_MESSAGE_CHARS / 3 - 3)
+            + "..."
+            + description.substring(description.length() - MAX_MESSAGE_CHARS * 2 / 3);
   }
 
   @Override

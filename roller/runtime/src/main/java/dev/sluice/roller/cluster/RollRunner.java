@@ -19,6 +19,7 @@ import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollRequest;
 import dev.sluice.roller.RollStore;
+import dev.sluice.roller.StepExecutor;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.DateTimeException;
@@ -194,6 +195,9 @@ public final class RollRunner {
     var resumable = unfinished.filter(roll -> options.resumes(roll.request()));
     var request = resumable.map(RollJournal.UnfinishedRoll::request).orElse(newRequest);
     var history = resumable.map(RollJournal.UnfinishedRoll::history).orElse(RollHistory.EMPTY);
+    if (unfinished.isPresent()) {
+      checkMaintenance(unfinished.get(), resumable.isPresent());
+    }
     var listeners = new ArrayList<>(platformListeners);
     listeners.add(listener);
     try (var observer = new ClusterObserver(context.withRequest(request), clock);
@@ -235,6 +239,32 @@ public final class RollRunner {
       listener.onPlan(() -> Planner.plan(observation.snapshot(), RollHistory.EMPTY, basePolicy));
       listener.onDecision(observation, decision);
       return decision;
+    }
+  }
+
+  /** Refuses a roll that would abandon a node in the middle of its maintenance. */
+  private void checkMaintenance(RollJournal.UnfinishedRoll roll, boolean resuming)
+      throws IOException {
+    var steps =
+        context.platform().stepExecutor(context.nodes()).map(StepExecutor::steps).orElse(List.of());
+    var includedIds =
+        context.nodes().stream()
+            .map(RollNode::id)
+            .filter(id -> !basePolicy.skippedNodes().contains(id))
+            .collect(Collectors.toSet());
+    var conflict =
+        roll.history()
+            .withMaintenanceSteps(steps)
+            .maintenance()
+            .findConflict(resuming, includedIds);
+    if (conflict.isPresent()) {
+      var request = roll.request();
+      throw new IOException(
+          "%s. Resume the earlier roll with its configuration, %s and %s, without --no-resume."
+              .formatted(
+                  conflict.get(),
+                  request.reason().map(reason -> "--reason '" + reason + "'").orElse("no --reason"),
+                  request.nodeIds().isEmpty() ? "no --node" : "--node for " + request.nodeIds()));
     }
   }
 

@@ -1,9 +1,13 @@
 package dev.sluice.roller.platform;
 
+import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.StepExecutor;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -12,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
@@ -22,6 +27,7 @@ public final class CommandPlatform implements Platform {
 
   private final StateChangeTimes stateChangeTimes = new StateChangeTimes();
   private final Commands commands;
+  private final Path stateDir;
   private final SortedMap<Integer, Map<String, String>> variables;
   private final Map<Integer, PendingRestart> pendingRestarts = new ConcurrentHashMap<>();
 
@@ -36,8 +42,11 @@ public final class CommandPlatform implements Platform {
    * Creates the platform.
    *
    * @param variables the placeholder values, by node ID
+   * @param stateDir holds the output and results of the maintenance steps of this cluster
    */
-  public CommandPlatform(Commands commands, SortedMap<Integer, Map<String, String>> variables) {
+  public CommandPlatform(
+      Commands commands, SortedMap<Integer, Map<String, String>> variables, Path stateDir) {
+    this.stateDir = stateDir;
     this.commands = commands;
     this.variables = variables;
   }
@@ -62,7 +71,12 @@ public final class CommandPlatform implements Platform {
       Optional<CommandTemplate> revision,
       Optional<CommandTemplate> log,
       Duration statusTimeout,
-      Duration restartTimeout) {
+      Duration restartTimeout,
+      Map<MaintenanceStep, StepCommand> hooks) {
+
+    public Commands {
+      hooks = Map.copyOf(hooks);
+    }
 
     /** Creates commands with a single restart command. */
     public Commands(
@@ -72,7 +86,15 @@ public final class CommandPlatform implements Platform {
         Optional<CommandTemplate> log,
         Duration statusTimeout,
         Duration restartTimeout) {
-      this(Optional.empty(), restart, status, revision, log, statusTimeout, restartTimeout);
+      this(
+          Optional.empty(),
+          restart,
+          status,
+          revision,
+          log,
+          statusTimeout,
+          restartTimeout,
+          Map.of());
     }
   }
 
@@ -190,6 +212,31 @@ public final class CommandPlatform implements Platform {
     } finally {
       pendingRestarts.remove(node.id(), pending);
     }
+  }
+
+  @Override
+  public Optional<StepExecutor> stepExecutor(List<RollNode> nodes) {
+    if (commands.stop().isEmpty() && commands.hooks().isEmpty()) {
+      return Optional.empty();
+    }
+    Map<MaintenanceStep, StepCommand> steps = new TreeMap<>(commands.hooks());
+    commands
+        .stop()
+        .ifPresent(
+            stop ->
+                steps.put(MaintenanceStep.STOP, new StepCommand(stop, commands.restartTimeout())));
+    steps.put(
+        commands.stop().isPresent() ? MaintenanceStep.START : MaintenanceStep.RESTART,
+        new StepCommand(commands.start(), commands.restartTimeout()));
+    return Optional.of(
+        new CommandStepExecutor(
+            steps,
+            (template, id) ->
+                template.expand(
+                    nodes.stream().filter(node -> node.id() == id).findFirst().orElseThrow(),
+                    variables.getOrDefault(id, Map.of())),
+            stateDir,
+            Clock.systemUTC()));
   }
 
   @Override

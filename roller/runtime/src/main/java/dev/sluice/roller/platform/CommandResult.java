@@ -52,13 +52,19 @@ record CommandResult(int exitCode, String output) {
   String outputOrThrow(List<String> command) throws IOException {
     if (exitCode != 0) {
       throw new IOException(
-          quote(command)
-              + " exited with status "
-              + exitCode
-              + ": "
-              + output.strip().substring(0, Math.min(MAX_MESSAGE_CHARS, output.strip().length())));
+          quote(command) + " exited with status " + exitCode + ": " + tail(output));
     }
     return output;
+  }
+
+  /**
+   * Returns the end of the output on one line. Errors come last, after login banners and progress.
+   */
+  static String tail(String output) {
+    String line = output.strip().replaceAll("\\p{Cntrl}+", " ");
+    return line.length() <= MAX_MESSAGE_CHARS
+        ? line
+        : "..." + line.substring(line.length() - MAX_MESSAGE_CHARS);
   }
 
   private static void readOutput(InputStream in, ByteArrayOutputStream output) {

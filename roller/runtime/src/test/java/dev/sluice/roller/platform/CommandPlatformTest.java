@@ -30,12 +30,11 @@ class CommandPlatformTest {
   /** Generous, because starting a shell can be slow on a busy machine. */
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private static CommandPlatform platform(
-      String restart, String status, Optional<String> revision) {
+  private CommandPlatform platform(String restart, String status, Optional<String> revision) {
     return platform(restart, status, revision, TIMEOUT);
   }
 
-  private static CommandPlatform platform(
+  private CommandPlatform platform(
       String restart, String status, Optional<String> revision, Duration statusTimeout) {
     return new CommandPlatform(
         new Commands(
@@ -45,7 +44,8 @@ class CommandPlatformTest {
             Optional.of(shell("echo one; echo two; echo three")),
             statusTimeout,
             TIMEOUT),
-        new TreeMap<>(Map.of(3, Map.of("host", "kafka 3"))));
+        new TreeMap<>(Map.of(3, Map.of("host", "kafka 3"))),
+        dir);
   }
 
   private static CommandTemplate shell(String script) {
@@ -258,7 +258,8 @@ class CommandPlatformTest {
                 Optional.empty(),
                 Duration.ofSeconds(1),
                 Duration.ofSeconds(1)),
-            new TreeMap<>());
+            new TreeMap<>(),
+            dir);
 
     assertThatThrownBy(() -> platform.status(NODE))
         .isInstanceOf(IOException.class)

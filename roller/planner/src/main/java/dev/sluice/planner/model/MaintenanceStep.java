@@ -1,0 +1,32 @@
+package dev.sluice.planner.model;
+
+/** The steps of a restart that takes several commands, in order. The names are journaled. */
+public enum MaintenanceStep {
+  BEFORE_STOP("beforeStop hook"),
+  /** Replaces {@link #STOP} and {@link #START} if one command does both. */
+  RESTART("restart command"),
+  STOP("stop command"),
+  WHILE_STOPPED("whileStopped hook"),
+  START("start command"),
+  /** Waits until the node is back in sync. Runs no command. */
+  AWAIT_READY("readiness check"),
+  AFTER_READY("afterReady hook");
+
+  private final String description;
+
+  MaintenanceStep(String description) {
+    this.description = description;
+  }
+
+  public String description() {
+    return description;
+  }
+
+  public boolean isHook() {
+    return this == BEFORE_STOP || this == WHILE_STOPPED || this == AFTER_READY;
+  }
+
+  public boolean stopsNode() {
+    return this == STOP || this == RESTART;
+  }
+}
