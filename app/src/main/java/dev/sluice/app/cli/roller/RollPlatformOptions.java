@@ -95,7 +95,7 @@ final class RollPlatformOptions {
   private void overrideHook(ObjectNode platform, String name, @Nullable String script) {
     if (script != null) {
       var hook = platform.withObject("/hooks/" + name, JsonNode.OverwriteMode.ALL, false);
-      sshCommands().remote(script).arguments().forEach(hook.putArray("command")::add);
+      sshCommands().hook(script).arguments().forEach(hook.putArray("command")::add);
     }
   }
 

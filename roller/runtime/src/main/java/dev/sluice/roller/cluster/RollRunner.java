@@ -1,8 +1,11 @@
 package dev.sluice.roller.cluster;
 
+import dev.sluice.planner.MaintenancePlanner;
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.StopCheckResult;
@@ -93,35 +96,53 @@ public final class RollRunner {
   /** Checks that the platform can manage the selected nodes. */
   public void verifyPlatform(RollOptions options) throws IOException, InterruptedException {
     var request = new RollRequest(clock.instant(), options.reason(), options.nodeIds());
-    context.platform().verify(context.nodes(), effectivePolicy(request, options).skippedNodes());
+    var skippedIds = new TreeSet<>(effectivePolicy(request, options).skippedNodes());
+    // The host of a node in maintenance may be rebooting.
+    readUnfinishedRoll().stream()
+        .filter(roll -> options.resumes(roll.request()))
+        .flatMap(roll -> roll.history().maintenance().unfinished().stream())
+        .filter(NodeMaintenance::expectsDowntime)
+        .forEach(node -> skippedIds.add(node.nodeId()));
+    context.platform().verify(context.nodes(), skippedIds);
   }
 
   /** Computes the plan of {@link #run}, which omits the restarts that a resumed roll has done. */
   public RollPlan plan(RollOptions options) throws IOException, InterruptedException {
     checkNodeIds(options);
     context.recoveryProbe().checkCredentials(context.nodes());
+    var resumable = readUnfinishedRoll().filter(roll -> options.resumes(roll.request()));
     var request =
-        unfinishedRoll()
-            .filter(options::resumes)
+        resumable
+            .map(RollJournal.UnfinishedRoll::request)
             .orElseGet(() -> new RollRequest(clock.instant(), options.reason(), options.nodeIds()));
     try (var observer = new ClusterObserver(context.withRequest(request), clock)) {
       var policy = effectivePolicy(request, options);
-      var managedConfigs = store.readManagedConfigs();
-      var snapshot =
-          observer.observe(RollHistory.EMPTY.withManagedConfigs(managedConfigs), policy).snapshot();
-      return Planner.plan(snapshot, RollHistory.EMPTY, policy);
+      var history =
+          resumable
+              .map(roll -> roll.history().afterHalt())
+              .orElse(RollHistory.EMPTY)
+              .withMaintenanceSteps(maintenanceSteps())
+              .withManagedConfigs(store.readManagedConfigs());
+      for (var transition : MaintenancePlanner.resume(history, clock.instant())) {
+        history = history.afterStep(transition);
+      }
+      return Planner.plan(observer.observe(history, policy).snapshot(), history, policy);
     }
   }
 
   /** Returns the request of the latest roll unless it finished. Does not require the lock. */
   public Optional<RollRequest> unfinishedRoll() throws IOException {
+    return readUnfinishedRoll().map(RollJournal.UnfinishedRoll::request);
+  }
+
+  private Optional<RollJournal.UnfinishedRoll> readUnfinishedRoll() throws IOException {
     var codec = new JournalCodec();
     try {
       store.readJournal(codec::replay);
     } catch (DateTimeException | IllegalArgumentException e) {
       throw new IOException("Invalid entry in the roll journal: " + e.getMessage(), e);
     }
-    return codec.unfinishedRoll().map(RollJournal.UnfinishedRoll::request);
+    return codec.unfinishedRoll();
   }
 
   /**
@@ -242,11 +263,18 @@ public final class RollRunner {
     }
   }
 
+  private List<MaintenanceStep> maintenanceSteps() {
+    return context
+        .platform()
+        .stepExecutor(context.nodes())
+        .map(StepExecutor::steps)
+        .orElse(List.of());
+  }
+
   /** Refuses a roll that would abandon a node in the middle of its maintenance. */
   private void checkMaintenance(RollJournal.UnfinishedRoll roll, boolean resuming)
       throws IOException {
-    var steps =
-        context.platform().stepExecutor(context.nodes()).map(StepExecutor::steps).orElse(List.of());
+
     var includedIds =
         context.nodes().stream()
             .map(RollNode::id)
@@ -254,7 +282,7 @@ public final class RollRunner {
             .collect(Collectors.toSet());
     var conflict =
         roll.history()
-            .withMaintenanceSteps(steps)
+            .withMaintenanceSteps(maintenanceSteps())
             .maintenance()
             .findConflict(resuming, includedIds);
     if (conflict.isPresent()) {

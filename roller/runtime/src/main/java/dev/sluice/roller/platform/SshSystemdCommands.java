@@ -53,7 +53,7 @@ public record SshSystemdCommands(String unit, Optional<String> user, List<String
   }
 
   /** Returns a command that runs a shell script on the node's host. */
-  public CommandTemplate remote(String script) {
+  private CommandTemplate remote(String script) {
     // ssh uses the first value that it finds for an option.
     var command = new ArrayList<>(List.of("ssh", "-T", "-oBatchMode=yes"));
     user.ifPresent(name -> command.addAll(List.of("-l", name)));
@@ -62,6 +62,14 @@ public record SshSystemdCommands(String unit, Optional<String> user, List<String
     // The login shell, which parses the remote command, need not be a POSIX shell.
     command.addAll(List.of("--", "{host}", "sh -c " + quote(script)));
     return new CommandTemplate(command);
+  }
+
+  /** Runs a hook under a lock on the host, where it keeps running if its ssh client is killed. */
+  public CommandTemplate hook(String script) {
+    return remote(
+        "exec 9>\"$HOME/.sluice-hook-{id}.lock\"; flock -n 9 || { echo an earlier hook is still running on the host; exit 1; }; sh -c "
+            + quote(script)
+            + " 9>&-; exit $?");
   }
 
   private static String quote(String word) {

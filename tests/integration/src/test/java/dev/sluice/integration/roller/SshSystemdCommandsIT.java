@@ -2,6 +2,7 @@ package dev.sluice.integration.roller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.LoopbackSshServer;
@@ -13,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -50,6 +52,29 @@ class SshSystemdCommandsIT {
   }
 
   @Test
+  void shouldNotRepeatHookThatOutlivedItsSshClient() throws Exception {
+    try (var sshd = startServer()) {
+      Path gate = dir.resolve("gate");
+      var command =
+          new SshSystemdCommands("kafka", Optional.empty(), sshd.clientOptions())
+              .hook("mkfifo '%1$s' && timeout 60 cat '%1$s'".formatted(gate)).arguments().stream()
+                  .map(word -> word.replace("{host}", "127.0.0.1").replace("{id}", "1"))
+                  .toList();
+      var builder = new ProcessBuilder(command).redirectErrorStream(true);
+      Process first = builder.start();
+      await().atMost(JavaClients.TIMEOUT).until(() -> Files.exists(gate));
+      first.destroyForcibly().waitFor();
+
+      Process second = builder.start();
+
+      assertThat(second.waitFor()).isOne();
+      assertThat(second.getInputStream())
+          .hasContent("an earlier hook is still running on the host");
+      Files.writeString(gate, "");
+    }
+  }
+
+  @Test
   void shouldRejectMistakesBeforeStoppingAnything() throws Exception {
     try (var sshd = startServer()) {
       var wrongUnit = platform("typo", sshd.clientOptions());
@@ -69,7 +94,7 @@ class SshSystemdCommandsIT {
     }
   }
 
-  private static void verifyWithout(String key, LoopbackSshServer sshd) throws Exception {
+  private void verifyWithout(String key, LoopbackSshServer sshd) throws Exception {
     var options = sshd.clientOptions().stream().filter(option -> !option.startsWith(key)).toList();
     platform("kafka", options).verify(List.of(NODE), Set.of());
   }
@@ -89,7 +114,7 @@ class SshSystemdCommandsIT {
     return sshd;
   }
 
-  private static CommandPlatform platform(String unit, List<String> options) {
+  private CommandPlatform platform(String unit, List<String> options) {
     var ssh = new SshSystemdCommands(unit, Optional.of(System.getProperty("user.name")), options);
     return new CommandPlatform(
         new CommandPlatform.Commands(
@@ -99,8 +124,10 @@ class SshSystemdCommandsIT {
             Optional.empty(),
             Optional.of(ssh.log()),
             JavaClients.TIMEOUT,
-            JavaClients.TIMEOUT),
-        new TreeMap<>());
+            JavaClients.TIMEOUT,
+            Map.of()),
+        new TreeMap<>(),
+        dir);
   }
 
   private static RollNode node(int id, String host) {
