@@ -89,7 +89,7 @@ class RollGuideIT {
 
   private static String expectedOutput(String command) {
     if (command.contains("roll check")) {
-      return "to stop";
+      return "can be stopped";
     }
     return command.contains("status")
         ? " roll requested: "

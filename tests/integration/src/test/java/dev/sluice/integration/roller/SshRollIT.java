@@ -70,7 +70,6 @@ class SshRollIT {
         assertThat(process.awaitExit(Duration.ofMinutes(4)))
             .as(process.output())
             .isEqualTo(exitStatus);
-        System.out.println(process.output());
         return process.output();
       } finally {
         process.descendants().forEach(ProcessHandle::destroyForcibly);
