@@ -14,6 +14,7 @@ import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollStore;
 import dev.sluice.roller.cluster.AdminClients;
 import dev.sluice.roller.cluster.ClusterObserver;
+import dev.sluice.roller.cluster.ColdStart;
 import dev.sluice.roller.cluster.ConfigKeyCatalogLoader;
 import dev.sluice.roller.cluster.DesiredConfigSource;
 import dev.sluice.roller.cluster.DiscoveredNodes;
@@ -29,6 +30,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 import javax.management.remote.JMXServiceURL;
 
 /**
@@ -64,6 +66,29 @@ final class RollComponentsFactory {
         platformListeners,
         config.policy(),
         config.loop());
+  }
+
+  /** Determines the nodes to start without contacting Kafka. */
+  ColdStart planColdStart(IntPredicate selected) throws IOException, InterruptedException {
+    var timeout = config.observationTimeout();
+    return switch (config.platform()) {
+      case PlatformConfig.LocalProcess(var dir, var shutdownTimeout) -> {
+        var platform = new LocalClusterRollPlatform(dir, shutdownTimeout, _ -> false);
+        yield new ColdStart(platform, platform.listNodes(), selected, timeout);
+      }
+      case PlatformConfig.Command(var commands) ->
+          new ColdStart(
+              new CommandPlatform(
+                  commands.startOnly(), config.variables(), config.stateDir().resolve(clusterId)),
+              nodeResolver.offline(),
+              selected,
+              timeout);
+      case PlatformConfig.Kubernetes _ -> {
+        var cluster = kubernetes.orElseThrow();
+        yield new ColdStart(cluster.platform(), cluster.listNodes(), selected, timeout);
+      }
+      case PlatformConfig.None _ -> throw new IOException("No platform is configured.");
+    };
   }
 
   private ClusterObserver.Context createContext(AdminClients adminClients)

@@ -66,7 +66,12 @@ final class RollNodeResolver {
 
   /** Returns the manageable nodes that are known without asking Kafka. */
   List<RollNode> offline() throws IOException {
-    return applyConfig(DiscoveredNodes.offline(config.nodes(), savedNodes())).nodes();
+    var nodes = applyConfig(DiscoveredNodes.offline(config.nodes(), savedNodes())).nodes();
+    if (nodes.isEmpty()) {
+      throw new IOException(
+          "If the cluster is down, list its nodes with their roles and hosts under 'nodes' to start it.");
+    }
+    return nodes;
   }
 
   void forget(Set<Integer> nodeIds, AdminClients adminClients)

@@ -41,13 +41,23 @@ public final class RollSession implements AutoCloseable {
    * @throws IOException with a user-facing message if the cluster is unreachable
    */
   public static RollSession open(RollConfig config) throws IOException, InterruptedException {
+    return open(config, Optional.empty());
+  }
+
+  /** Opens a session that needs no response from Kafka if the cluster ID is known. */
+  static RollSession open(RollConfig config, Optional<String> knownClusterId)
+      throws IOException, InterruptedException {
     var adminConfig = config.kafka();
     var adminClients = openAdminClients(adminConfig);
     Optional<KubernetesRollContext> kubernetes = Optional.empty();
     try {
       kubernetes = maybeOpenKubernetes(config);
       adminClients.checkSecurityProtocols();
-      var clusterId = adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
+
+      var clusterId =
+          knownClusterId.isPresent()
+              ? knownClusterId.get()
+              : adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
       checkClusterId(clusterId);
       MetadataVersionProbe.checkCompatibility(adminClients);
       var runner =
@@ -56,13 +66,15 @@ public final class RollSession implements AutoCloseable {
     } catch (ExecutionException e) {
       adminClients.close();
       kubernetes.ifPresent(KubernetesRollContext::close);
-      throw new IOException(
+      var message =
           "Cannot fetch the cluster ID from "
               + adminConfig.bootstrapServers()
               + ": "
               + e.getMessage()
-              + ". Check kafka.bootstrapServers and kafka.properties.",
-          e);
+              + ". Check kafka.bootstrapServers and kafka.properties.";
+      throw AdminClients.isTimeout(e)
+          ? new ClusterUnreachableException(message)
+          : new IOException(message, e);
     } catch (IOException | InterruptedException | RuntimeException e) {
       adminClients.close();
       kubernetes.ifPresent(KubernetesRollContext::close);
@@ -118,7 +130,11 @@ public final class RollSession implements AutoCloseable {
           adminConfig.controllerProperties());
     } catch (RuntimeException e) {
       // The cause is omitted because --debug would print it, and it can quote a password.
-      throw new IOException("Cannot create the Kafka Admin client: " + describeClientFailure(e));
+      var message = "Cannot create the Kafka Admin client: " + describeClientFailure(e);
+      // A headless Kubernetes service does not resolve while none of its pods is ready.
+      throw message.contains("No resolvable bootstrap")
+          ? new ClusterUnreachableException(message)
+          : new IOException(message);
     }
   }
 
@@ -140,10 +156,17 @@ public final class RollSession implements AutoCloseable {
         .orElseGet(failure::toString);
   }
 
-  private static Optional<KubernetesRollContext> maybeOpenKubernetes(RollConfig config) {
+  static Optional<KubernetesRollContext> maybeOpenKubernetes(RollConfig config) {
     return config.platform() instanceof PlatformConfig.Kubernetes(var settings)
         ? Optional.of(KubernetesRollContext.open(settings))
         : Optional.empty();
+  }
+
+  /** Fails if only the controllers respond. */
+  void checkBrokersRespond() throws ClusterUnreachableException, InterruptedException {
+    if (!adminClients.brokersRespond(CLUSTER_ID_TIMEOUT)) {
+      throw new ClusterUnreachableException("No broker responds.");
+    }
   }
 
   public RollRunner runner() {

@@ -6,9 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.roller.config.RollConfigLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class RollSessionTest {
 
@@ -38,5 +40,34 @@ class RollSessionTest {
             () ->
                 assertThat(Thread.getAllStackTraces().keySet())
                     .noneMatch(thread -> thread.getName().endsWith("interrupted-session")));
+  }
+
+  @Test
+  void shouldCloseClientsWhenKubernetesClientCannotBeCreated(@TempDir Path dir) throws Exception {
+    var result =
+        new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.empty())
+            .load(
+                """
+    platform: { kubernetes: { pods: [ { labels: { app: kafka }, roles: [broker] } ] } }
+    kafka:
+      bootstrapServers: "127.0.0.1:1"
+      properties: { client.id: invalid-kubeconfig }
+    """,
+                dir);
+    var config = ((RollConfigLoader.Result.Accepted) result).config();
+
+    System.setProperty(
+        "kubeconfig", Files.writeString(dir.resolve("config"), "clusters: [").toString());
+    try {
+      assertThatThrownBy(() -> RollSession.open(config)).isInstanceOf(RuntimeException.class);
+    } finally {
+      System.clearProperty("kubeconfig");
+    }
+
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(Thread.getAllStackTraces().keySet())
+                    .noneMatch(thread -> thread.getName().endsWith("invalid-kubeconfig")));
   }
 }

@@ -9,6 +9,7 @@ import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TokenFileOption;
 import dev.sluice.app.http.Json;
+import dev.sluice.app.roller.ClusterStarter;
 import dev.sluice.app.roller.RollSession;
 import dev.sluice.app.roller.api.MetricsFileWriter;
 import dev.sluice.app.roller.api.RollJson;
@@ -38,6 +39,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -126,21 +128,24 @@ public final class RollRunCommand implements Callable<Integer> {
           commandSpec.commandLine(),
           "Specify how to restart nodes: pass --ssh --systemd-unit UNIT, or --config with a file that sets 'platform'.");
     }
-    try (var session = RollSession.open(config)) {
+    var starter = new ClusterStarter(config, options, terminal.err()::println, this::confirmStart);
+    try (var session = dryRun ? RollSession.open(config) : starter.open()) {
       var runner = session.runner();
       return dryRun
           ? RollPlanCommand.printPlan(runner, options, output, terminal)
-          : run(runner, options);
+          : run(runner, starter);
     } catch (IOException | UncheckedIOException e) {
       throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     }
   }
 
-  private int run(RollRunner runner, RollOptions options) throws IOException, InterruptedException {
+  private int run(RollRunner runner, ClusterStarter starter)
+      throws IOException, InterruptedException {
+    var options = starter.options();
     terminal.err().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
     runner.verifyPlatform(options);
     if (!yes && ConfirmationPrompt.isAvailable()) {
-      confirm(runner, options);
+      confirm(runner, options, starter.hasStartedNodes());
     }
     var tracker = new RollStatusTracker();
     var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -153,24 +158,46 @@ public final class RollRunCommand implements Callable<Integer> {
     var server = maybeStartServer(tracker, registry);
     server.ifPresent(listeners::add);
     try {
-      int exitStatus =
-          printOutcome(
-              runner.run(options, new CompositeRollListener(listeners), this::onRollStarted),
-              tracker);
-      if (exitStatus == ExitStatus.SUCCESS) {
+
+      var outcome = runner.run(options, new CompositeRollListener(listeners), this::onRollStarted);
+      int status = printOutcome(outcome, tracker);
+      if (status == ExitStatus.SUCCESS) {
         RollPlanCommand.printMetadataVersionNotice(runner, output, terminal);
       }
-      return exitStatus;
+      Optional<String> omission =
+          outcome instanceof RollOutcome.Finished finished
+              ? starter.findOmission(finished.done())
+              : Optional.empty();
+      omission.ifPresent(terminal.err()::println);
+      return omission.isPresent() ? ExitStatus.HALTED_FOR_SAFETY : status;
     } finally {
       server.ifPresent(RollStatusServer::close);
     }
   }
 
-  private void confirm(RollRunner runner, RollOptions options)
+  private void confirmStart(List<List<Integer>> batches) {
+    terminal
+        .err()
+        .println(
+            "No broker responds. Stopped nodes to start: "
+                + batches.stream().map(List::toString).collect(Collectors.joining(", then ")));
+    try {
+      if (!yes
+          && ConfirmationPrompt.isAvailable()
+          && !ConfirmationPrompt.ask("Start these nodes?", System.in, terminal.err())) {
+        throw new CommandFailedException("The start was not confirmed. Nothing was changed.");
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private void confirm(RollRunner runner, RollOptions options, boolean nodesStarted)
       throws IOException, InterruptedException {
     RollTable.format(runner.plan(options), runner.nodes()).forEach(terminal.err()::println);
     if (!ConfirmationPrompt.ask("Start the roll?", System.in, terminal.err())) {
-      throw new CommandFailedException("The roll was not confirmed. Nothing was changed.");
+      throw new CommandFailedException(
+          "The roll was not confirmed." + (nodesStarted ? "" : " Nothing was changed."));
     }
   }
 

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -218,6 +219,25 @@ public final class AdminClients implements AutoCloseable {
         .toCompletionStage()
         .thenAccept(result::complete)
         .toCompletableFuture();
+  }
+
+  /** Returns whether any broker responds, even with an error. */
+  public boolean brokersRespond(Duration timeout) throws InterruptedException {
+    try {
+      get(brokers().describeCluster().clusterId(), timeout);
+      return true;
+    } catch (ExecutionException | TimeoutException e) {
+      return !isTimeout(e);
+    }
+  }
+
+  /** Returns whether a request failed because no node responded. */
+  public static boolean isTimeout(Throwable failure) {
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+        .anyMatch(
+            cause ->
+                cause instanceof TimeoutException
+                    || cause instanceof org.apache.kafka.common.errors.TimeoutException);
   }
 
   static <T> T get(KafkaFuture<T> future, Duration timeout)

@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.time.Clock;
 import java.time.DateTimeException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -173,6 +174,24 @@ public final class RollRunner {
   /** Returns a message if {@code metadata.version} can be upgraded, or if the check failed. */
   public Optional<String> metadataVersionNotice() throws InterruptedException {
     return MetadataVersionProbe.upgradeNotice(context);
+  }
+
+  /** Journals a request for {@link #run} to resume, unless it must deal with an unfinished roll. */
+  public void recordRequest(RollOptions options, Instant requestedAt)
+      throws IOException, InterruptedException {
+    var request = new RollRequest(requestedAt, options.reason(), options.nodeIds());
+    try (var _ = store.lock(_ -> {});
+        var journal = store.openJournal()) {
+      if (journal
+          .unfinishedRoll()
+          .filter(
+              roll ->
+                  options.resumes(roll.request())
+                      || !roll.history().maintenance().unfinished().isEmpty())
+          .isEmpty()) {
+        journal.appendRequest(request);
+      }
+    }
   }
 
   /** Gives the caller access to the roll loop, so that it can stop the roll. */

@@ -96,6 +96,11 @@ public final class CommandPlatform implements Platform {
           restartTimeout,
           Map.of());
     }
+
+    /** Returns the commands that start a stopped node, without the stop command and hooks. */
+    public Commands startOnly() {
+      return new Commands(start, status, revision, log, statusTimeout, restartTimeout);
+    }
   }
 
   /**

@@ -1,0 +1,235 @@
+package dev.sluice.app.roller;
+
+import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
+import dev.sluice.kubernetes.KubernetesRollContext;
+import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.PlannerMessageFormat;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.policy.MaintenanceWindow;
+import dev.sluice.roller.RollOptions;
+import dev.sluice.roller.cluster.ColdStart;
+import dev.sluice.roller.cluster.NodeInventory;
+import dev.sluice.roller.cluster.RollRunner;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/** Opens the session for one {@code roll run}, after a {@link ColdStart} if no broker responds. */
+public final class ClusterStarter {
+  private final RollConfig config;
+  private final Consumer<String> progress;
+  private final Consumer<List<List<Integer>>> confirmation;
+  private final Instant requestedAt = Instant.now();
+  private final Set<Integer> startedIds = new TreeSet<>();
+  private RollOptions options;
+  private Optional<String> clusterId = Optional.empty();
+  private List<NodeMaintenance> unfinishedMaintenance = List.of();
+
+  /**
+   * Creates a starter.
+   *
+   * @param confirmation receives the batches to start, and throws to cancel
+   */
+  public ClusterStarter(
+      RollConfig config,
+      RollOptions options,
+      Consumer<String> progress,
+      Consumer<List<List<Integer>>> confirmation) {
+    this.config = config;
+    this.options = options;
+    this.progress = progress;
+    this.confirmation = confirmation;
+  }
+
+  /** Returns a session that the caller must close. */
+  public RollSession open() throws IOException, InterruptedException {
+    try {
+      return connect();
+    } catch (ClusterUnreachableException e) {
+      var kubernetes = RollSession.maybeOpenKubernetes(config);
+      try {
+        return startAndConnect(kubernetes, e);
+      } finally {
+        kubernetes.ifPresent(KubernetesRollContext::close);
+      }
+    }
+  }
+
+  /** Returns the options for the roll that follows {@link #open}. */
+  public RollOptions options() {
+    return options;
+  }
+
+  public boolean hasStartedNodes() {
+    return !startedIds.isEmpty();
+  }
+
+  /** Returns what the cold start has left undone although the roll finished. */
+  public Optional<String> findOmission(RollDecision.Done done) {
+    if (!startedIds.isEmpty()
+        && config.platform() instanceof PlatformConfig.Command(var commands)
+        && !commands.hooks().isEmpty()) {
+      return Optional.of(
+          "Nodes "
+              + startedIds
+              + " were started without their hooks. To run the hooks, roll them with --node and --reason.");
+    }
+    return notReady(done).stream().findFirst().map(ClusterStarter::describe);
+  }
+
+  private RollSession connect() throws IOException, InterruptedException {
+    var session = RollSession.open(config);
+    try {
+      clusterId = Optional.of(session.runner().clusterId());
+      session.checkBrokersRespond();
+      return session;
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      session.close();
+      throw e;
+    }
+  }
+
+  private RollSession startAndConnect(
+      Optional<KubernetesRollContext> kubernetes, ClusterUnreachableException outage)
+      throws IOException, InterruptedException {
+    boolean controllersRespond = clusterId.isPresent();
+    if (!controllersRespond && config.platform() instanceof PlatformConfig.Command) {
+      clusterId =
+          NodeInventory.find(config.stateDir(), config.kafka().bootstrapServers())
+              .map(NodeInventory::clusterId);
+    }
+    // Without a cluster ID, the lock is named after the bootstrap servers.
+    var factory =
+        new RollComponentsFactory(
+            config,
+            clusterId.orElse(
+                "unknown-" + Integer.toHexString(config.kafka().bootstrapServers().hashCode())),
+            kubernetes);
+    ColdStart coldStart;
+    try {
+      coldStart = factory.planColdStart(this::mayStart);
+    } catch (IOException e) {
+      throw new IOException(outage.getMessage() + " " + e.getMessage(), e);
+    }
+    if (!coldStart.batches().isEmpty()) {
+      coldStart = start(factory);
+    }
+    if (!unfinishedMaintenance.isEmpty() || (startedIds.isEmpty() && controllersRespond)) {
+      // Only the roll can finish a node's maintenance, and the cluster may need that node.
+      return RollSession.open(config, clusterId);
+    }
+    if (startedIds.isEmpty()) {
+      throw outage;
+    }
+    var session = awaitConnection(coldStart);
+    try {
+      // With the earlier request time, the roll does not restart the nodes a second time.
+      session.runner().recordRequest(options, requestedAt);
+      options =
+          new RollOptions(
+              options.reason(), options.nodeIds(), options.maxParallel(), options.until(), false);
+      awaitReady(session.runner(), coldStart);
+      return session;
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      session.close();
+      throw e;
+    }
+  }
+
+  /** Plans again under the lock, when the journal shows which nodes must stay down. */
+  private ColdStart start(RollComponentsFactory factory) throws IOException, InterruptedException {
+    var store = factory.createStore();
+    try (var _ = store.lock(_ -> {})) {
+      if (clusterId.isPresent()) {
+        try (var journal = store.openJournal()) {
+          unfinishedMaintenance =
+              journal
+                  .unfinishedRoll()
+                  .map(roll -> roll.history().maintenance().unfinished())
+                  .orElse(List.of());
+        }
+      }
+      var coldStart = factory.planColdStart(this::mayStart);
+      if (!coldStart.batches().isEmpty()) {
+        confirmation.accept(coldStart.batches());
+        var now = Instant.now();
+        if (!MaintenanceWindow.permits(config.policy().maintenanceWindows(), now)
+            || options.until().filter(now::isAfter).isPresent()) {
+          throw new IOException(
+              "The cluster is down, but policy.maintenanceWindows or --until forbids starting it now.");
+        }
+        coldStart.start(timeout(), progress);
+        coldStart.batches().forEach(startedIds::addAll);
+      }
+      return coldStart;
+    }
+  }
+
+  private boolean mayStart(int nodeId) {
+    return (options.nodeIds().isEmpty() || options.nodeIds().contains(nodeId))
+        && !config.policy().skippedNodes().contains(nodeId)
+        && unfinishedMaintenance.stream()
+            .noneMatch(
+                node -> node.nodeId() == nodeId && (node.expectsDowntime() || node.awaitsBatch()));
+  }
+
+  private RollSession awaitConnection(ColdStart coldStart)
+      throws IOException, InterruptedException {
+    progress.accept("Waiting for the started nodes to become ready");
+    var deadline = Instant.now().plus(timeout());
+    while (true) {
+      try {
+        return connect();
+      } catch (ClusterUnreachableException e) {
+        awaitNextPoll(coldStart, deadline, String.valueOf(e.getMessage()));
+      }
+    }
+  }
+
+  private void awaitReady(RollRunner runner, ColdStart coldStart)
+      throws IOException, InterruptedException {
+    var deadline = Instant.now().plus(timeout());
+    while (true) {
+      var waiting = notReady(runner.plan(options).nextDecision());
+      if (waiting.isEmpty()) {
+        return;
+      }
+      awaitNextPoll(coldStart, deadline, describe(waiting.getFirst()));
+    }
+  }
+
+  private void awaitNextPoll(ColdStart coldStart, Instant deadline, String reason)
+      throws IOException, InterruptedException {
+    var failure = coldStart.findFailure();
+    if (failure.isPresent()) {
+      throw new IOException(failure.get());
+    }
+    if (Instant.now().isAfter(deadline)) {
+      throw new IOException(
+          "The cluster did not become ready within %s; its nodes were left running and may be recovering their logs. %s"
+              .formatted(PlannerMessageFormat.duration(timeout()), reason));
+    }
+    Thread.sleep(config.loop().pollInterval());
+  }
+
+  private List<NodeAssessment> notReady(RollDecision decision) {
+    return decision.nodes().stream()
+        .filter(node -> startedIds.contains(node.nodeId()) && !node.isReady())
+        .toList();
+  }
+
+  private static String describe(NodeAssessment node) {
+    return "Node " + node.nodeId() + " was started but is " + node.state().message() + ".";
+  }
+
+  private Duration timeout() {
+    return config.policy().timeouts().restartProgressTimeout();
+  }
+}

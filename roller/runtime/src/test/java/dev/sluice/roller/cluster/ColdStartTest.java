@@ -1,0 +1,107 @@
+package dev.sluice.roller.cluster;
+
+import static dev.sluice.planner.snapshot.NodeRole.BROKER;
+import static dev.sluice.planner.snapshot.NodeRole.CONTROLLER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.roller.Platform;
+import dev.sluice.roller.RollNode;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Uses controllers 1 to 3 and brokers 4 and 5. */
+class ColdStartTest {
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+  private final Set<Integer> running = ConcurrentHashMap.newKeySet();
+  private final Set<Integer> unreachable = ConcurrentHashMap.newKeySet();
+  private final List<Integer> started = new CopyOnWriteArrayList<>();
+
+  @Test
+  void shouldStartOnlyNodesThatAreSelectedAndStillStopped() throws Exception {
+    unreachable.add(3);
+    var coldStart = plan(id -> id != 5);
+    assertThat(coldStart.batches()).containsExactly(List.of(1, 2), List.of(4));
+
+    running.add(2);
+    coldStart.start(TIMEOUT, _ -> {});
+
+    assertThat(started).containsExactly(1, 4);
+  }
+
+  @Test
+  void shouldStartBrokersWhenOnlyControllersRun() throws Exception {
+    running.addAll(Set.of(1, 2, 3));
+
+    assertThat(plan(_ -> true).batches()).containsExactly(List.of(4, 5));
+  }
+
+  @Test
+  void shouldStartNothingWhenClusterIsMerelyUnreachable() throws Exception {
+    running.addAll(Set.of(1, 2, 4));
+
+    assertThat(plan(_ -> true).batches()).isEmpty();
+  }
+
+  @Test
+  void shouldReportNodeThatFailsAgain() throws Exception {
+    var coldStart = plan(id -> id == 2);
+    assertThat(coldStart.findFailure()).isEmpty();
+
+    coldStart.start(TIMEOUT, _ -> {});
+
+    assertThat(coldStart.findFailure()).contains("Node 2 failed after it was started: bad config");
+  }
+
+  private ColdStart plan(IntPredicate selected) throws InterruptedException {
+    var nodes =
+        IntStream.rangeClosed(1, 5)
+            .mapToObj(
+                id -> new RollNode(id, Set.of(id <= 3 ? CONTROLLER : BROKER), Optional.empty()))
+            .toList();
+    return new ColdStart(new CrashingPlatform(), nodes, selected, TIMEOUT);
+  }
+
+  private final class CrashingPlatform implements Platform {
+    @Override
+    public String name() {
+      return "crashing";
+    }
+
+    @Override
+    public PlatformStatus status(RollNode node) throws IOException {
+      if (unreachable.contains(node.id())) {
+        throw new IOException("no route to host");
+      }
+      return new PlatformStatus(
+          running.contains(node.id()) ? ProcessState.RUNNING : ProcessState.CANNOT_START,
+          Instant.ofEpochSecond(started.contains(node.id()) ? 2 : 1),
+          false,
+          "bad config",
+          "",
+          "",
+          List.of());
+    }
+
+    @Override
+    public void restart(RollNode node, Optional<Instant> expectedSince) {
+      started.add(node.id());
+    }
+
+    @Override
+    public List<String> logTail(RollNode node, int maxLines) {
+      return List.of();
+    }
+  }
+}

@@ -1,0 +1,121 @@
+package dev.sluice.integration.roller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.integration.fixture.CommandPlatformConfig;
+import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.integration.fixture.RollTestHarness;
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.LocalCluster;
+import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.LocalNode;
+import dev.sluice.localcluster.LocalNodeConfig;
+import dev.sluice.localcluster.ProcessRole;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Discovers and starts nodes that are down on Kafka 3.9, which does not list fenced brokers. */
+@Tag("acceptance")
+class NodeDiscoveryIT {
+  private static final String POLICY =
+      "policy: { minReadyTime: 1s, pollInterval: 500ms, continueWithNodesDown: true }\n";
+
+  @TempDir private Path dir;
+
+  @Test
+  void shouldDiscoverStartAndForgetNodesThatAreDown() throws Exception {
+    var combined = Set.of(ProcessRole.BROKER, ProcessRole.CONTROLLER);
+    var config =
+        LocalClusterConfig.of(
+                List.of(
+                    new LocalNodeConfig(1, combined),
+                    new LocalNodeConfig(2, combined),
+                    new LocalNodeConfig(3, Set.of(ProcessRole.CONTROLLER)),
+                    new LocalNodeConfig(4, Set.of(ProcessRole.BROKER))))
+            .withClasspath(KafkaVersion.V3_9.classpath())
+            .withNodeProperty(1, "broker.rack", "rack-a");
+    try (var harness = RollTestHarness.start(config, dir)) {
+      var kafka = harness.kafka();
+      var withNodes =
+          CommandPlatformConfig.yaml(kafka, dir)
+              .replace("\"{id}\"]", "\"{id}\", \"{host}\"]")
+              .replace("] }", "], variables: { host: localhost } }");
+      var withoutNodes = withNodes.substring(0, withNodes.indexOf("nodes:"));
+      try (var admin = admin(kafka)) {
+        admin
+            .createTopics(
+                List.of(new NewTopic("orders", Map.of(0, List.of(1, 2, 4), 1, List.of(4, 2, 1)))))
+            .all()
+            .get();
+      }
+      assertThat(roll(kafka, withoutNodes.replace("{id}", "1"), "shared", 1, "plan"))
+          .contains("share the command");
+
+      kafka.node(4).stop();
+      kafka.node(2).stop();
+      Files.createFile(dir.resolve("unwritable"));
+      assertThat(roll(kafka, "", "unwritable", 3, "plan"))
+          .containsPattern("(?m)^2 .*(broker,controller|controller,broker) ")
+          .containsPattern("(?m)^3 .* controller ")
+          .containsPattern("(?m)^4 .* broker ")
+          .contains("rack-a");
+      assertThat(roll(kafka, withoutNodes, "partial", 3, "run"))
+          .contains("node 4 cannot be restarted: Kafka reports no valid host");
+
+      // The first cold start knows the nodes from the file, and the second from the inventory.
+      int starts = 1;
+      for (var platform : List.of(withNodes, withoutNodes)) {
+        kafka.nodes().stream().filter(LocalNode::isAlive).forEach(LocalNode::kill);
+        assertThat(roll(kafka, platform, "state", 0, "run", "--reason", "outage"))
+            .containsSubsequence("Starting controllers [1, 2, 3]", "Starting brokers [4]")
+            .doesNotContain("could not be established");
+        assertThat(harness.startCounts().values()).containsOnly(++starts);
+        assertThat(harness.downNodeIds()).isEmpty();
+      }
+
+      assertThat(roll(kafka, "", "state", 1, "forget", "--node", "4"))
+          .contains("Kafka still reports node 4");
+      try (var admin = admin(kafka)) {
+        admin.deleteTopics(List.of("orders")).all().get();
+      }
+      kafka.node(4).stop();
+      assertThat(roll(kafka, "", "state", 3, "plan")).containsPattern("(?m)^4 ");
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(() -> roll(kafka, "", "state", 0, "forget", "--node", "4"));
+      assertThat(roll(kafka, "", "state", 0, "plan")).doesNotContainPattern("(?m)^4 ");
+    }
+  }
+
+  private static Admin admin(LocalCluster kafka) {
+    return Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()));
+  }
+
+  private String roll(
+      LocalCluster kafka, String platform, String stateDir, int expectedStatus, String... command)
+      throws Exception {
+    var file =
+        Files.writeString(dir.resolve("roll.yaml"), platform + POLICY + "stateDir: " + stateDir);
+    var arguments = new ArrayList<>(List.of("roll"));
+    arguments.addAll(List.of(command));
+    arguments.addAll(
+        List.of("-c", file.toString(), "--bootstrap-server", kafka.bootstrapServers()));
+    try (var process = SluiceProcess.start(arguments.toArray(String[]::new))) {
+      assertThat(process.awaitExit(Duration.ofMinutes(5)))
+          .as(process.output())
+          .isEqualTo(expectedStatus);
+      return process.output();
+    }
+  }
+}
