@@ -324,7 +324,7 @@ final class NextStepPlanner {
         : Optional.of(new BlockReason.OtherControllersPending(controllerIds));
   }
 
-  private List<NodeAssessment> selectBatch(RollStage stage, List<NodeAssessment> allowed) {
+  List<NodeAssessment> selectBatch(RollStage stage, List<NodeAssessment> allowed) {
     return switch (stage) {
       case NOT_RUNNING -> selectStartBatch(allowed);
       case NOT_READY ->

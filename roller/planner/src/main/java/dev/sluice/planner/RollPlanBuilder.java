@@ -11,6 +11,7 @@ import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollPlan.BatchConflict;
+import dev.sluice.planner.model.RollPlan.ParallelismHint;
 import dev.sluice.planner.model.RollPlan.Step;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.policy.RollPolicy;
@@ -18,6 +19,7 @@ import dev.sluice.planner.safety.PartitionSafety;
 import dev.sluice.planner.safety.SafetyChecks;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +34,16 @@ import java.util.TreeSet;
  * step.
  */
 final class RollPlanBuilder {
+
+  /** Bounds the time spent on batching brokers, in units of one partition scanned. */
+  private static final long MAX_BATCHING_COST = 20_000_000;
+
+  private static final long COST_PER_BROKER_PAIR = 10;
+
+  /**
+   * A hint suggests at most one rack of a typical cluster, because the rest must carry the load.
+   */
+  private static final int TYPICAL_RACK_COUNT = 3;
 
   private final NextStepPlanner planner;
   private final RollHistory history;
@@ -53,19 +65,18 @@ final class RollPlanBuilder {
     blocked.addAll(stages.skippedNodes());
     blocked.addAll(stages.blocked());
     blocked.addAll(planner.unmanagedNodes());
-
-    addStartSteps(RollStage.NOT_RUNNING);
-    addSingleNodeSteps(RollStage.NOT_READY);
+    addSteps(RollStage.NOT_RUNNING, stages.candidatesFor(RollStage.NOT_RUNNING));
+    addAllowedSteps(RollStage.NOT_READY);
     stages
         .candidatesFor(RollStage.RECONFIGURE)
         .forEach(node -> addStep(RollStage.RECONFIGURE, List.of(node)));
-    addSingleNodeSteps(RollStage.CONTROLLER);
-    addSingleNodeSteps(RollStage.COMBINED);
-    addSingleNodeSteps(RollStage.ACTIVE_CONTROLLER);
-    addBrokerSteps();
+    addAllowedSteps(RollStage.CONTROLLER);
+    addAllowedSteps(RollStage.COMBINED);
+    addAllowedSteps(RollStage.ACTIVE_CONTROLLER);
+    Optional<ParallelismHint> hint = addBrokerSteps();
     Duration estimate =
         steps.stream().map(Step::estimatedDuration).reduce(Duration.ZERO, Duration::plus);
-    return new RollPlan(nextDecision, steps, estimate, blocked);
+    return new RollPlan(nextDecision, steps, estimate, blocked, hint);
   }
 
   /** Estimates the time until the slowest of the nodes is ready. */
@@ -109,34 +120,28 @@ final class RollPlanBuilder {
     return new SafetyChecks(planner.snapshot(), nodes, planner.quorum(), policy, assumedInSync);
   }
 
-  private void addStartSteps(RollStage stage) {
-    List<NodeAssessment> down = planner.stages().candidatesFor(stage);
-    List<NodeAssessment> controllers = down.stream().filter(NodeAssessment::isController).toList();
-    List<NodeAssessment> brokers = down.stream().filter(node -> !node.isController()).toList();
-    if (planner.quorum().isLost() && !controllers.isEmpty()) {
-      addStep(stage, controllers);
-    } else {
-      controllers.forEach(node -> addStep(stage, List.of(node)));
-    }
-    for (int from = 0; from < brokers.size(); from += policy.maxParallel()) {
-      addStep(stage, brokers.subList(from, Math.min(from + policy.maxParallel(), brokers.size())));
+  private void addSteps(RollStage stage, List<NodeAssessment> nodes) {
+    List<NodeAssessment> remaining = new ArrayList<>(nodes);
+    while (!remaining.isEmpty()) {
+      List<NodeAssessment> batch = List.copyOf(planner.selectBatch(stage, remaining));
+      addStep(stage, batch);
+      remaining.removeAll(batch);
     }
   }
 
-  private void addSingleNodeSteps(RollStage stage) {
-    filterAllowed(stage).forEach(node -> addStep(stage, List.of(node)));
+  private void addAllowedSteps(RollStage stage) {
+    addSteps(stage, filterAllowed(stage));
   }
 
-  private void addBrokerSteps() {
+  private Optional<ParallelismHint> addBrokerSteps() {
     List<NodeAssessment> allowed = filterAllowed(RollStage.BROKER);
     if (allowed.isEmpty() || safety.partitions().isEmpty()) {
-      // Only exempt brokers are allowed while the partitions are unknown.
-      allowed.forEach(node -> addStep(RollStage.BROKER, List.of(node)));
-      return;
+      addSteps(RollStage.BROKER, allowed);
+      return Optional.empty();
     }
     PartitionSafety partitions = safety.partitions().get();
     List<Integer> ids = allowed.stream().map(NodeAssessment::nodeId).toList();
-    List<int[]> batches = BatchSolver.solve(partitions.batchConstraints(ids, policy.maxParallel()));
+    List<int[]> batches = predictBatches(partitions, ids, policy.maxParallel());
     List<List<BatchConflict>> conflicts =
         new BatchLimitAnalyzer(partitions, ids, batches, policy.maxParallel()).analyze();
     for (int i = 0; i < batches.size(); i++) {
@@ -146,6 +151,43 @@ final class RollPlanBuilder {
       }
       addStep(RollStage.BROKER, batch, conflicts.get(i));
     }
+    return policy.maxParallel() == 1 ? suggestParallelism(partitions, ids) : Optional.empty();
+  }
+
+  private Optional<ParallelismHint> suggestParallelism(
+      PartitionSafety partitions, List<Integer> ids) {
+    int brokerCount = (int) planner.nodes().stream().filter(NodeAssessment::isBroker).count();
+    int limit = Math.ceilDiv(brokerCount, TYPICAL_RACK_COUNT);
+    int maxParallel = BatchSolver.solve(partitions.batchConstraints(ids, limit)).getFirst().length;
+    int batchCount = predictBatches(partitions, ids, maxParallel).size();
+    return batchCount < ids.size()
+        ? Optional.of(new ParallelismHint(maxParallel, ids.size(), batchCount))
+        : Optional.empty();
+  }
+
+  /**
+   * Returns the batches as indexes into {@code ids}. Like a roll, takes the first batch of a
+   * solution and solves again for the other brokers, which can regroup them. At the cost limit, the
+   * last solution supplies the remaining batches.
+   */
+  private static List<int[]> predictBatches(
+      PartitionSafety partitions, List<Integer> ids, int maxParallel) {
+    long cost = partitions.table().count() + COST_PER_BROKER_PAIR * ids.size() * ids.size();
+    long maxSolutions = maxParallel == 1 ? 1 : MAX_BATCHING_COST / cost;
+    List<int[]> batches = new ArrayList<>();
+    List<Integer> remaining = new ArrayList<>(ids);
+    while (!remaining.isEmpty()) {
+      List<Integer> candidates = List.copyOf(remaining);
+      List<int[]> solution =
+          BatchSolver.solve(partitions.batchConstraints(candidates, maxParallel));
+      boolean last = batches.size() + 1 >= maxSolutions;
+      for (int[] batch : last ? solution : solution.subList(0, 1)) {
+        List<Integer> batchIds = Arrays.stream(batch).mapToObj(candidates::get).toList();
+        batches.add(batchIds.stream().mapToInt(ids::indexOf).toArray());
+        remaining.removeAll(batchIds);
+      }
+    }
+    return batches;
   }
 
   private List<NodeAssessment> filterAllowed(RollStage stage) {

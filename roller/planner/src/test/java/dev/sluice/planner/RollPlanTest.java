@@ -12,11 +12,17 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollPlan.Step;
 import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a plan predicts the roll of a cluster in which nothing else changes. */
@@ -45,6 +51,77 @@ class RollPlanTest {
     RollPlan plan = Planner.plan(cluster().snapshot(), RollHistory.EMPTY, PARALLEL);
     assertThat(batches(plan)).isEqualTo(RollTestDriver.run(cluster(), PARALLEL).batches);
     assertThat(plan.blocked()).isEmpty();
+  }
+
+  @Test
+  void shouldMatchExecutedBatchesForRandomPlacement() {
+    for (int seed = 0; seed < 100; seed++) {
+      var random = new SplittableRandom(seed);
+      MockCluster cluster =
+          MockCluster.create().brokers(IntStream.range(0, 12).toArray()).allOutdated();
+      for (int topic = 0; topic < 10; topic++) {
+        int[] replicas = random.ints(0, 12).distinct().limit(3).toArray();
+        cluster.topic("t" + topic, random.nextInt(1, 3), replicas, replicas);
+      }
+      assertPlanIsExecuted(cluster, RollPolicy.DEFAULT.withMaxParallel(1 + seed % 6));
+    }
+  }
+
+  @Test
+  void shouldPlanToStartVotersTogetherWhenQuorumIsUnknown() {
+    MockCluster cluster = cluster().notRunning("bad option", 0, 1, 2).quorumUnavailable(true);
+
+    RollPlan plan = Planner.plan(cluster.snapshot(), RollHistory.EMPTY, PARALLEL);
+
+    assertThat(((RollDecision.Execute) plan.nextDecision()).targets()).containsOnlyKeys(0, 1, 2);
+    assertThat(batches(plan).getFirst()).containsExactly(0, 1, 2);
+  }
+
+  @Test
+  void shouldPlanExemptBrokerWhenPartitionsAreUnknown() {
+    MockCluster cluster =
+        MockCluster.create().brokers(0, 1).outdated(0).partitionsUnavailable(true);
+    var exemptions =
+        Planner.plan(cluster.snapshot(), RollHistory.EMPTY, PARALLEL).blocked().stream()
+            .map(node -> new Exemption(node.nodeId(), node.reason().rule()))
+            .collect(Collectors.toSet());
+
+    RollPlan plan =
+        Planner.plan(
+            cluster.snapshot(),
+            RollHistory.EMPTY,
+            TestPolicies.withExemptions(PARALLEL, exemptions));
+
+    assertThat(((RollDecision.Execute) plan.nextDecision()).targets()).containsOnlyKeys(0);
+    assertThat(batches(plan)).containsExactly(List.of(0));
+  }
+
+  @Test
+  void shouldSuggestRackSizedBatchesOnlyWhenPolicyIsTheLimit() {
+    var generator = new ReplicaPlacementGenerator(6, 1);
+    var rackAware = generator.snapshot(generator.rackAware(600, 3, 3, 2, 0));
+    var random = generator.snapshot(generator.random(600, 3, 2));
+
+    assertThat(hint(rackAware, RollPolicy.DEFAULT)).contains(new RollPlan.ParallelismHint(2, 6, 3));
+    assertThat(hint(rackAware, PARALLEL)).isEmpty();
+    assertThat(hint(random, RollPolicy.DEFAULT)).isEmpty();
+  }
+
+  @Test
+  void shouldNotSuggestRestartingAllBrokersTogether() {
+    var withoutTopics = MockCluster.create().brokers(0, 1, 2).allOutdated().snapshot();
+
+    assertThat(hint(withoutTopics, RollPolicy.DEFAULT)).isEmpty();
+  }
+
+  private static Optional<RollPlan.ParallelismHint> hint(
+      ClusterSnapshot snapshot, RollPolicy policy) {
+    return Planner.plan(snapshot, RollHistory.EMPTY, policy).parallelismHint();
+  }
+
+  private static void assertPlanIsExecuted(MockCluster cluster, RollPolicy policy) {
+    RollPlan plan = Planner.plan(cluster.snapshot(), RollHistory.EMPTY, policy);
+    assertThat(batches(plan)).isEqualTo(RollTestDriver.run(cluster, policy).batches);
   }
 
   @Test

@@ -216,7 +216,16 @@ public final class RollTable {
                   PlannerMessageFormat.count(plan.steps().size(), "step"),
                   PlannerMessageFormat.duration(plan.estimatedDuration())));
     }
+    plan.parallelismHint().map(RollTable::formatHint).ifPresent(lines::add);
     return lines;
+  }
+
+  private static String formatHint(RollPlan.ParallelismHint hint) {
+    return "With --max-parallel %d, the %d brokers restart in %s. Use it if the other brokers can carry the load."
+        .formatted(
+            hint.maxParallel(),
+            hint.brokerCount(),
+            PlannerMessageFormat.count(hint.batchCount(), "step"));
   }
 
   public static List<String> format(RollReport report) {

@@ -25,7 +25,10 @@ class RollTableTest {
   void shouldExplainEmptyPlanAndMarkUnselectedNodes() {
     var done = new RollDecision.Done(Instant.EPOCH, List.of(readyNode(1), readyNode(2)), List.of());
 
-    assertThat(RollTable.format(new RollPlan(done, List.of(), Duration.ZERO, List.of()), List.of()))
+    assertThat(
+            RollTable.format(
+                new RollPlan(done, List.of(), Duration.ZERO, List.of(), Optional.empty()),
+                List.of()))
         .contains(
             "1     broker  ready  no action required",
             "2     broker  ready  not selected",
@@ -43,12 +46,25 @@ class RollTableTest {
     for (var planBlocked : List.of(blocked, List.<BlockedNode>of())) {
       assertThat(
               RollTable.format(
-                  new RollPlan(wait, List.of(), Duration.ZERO, planBlocked), List.of()))
+                  new RollPlan(wait, List.of(), Duration.ZERO, planBlocked, Optional.empty()),
+                  List.of()))
           .endsWith(
               "Next: wait, because all remaining actions are blocked",
               "  blocked: node 1 is needed to maintain min ISR for 9 partitions, including:",
               "    a-0 (ISR {1}, replicas {1, 2}, min ISR 1)");
     }
+  }
+
+  @Test
+  void shouldNameOptionThatShortensRoll() {
+    var done = new RollDecision.Done(Instant.EPOCH, List.of(), List.of());
+    var hint = Optional.of(new RollPlan.ParallelismHint(2, 6, 3));
+
+    assertThat(
+            RollTable.format(
+                    new RollPlan(done, List.of(), Duration.ZERO, List.of(), hint), List.of())
+                .getLast())
+        .startsWith("With --max-parallel 2, the 6 brokers restart in 3 steps.");
   }
 
   private static NodeAssessment readyNode(int id) {

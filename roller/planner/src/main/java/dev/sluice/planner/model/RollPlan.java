@@ -3,6 +3,7 @@ package dev.sluice.planner.model;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -14,12 +15,14 @@ import java.util.stream.Collectors;
  * @param steps the steps in execution order
  * @param estimatedDuration the estimated duration of all steps
  * @param blocked the nodes that require an action but are in no step
+ * @param parallelismHint present if brokers restart one at a time only because of the policy
  */
 public record RollPlan(
     RollDecision nextDecision,
     List<Step> steps,
     Duration estimatedDuration,
-    List<BlockedNode> blocked) {
+    List<BlockedNode> blocked,
+    Optional<ParallelismHint> parallelismHint) {
 
   public RollPlan {
     steps = List.copyOf(steps);
@@ -75,4 +78,7 @@ public record RollPlan(
                   .collect(Collectors.joining(", ")));
     }
   }
+
+  /** A value of {@code maxParallel} that shortens the roll, and the resulting number of batches. */
+  public record ParallelismHint(int maxParallel, int brokerCount, int batchCount) {}
 }
